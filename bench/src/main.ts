@@ -72,6 +72,7 @@ Usage: npm run bench -- BENCHMARK [flags]
   --assets DIR     envtest: also measure the real etcd and kube-apiserver of this folder
   --directory DIR  containers, observers: measure another checkout; images: compare with that built checkout
   --build-base     --against: build each side's base image instead of pulling one (root)
+  --heap-snapshots DIR   memory --only steady: write heap snapshots in the middle and at the end, and print what grew
   --chart FILE     draw store's table as SVG
   --busy N         load: number of busy processes (default 20), for --seconds (default 60)
   --nodes N, --pods N   scheduler (default 5000, 10000) and pods (default 1000, 10000)
@@ -99,6 +100,7 @@ const { values, positionals } = parseArgs({
     only: { type: 'string' },
     sizes: { type: 'string' },
     backend: { type: 'string', default: 'memory' },
+    'heap-snapshots': { type: 'string' },
     chart: { type: 'string' },
     apiserver: { type: 'string' },
     'kube-apiserver': { type: 'string' },
@@ -164,10 +166,10 @@ else if (!values.help && what === 'api') {
 } else if (!values.help && what === 'proxy') {
   await benchProxy({ root, rounds, seconds, only: values.only, json });
 } else if (!values.help && what === 'memory') {
-  const { only } = values;
+  const { only, 'heap-snapshots': snapshotDirectory } = values;
   if (only === undefined || only === 'idle') await benchMemory({ root, json });
   if (only === undefined || only === 'definitions') await benchDefinitions({ root, json });
-  if (only === 'steady') await benchSteadyWork({ root, seconds, json });
+  if (only === 'steady') await benchSteadyWork({ root, seconds, json, snapshotDirectory });
   if (only === 'embedded') await benchEmbeddedMemory({ root, json });
 } else if (!values.help && what === 'images') {
   const { directory, only, archive } = values;

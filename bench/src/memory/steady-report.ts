@@ -1,6 +1,16 @@
+import type { HeapGrowth } from './heap-census.js';
+import type { SnapshotPair } from './snapshot-cluster.js';
 import type { Sample, Usage } from './usage.js';
 
 type Phases = Readonly<Record<'fresh' | 'middle' | 'threeQuarters' | 'end' | 'idle', Sample>>;
+
+const memoryColumns = [
+  ['proportional', 'proportionalBytes'],
+  ['anonymous', 'anonymousBytes'],
+  ['heap used', 'heapUsedBytes'],
+  ['heap total', 'heapTotalBytes'],
+  ['external', 'externalBytes'],
+] as const;
 
 const mib = (bytes: number | undefined) => (bytes === undefined ? '' : (bytes / 2 ** 20).toFixed(1));
 const row = (name: string, cells: readonly string[]) =>
@@ -15,15 +25,14 @@ export class SteadyReport {
   }
 
   usage(when: string, usage: Sample, diskBytes: ReadonlyMap<string, number>): void {
-    const rows = [...usage].map(([name, { proportionalBytes, anonymousBytes, openFiles }]) =>
+    const rows = [...usage].map(([name, values]) =>
       row(name, [
-        mib(proportionalBytes),
-        mib(anonymousBytes),
-        openFiles.toFixed(0),
+        ...memoryColumns.map(([, key]) => mib(values[key])),
+        values.openFiles.toFixed(0),
         mib(diskBytes.get(name)),
       ]),
     );
-    const head = row('MiB', ['proportional', 'anonymous', 'open files', 'disk']);
+    const head = row('MiB', [...memoryColumns.map(([title]) => title), 'open files', 'disk']);
     this.#print({ when, usage, diskBytes }, [when, head, ...rows, '']);
   }
 
@@ -41,6 +50,16 @@ export class SteadyReport {
       row('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
       row('idle, above the new cluster', growthOf(fresh.get('all'), idle.get('all'))),
       `${about.machine}, commit ${about.commit}`,
+    ]);
+  }
+
+  heapGrowth(pair: SnapshotPair, growth: HeapGrowth): void {
+    const sizes = `${mib(growth.beforeBytes)} MiB live in the middle, ${mib(growth.afterBytes)} at the end`;
+    const kib = (bytes: number) => `+${Math.round(bytes / 1024)} KiB`.padStart(12);
+    this.#print({ ...pair, ...growth }, [
+      '',
+      `${pair.component}: ${sizes}${pair.hasRestarted ? ' (restarted in between)' : ''}`,
+      ...growth.retainers.map(({ name, growthBytes }) => `${kib(growthBytes)}  ${name}`),
     ]);
   }
 

@@ -11,6 +11,8 @@ import type { Client } from '@kubelab/client';
 import { type TestCluster, until } from '@kubelab/e2e';
 import { podTimes } from '../workloads/pod-times.js';
 
+export const roundMs = 9_000;
+
 const jobKind = knownKind('batch', 'v1', 'Job');
 const web = { namespace: 'default', name: 'web' };
 const logger = { namespace: 'default', name: 'logger' };

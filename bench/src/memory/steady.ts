@@ -1,12 +1,16 @@
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
+import { censusOf, heapGrowth } from './heap-census.js';
+import { HeapProbe } from './heap-probe.js';
+import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
-import { SteadyWork } from './steady-work.js';
+import { roundMs, SteadyWork } from './steady-work.js';
 import { diskBytes, meanOf, type Sample, usageSampler } from './usage.js';
 
-const roundMs = 9_000;
 /** Time for the garbage of the start to be collected. */
 const settleMs = 60_000;
 const idleMs = 300_000;
@@ -18,21 +22,45 @@ interface Options {
   readonly root: string;
   readonly seconds: number;
   readonly json: boolean;
+  readonly snapshotDirectory: string | undefined;
+}
+
+export async function benchSteadyWork(options: Options): Promise<void> {
+  const { root, seconds, json, snapshotDirectory } = options;
+  const report = new SteadyReport(json);
+  if (snapshotDirectory === undefined) return measureCluster(options, report);
+  const stopping = new AbortController();
+  const run = { root, seconds, directory: resolve(snapshotDirectory) };
+  // A failure of the second cluster must not cost the hours of measurements.
+  const snapshots = runSnapshotCluster(run, stopping.signal).catch((error: unknown) => {
+    process.stderr.write(`no heap snapshots: ${messageOf(error)}\n`);
+    process.exitCode = 1;
+    return [];
+  });
+  try {
+    await measureCluster(options, report);
+    const censusAt = (path: string) => censusOf(JSON.parse(readFileSync(path, 'utf8')));
+    for (const pair of await snapshots)
+      report.heapGrowth(pair, heapGrowth(censusAt(pair.middlePath), censusAt(pair.endPath)));
+  } finally {
+    stopping.abort();
+    await snapshots;
+  }
 }
 
 /** Measures the default cluster when it is new, under hours of small work, and after five idle minutes. */
-export async function benchSteadyWork({ root, seconds, json }: Options): Promise<void> {
+async function measureCluster({ root, seconds }: Options, report: SteadyReport): Promise<void> {
   const cluster = new BenchCluster(root);
   const { processes } = cluster;
-  const report = new SteadyReport(json);
+  const probe = new HeapProbe();
   const show = async (when: string, samples: readonly Sample[]) => {
     const usage = meanOf(samples);
     report.usage(when, usage, await diskBytes(processes.dataDirectory));
     return usage;
   };
   try {
-    await processes.up();
-    const sample = usageSampler(processes);
+    await probe.up(processes);
+    const sample = usageSampler(processes, probe);
     await sleep(settleMs);
     const fresh = await show('new', [await sample()]);
     const work = new SteadyWork(await cluster.connect(), processes);
@@ -44,6 +72,7 @@ export async function benchSteadyWork({ root, seconds, json }: Options): Promise
     report.summary({ fresh, ...phases, idle }, machine(root));
   } finally {
     await cluster.remove();
+    probe.remove();
   }
 }
 

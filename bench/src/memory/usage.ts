@@ -2,32 +2,55 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, type TestCluster } from '@kubelab/e2e';
 import { processMetrics } from '../workloads/process-metrics.js';
+import type { HeapProbe } from './heap-probe.js';
 
 export interface Usage {
   readonly proportionalBytes: number;
   readonly anonymousBytes: number;
+  readonly heapUsedBytes: number;
+  readonly heapTotalBytes: number;
+  /** Buffers, which are outside of the heap. */
+  readonly externalBytes: number;
   readonly openFiles: number;
 }
 
 /** By the name of the component. */
 export type Sample = ReadonlyMap<string, Usage>;
 
+type ClusterProcess = { readonly name: string; readonly pid: number | null };
+
+/** The components and the supervisor. */
+export async function processesOf(cluster: TestCluster): Promise<ClusterProcess[]> {
+  const pid = Number.parseInt(readFileSync(join(cluster.dataDirectory, 'supervisor.pid'), 'utf8'), 10);
+  return [...(await cluster.components()), { name: 'supervisor', pid }];
+}
+
 /** Returns a function that measures the supervisor and all components that run. */
-export function usageSampler(cluster: TestCluster): () => Promise<Sample> {
-  const supervisor = Number.parseInt(readFileSync(join(cluster.dataDirectory, 'supervisor.pid'), 'utf8'), 10);
-  let processes: readonly { readonly name: string; readonly pid: number | null }[] = [];
+export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Promise<Sample> {
+  let processes: readonly ClusterProcess[] = [];
   const runs = (pid: number | null): pid is number => existsSync(`/proc/${pid}/exe`);
   return async () => {
     // `kubelab status` costs more than all the rest, so it only runs when a process has changed.
     if (processes.length === 0 || !processes.every(({ pid }) => runs(pid)))
-      processes = [...(await cluster.components()), { name: 'supervisor', pid: supervisor }];
-    return new Map(processes.flatMap(({ name, pid }) => (runs(pid) ? [[name, usageOf(pid)] as const] : [])));
+      processes = await processesOf(cluster);
+    const sample = new Map<string, Usage>();
+    for (const { name, pid } of processes) {
+      if (runs(pid)) sample.set(name, usageOf(pid, await probe.usage(pid)));
+    }
+    return sample;
   };
 }
 
-function usageOf(pid: number): Usage {
+function usageOf(pid: number, { heapUsed, heapTotal, external }: NodeJS.MemoryUsage): Usage {
   const { proportionalBytes, anonymousBytes } = processMetrics(pid);
-  return { proportionalBytes, anonymousBytes, openFiles: readdirSync(`/proc/${pid}/fd`).length };
+  return {
+    proportionalBytes,
+    anonymousBytes,
+    heapUsedBytes: heapUsed,
+    heapTotalBytes: heapTotal,
+    externalBytes: external,
+    openFiles: readdirSync(`/proc/${pid}/fd`).length,
+  };
 }
 
 export function sumOf(usages: readonly Usage[], divisor = 1): Usage {
@@ -35,6 +58,9 @@ export function sumOf(usages: readonly Usage[], divisor = 1): Usage {
   return {
     proportionalBytes: sum('proportionalBytes'),
     anonymousBytes: sum('anonymousBytes'),
+    heapUsedBytes: sum('heapUsedBytes'),
+    heapTotalBytes: sum('heapTotalBytes'),
+    externalBytes: sum('externalBytes'),
     openFiles: sum('openFiles'),
   };
 }

@@ -6,16 +6,17 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, type WireContext } from '@kubelab/wire';
 import { type Address, createRealWorld, type TlsMaterial } from '@kubelab/world';
 
-const port = 26_443;
+const defaultPort = 26_443;
 const apiserverWirePorts = [11, 12];
 
 /** A cluster of processes with clients of the wire protocol. The caller ends it with remove(). */
 export class BenchCluster {
   readonly processes: TestCluster;
-  readonly url = `https://127.0.0.1:${port}`;
+  readonly url: string;
   #disconnect: () => Promise<void> = () => Promise.resolve();
 
-  constructor(root: string) {
+  constructor(root: string, port: number = defaultPort) {
+    this.url = `https://127.0.0.1:${port}`;
     this.processes = testCluster({ root, port, usesDefaultRuntime: true });
   }
 
@@ -50,6 +51,7 @@ export class BenchCluster {
   /** Connects as the administrator over the wire protocol, so that the results do not include kubectl. */
   async connect(): Promise<Client> {
     const { context, tls } = await this.wire('admin');
+    const { port } = this.processes;
     const addresses = apiserverWirePorts.map((offset) => ({ host: '127.0.0.1', port: port + offset }));
     const transport = connectApiserver(context, { addresses, tls });
     this.#disconnect = () => transport.close();

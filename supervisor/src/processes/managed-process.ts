@@ -2,7 +2,7 @@ import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { ChildProcess, ExitStatus, Timer, World } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ProcessState } from '../control/contract.js';
-import { environmentOf, memoryFlags } from './process-settings.js';
+import { benchmarkFlags, environmentOf, memoryFlags } from './process-settings.js';
 import { recordDataLoss, recordExit, recordRestart, restartDelayMs, steadyMs } from './restarts.js';
 
 /** Limit of the error output that is kept to explain why the process exited. */
@@ -130,7 +130,7 @@ export class ManagedProcess {
         // Saves 25 ms: otherwise Node.js loads all its built-in certificate authorities before the first
         // connection, although a component only uses the cluster's own.
         '--use-openssl-ca',
-        ...(env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== ''),
+        ...benchmarkFlags(env),
         // Tests plant a bug in the store (docs/tasks/consistency.md).
         ...(env.KUBELAB_PLANTED === undefined
           ? []

@@ -40,5 +40,12 @@ export function environmentOf(
   return others;
 }
 
+/** Arguments for Node.js with which benchmarks observe a process (bench/README.md). */
+export function benchmarkFlags(env: Readonly<Record<string, string>>): readonly string[] {
+  return (env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== '');
+}
+
 /** The arguments of a supervisor in the background, and of the process outside of a rootless cluster. */
-export const supervisorFlags: readonly string[] = ['--max-semi-space-size=1'];
+export function supervisorFlags(env: Readonly<Record<string, string>>): readonly string[] {
+  return ['--max-semi-space-size=1', ...benchmarkFlags(env)];
+}

@@ -44,7 +44,14 @@ export async function startInNamespaces(
     prepare: async (pid) => {
       removeGroup = await giveGroup(pid, { dataDirectory, isRoot: user.id === 0 });
     },
-    command: [host.node, ...supervisorFlags, host.cliEntry, '--data', dataDirectory, ...command],
+    command: [
+      host.node,
+      ...supervisorFlags(host.childEnv),
+      host.cliEntry,
+      '--data',
+      dataDirectory,
+      ...command,
+    ],
     env: { ...allocatorSettings, ...host.childEnv },
     workingDirectory: host.root,
     outputPath,

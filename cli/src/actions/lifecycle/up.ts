@@ -171,7 +171,7 @@ export async function upDetached(
   const child = await world.processes.spawn({
     command: host.node,
     args: [
-      ...supervisorFlags,
+      ...supervisorFlags(host.childEnv),
       host.cliEntry,
       'up',
       '--prepared',

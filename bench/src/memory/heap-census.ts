@@ -1,0 +1,111 @@
+/**
+ * Bytes by retainer. A retainer is named after the last class fields or closure variables on the shortest
+ * path from the root, such as `WatchCache.#window > EventWindow.#events`. Each object is counted once.
+ */
+type Census = ReadonlyMap<string, number>;
+
+/** V8's format: nodes and edges are flat tables, and each node owns the next `edge_count` edges. */
+export interface HeapSnapshot {
+  readonly snapshot: {
+    readonly meta: {
+      readonly node_fields: readonly string[];
+      readonly node_types: readonly [readonly string[]];
+      readonly edge_fields: readonly string[];
+      readonly edge_types: readonly [readonly string[]];
+    };
+  };
+  readonly nodes: readonly number[];
+  readonly edges: readonly number[];
+  readonly strings: readonly string[];
+}
+
+export interface HeapGrowth {
+  readonly beforeBytes: number;
+  readonly afterBytes: number;
+  /** The retainers that grew most, largest growth first. */
+  readonly retainers: readonly { readonly name: string; readonly growthBytes: number }[];
+}
+
+const retainersMax = 8;
+const growthBytesMin = 32 * 1024;
+const pathLengthMax = 3;
+/** The fields of these classes do not identify a place in the source code. */
+const genericClass = /^(\{|(global|Object|Array|Map|Set|Buffer|Uint8Array)$)/;
+
+export function heapGrowth(before: Census, after: Census): HeapGrowth {
+  const total = (census: Census) => [...census.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const retainers = [...after]
+    .map(([name, bytes]) => ({ name, growthBytes: bytes - (before.get(name) ?? 0) }))
+    .filter(({ growthBytes }) => growthBytes >= growthBytesMin)
+    .sort((a, b) => b.growthBytes - a.growthBytes);
+  return {
+    beforeBytes: total(before),
+    afterBytes: total(after),
+    retainers: retainers.slice(0, retainersMax),
+  };
+}
+
+export function censusOf(snapshot: HeapSnapshot): Census {
+  const graph = new HeapGraph(snapshot);
+  const census = new Map<string, number>();
+  // A breadth-first search: the loop also visits the entries that it adds.
+  const paths = new Map<number, readonly string[]>([[0, []]]);
+  for (const [node, path] of paths) {
+    const retainer = graph.typeOf(node) === 'code' ? '(compiled code)' : path.join(' > ') || '(runtime)';
+    census.set(retainer, (census.get(retainer) ?? 0) + graph.bytesOf(node));
+    graph.forEachEdge(node, (type, name, target) => {
+      if (type === 'weak' || paths.has(target)) return;
+      const step = type === 'context' ? name : type === 'property' && graph.fieldName(node, name);
+      paths.set(target, step && !path.includes(step) ? [...path, step].slice(-pathLengthMax) : path);
+    });
+  }
+  return census;
+}
+
+class HeapGraph {
+  readonly #data: HeapSnapshot;
+  readonly #nodeFields: readonly string[];
+  readonly #edgeWidth: number;
+  /** The position of each node's first edge, followed by the end of the table. */
+  readonly #firstEdges: number[] = [0];
+
+  constructor(data: HeapSnapshot) {
+    this.#data = data;
+    this.#nodeFields = data.snapshot.meta.node_fields;
+    this.#edgeWidth = data.snapshot.meta.edge_fields.length;
+    let position = 0;
+    for (let node = 0; node < data.nodes.length / this.#nodeFields.length; node += 1) {
+      position += this.#field(node, 'edge_count') * this.#edgeWidth;
+      this.#firstEdges.push(position);
+    }
+  }
+
+  typeOf(node: number): string {
+    return this.#data.snapshot.meta.node_types[0][this.#field(node, 'type')] ?? '';
+  }
+
+  bytesOf(node: number): number {
+    return this.#field(node, 'self_size');
+  }
+
+  /** Returns `Class.property`, or undefined if the node has no specific class. */
+  fieldName(node: number, property: string): string | undefined {
+    const className = this.#data.strings[this.#field(node, 'name')] ?? '';
+    const isInstance = this.typeOf(node) === 'object' && !genericClass.test(className);
+    return isInstance ? `${className}.${property}` : undefined;
+  }
+
+  /** `name` is only meaningful for properties and context variables. */
+  forEachEdge(node: number, visit: (type: string, name: string, target: number) => void): void {
+    const { edges, strings, snapshot } = this.#data;
+    const end = this.#firstEdges[node + 1] ?? 0;
+    for (let at = this.#firstEdges[node] ?? end; at < end; at += this.#edgeWidth) {
+      const type = snapshot.meta.edge_types[0][edges[at] ?? 0] ?? '';
+      visit(type, strings[edges[at + 1] ?? 0] ?? '', (edges[at + 2] ?? 0) / this.#nodeFields.length);
+    }
+  }
+
+  #field(node: number, name: string): number {
+    return this.#data.nodes[node * this.#nodeFields.length + this.#nodeFields.indexOf(name)] ?? 0;
+  }
+}

@@ -1,0 +1,49 @@
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestCluster, until } from '@kubelab/e2e';
+
+const reportTimeoutMs = 10_000;
+const snapshotTimeoutMs = 300_000;
+
+/**
+ * Reads the heaps of a cluster's processes, through a directory that it shares with heap-probe-main.ts. Each
+ * process writes its memory usage to `PID.json`, and replaces `PID.request` with `PID.heapsnapshot`. Scraping
+ * /metrics instead would add connections and an event loop monitor to the measured processes.
+ */
+export class HeapProbe {
+  readonly #directory = mkdtempSync(join(tmpdir(), 'kubelab-heap-'));
+
+  /** Starts the cluster with the probe in each process. */
+  async up(cluster: TestCluster): Promise<void> {
+    const url = new URL('./heap-probe-main.js', import.meta.url);
+    url.searchParams.set('directory', this.#directory);
+    const flags = process.env.KUBELAB_BENCH_NODE_FLAGS ?? '';
+    process.env.KUBELAB_BENCH_NODE_FLAGS = `${flags} --import=${url}`;
+    try {
+      await cluster.up();
+    } finally {
+      process.env.KUBELAB_BENCH_NODE_FLAGS = flags;
+    }
+  }
+
+  /** The values are up to two seconds old. Waits for the first report of a new process. */
+  usage(pid: number): Promise<NodeJS.MemoryUsage> {
+    const read = async () => JSON.parse(readFileSync(`${this.#directory}/${pid}.json`, 'utf8'));
+    return until(`process ${pid} has reported its heap`, read, { timeoutMs: reportTimeoutMs });
+  }
+
+  async writeSnapshot(pid: number, destination: string): Promise<void> {
+    const path = `${this.#directory}/${pid}`;
+    writeFileSync(`${path}.request`, '');
+    const isWritten = async () => !existsSync(`${path}.request`);
+    await until(`process ${pid} has written a heap snapshot`, isWritten, { timeoutMs: snapshotTimeoutMs });
+    copyFileSync(`${path}.heapsnapshot`, destination);
+    rmSync(`${path}.heapsnapshot`);
+  }
+
+  /** Call it after the cluster has stopped. */
+  remove(): void {
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,61 @@
+// The process of runSnapshotCluster(). It prints the snapshot pairs as JSON.
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '@kubelab/world/helpers';
+import { BenchCluster } from '../workloads/bench-cluster.js';
+import { HeapProbe } from './heap-probe.js';
+import type { SnapshotPair, SnapshotRun } from './snapshot-cluster.js';
+import { roundMs, SteadyWork } from './steady-work.js';
+import { processesOf } from './usage.js';
+
+const port = 27_443;
+const { root, seconds, directory }: SnapshotRun = JSON.parse(process.argv[2] ?? '');
+const roundsPerHalf = Math.ceil((seconds * 1000) / roundMs / 2);
+const cluster = new BenchCluster(root, port);
+const probe = new HeapProbe();
+
+const pathOf = (component: string, phase: string) => join(directory, `${component}.${phase}.heapsnapshot`);
+const warn = (what: string, error: unknown) =>
+  process.stderr.write(`${what} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
+
+async function runHalf(work: SteadyWork, firstRound: number): Promise<void> {
+  for (let round = firstRound; round < firstRound + roundsPerHalf; round += 1) {
+    await Promise.all([work.round(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
+  }
+}
+
+/** Returns the process IDs of the components that wrote a snapshot. Only one process pauses at a time. */
+async function writeSnapshots(phase: string): Promise<ReadonlyMap<string, number>> {
+  const pids = new Map<string, number>();
+  for (const { name, pid } of await processesOf(cluster.processes)) {
+    try {
+      if (pid === null) throw new Error('the component is not running');
+      await probe.writeSnapshot(pid, pathOf(name, phase));
+      pids.set(name, pid);
+    } catch (error) {
+      warn(`the snapshot of ${name}`, error);
+    }
+  }
+  return pids;
+}
+
+try {
+  await probe.up(cluster.processes);
+  const work = new SteadyWork(await cluster.connect(), cluster.processes);
+  await work.begin();
+  await runHalf(work, 1);
+  const middle = await writeSnapshots('middle');
+  await runHalf(work, 1 + roundsPerHalf);
+  const pairs: SnapshotPair[] = [...(await writeSnapshots('end'))]
+    .filter(([component]) => middle.has(component))
+    .map(([component, pid]) => ({
+      component,
+      middlePath: pathOf(component, 'middle'),
+      endPath: pathOf(component, 'end'),
+      hasRestarted: middle.get(component) !== pid,
+    }));
+  process.stdout.write(JSON.stringify(pairs));
+} finally {
+  await cluster.remove();
+  probe.remove();
+}

@@ -1,0 +1,45 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+
+/** A component's heap snapshots in the middle and at the end of the run. */
+export interface SnapshotPair {
+  readonly component: string;
+  readonly middlePath: string;
+  readonly endPath: string;
+  readonly hasRestarted: boolean;
+}
+
+export interface SnapshotRun {
+  readonly root: string;
+  readonly seconds: number;
+  /** An absolute path. */
+  readonly directory: string;
+}
+
+/**
+ * Runs the steady workload in a second cluster, and takes that cluster's heap snapshots. The measured cluster
+ * takes none: a snapshot collects the garbage, pauses the process, and leaves V8's table of object IDs in
+ * memory. The second cluster runs on a copy of Node.js, because sharing the executable's pages would lower
+ * the measured cluster's proportional memory.
+ */
+export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal): Promise<SnapshotPair[]> {
+  // Pods mount the parent of `bin`. They can see the checkout, but not every directory, such as /dev/shm.
+  const prefix = join(run.root, 'bench/dist/node-copy');
+  const node = join(prefix, 'bin/node');
+  mkdirSync(dirname(node), { recursive: true });
+  mkdirSync(run.directory, { recursive: true });
+  copyFileSync(process.execPath, node);
+  try {
+    const main = fileURLToPath(new URL('./snapshot-cluster-main.js', import.meta.url));
+    const child = spawn(node, [main, JSON.stringify(run)], { signal, stdio: ['ignore', 'pipe', 'inherit'] });
+    const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+    if (code !== 0) throw new Error(`the cluster for heap snapshots failed with exit code ${code}`);
+    return JSON.parse(output);
+  } finally {
+    rmSync(prefix, { recursive: true });
+  }
+}

@@ -1,0 +1,35 @@
+import t from 'tap';
+import { censusOf, type HeapSnapshot, heapGrowth } from '../src/memory/heap-census.js';
+
+const strings = ['', 'Cache', 'Map', '#entries', 'table'];
+
+/** The root has a Cache, whose field `#entries` is a Map. The root also has a weak edge to the Map's table. */
+function snapshotWith(tableBytes: number): HeapSnapshot {
+  const meta = {
+    node_fields: ['type', 'name', 'self_size', 'edge_count'],
+    node_types: [['hidden', 'object']],
+    edge_fields: ['type', 'name_or_index', 'to_node'],
+    edge_types: [['internal', 'property', 'weak']],
+  } as const;
+  const nodes = [
+    [0, 0, 0, 2],
+    [1, 1, 16, 1],
+    [1, 2, 32, 1],
+    [0, 0, tableBytes, 0],
+  ];
+  const edges = [
+    [2, 0, 12],
+    [0, 0, 4],
+    [1, 3, 8],
+    [0, 4, 12],
+  ];
+  return { snapshot: { meta }, nodes: nodes.flat(), edges: edges.flat(), strings };
+}
+
+t.test('growth is attributed to the field that retains it', async (t) => {
+  t.strictSame(heapGrowth(censusOf(snapshotWith(1_000)), censusOf(snapshotWith(101_000))), {
+    beforeBytes: 1_048,
+    afterBytes: 101_048,
+    retainers: [{ name: 'Cache.#entries', growthBytes: 100_000 }],
+  });
+});

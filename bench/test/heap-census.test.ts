@@ -3,7 +3,7 @@ import { censusOf, type HeapSnapshot, heapGrowth } from '../src/memory/heap-cens
 
 const strings = ['', 'Cache', 'Map', '#entries', 'table'];
 
-/** The root has a Cache, whose field `#entries` is a Map. The root also has a weak edge to the Map's table. */
+/** The root has a Cache, whose field `#entries` is a Map, and a weak edge to the Map's table. */
 function snapshotWith(tableBytes: number): HeapSnapshot {
   const meta = {
     node_fields: ['type', 'name', 'self_size', 'edge_count'],

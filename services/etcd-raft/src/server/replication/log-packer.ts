@@ -13,7 +13,7 @@ const blockBytesMax = 512 * 1024;
 const packedLogBytesMax = 64 * 2 ** 20;
 
 /**
- * Compresses applied entries while the load is light. Only a follower that has fallen behind reads them again.
+ * Compresses applied entries while the load is light. Only a lagging follower reads them again.
  * This also releases the buffers that the entries are views of: network messages, and whole WAL segments.
  */
 export class LogPacker {

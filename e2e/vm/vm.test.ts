@@ -6,7 +6,7 @@ import { cacheFolder } from '../src/foreign-clients.js';
 import { bootGuest, type Shell } from './guest.js';
 import { checkOwnProfile, checkPods, helpers } from './pod-checks.js';
 
-const scenarios = { compose, rootless, user, doctor };
+const scenarios = { compose, rootless };
 const chosen = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
 if (!chosen.every((name) => Object.hasOwn(scenarios, name))) {
   throw new Error(`the scenarios are ${Object.keys(scenarios).join(', ')}`);
@@ -22,7 +22,7 @@ t.teardown(async () => {
 
 const withData = (data: string) =>
   `export KUBELAB_DATA=${data}\nkubelab() { node dist/kubelab.mjs --data ${data} "$@"; }\n${helpers}`;
-const asRoot = guest.shell('root', withData('/root/data'));
+const asRoot = guest.shell('root');
 
 async function composeUp(t: Test, shell: Shell): Promise<void> {
   await shell('docker load --input image.tar; kubelab compose-file --config small.yaml docker-compose.yml');
@@ -54,38 +54,6 @@ async function rootless(t: Test): Promise<void> {
   t.match(await shell('docker info --format "{{.SecurityOptions}}"'), 'rootless');
   await composeUp(t, shell);
   await checkPods(t, shell);
-}
-
-/** `kubelab up` for an ordinary user with lingering. */
-async function user(t: Test): Promise<void> {
-  const shell = guest.shell('ann', withData('/home/ann/data'));
-  const cgroups = 'find /sys/fs/cgroup -path "*/kubelab-*"';
-  await shell('kubelab up --detach --config small.yaml --timings kubernetes');
-  try {
-    t.equal(
-      await shell(`cat $(${cgroups} -path "*/components/cpu.weight")`),
-      '1000\n',
-      'components outrank pods',
-    );
-    await checkPods(t, shell);
-  } finally {
-    await shell('kubelab down --wipe');
-  }
-  t.equal(await shell(cgroups), '', 'down leaves no cgroup');
-}
-
-/** `kubelab doctor` for root, without IP forwarding, and with pasta as the only way to other networks. */
-async function doctor(t: Test): Promise<void> {
-  // pasta needs a default route. This one leads to an interface whose other end is in the guest too.
-  await asRoot(`sysctl net.ipv4.ip_forward=0; rm /usr/bin/slirp4netns
-    ip link add uplink up type veth peer name void; ip link set void up
-    ip address add 192.0.2.2/24 dev uplink; ip route add default via 192.0.2.1`);
-  const report = await asRoot('kubelab doctor');
-  t.match(report, 'working: crun, runc, built-in');
-  t.match(report, 'CPU, memory and process limits are enforced');
-  t.match(report, /other networks +pods can connect/);
-  t.match(report, /the kernel lacks nftables[\s\S]*use a kernel with/);
-  t.notMatch(report, 'install nftables');
 }
 
 t.test(

@@ -123,14 +123,18 @@ export const serviceRows: readonly Row[] = [
         t.pass(`after ${await untilServed(cluster, `without machine-${node}`, recoveryMs)} ms`);
       } finally {
         await docker('network', 'connect', `--ip=${cluster.net}.${100 + node}`, cluster.network, container);
+        await cluster.untilReady();
       }
-      await cluster.untilReady();
       await untilServed(cluster, 'after the machine is back', waitTimeoutMs);
     },
   },
   {
     title: 'Services answer while the machine of the Ingress is dead',
     run: async (t, cluster) => {
+      t.teardown(async () => {
+        await kubectl(cluster, 'delete', 'services,ingresses', '--all');
+        await cluster.kubectl('delete', 'namespace', namespace, '--wait=false');
+      });
       const machine = `machine-${await ingressMachine(cluster)}`;
       await cluster.compose('kill', machine);
       try {
@@ -138,8 +142,6 @@ export const serviceRows: readonly Row[] = [
       } finally {
         await cluster.compose('start', machine);
         await cluster.untilReady();
-        await kubectl(cluster, 'delete', 'services,ingresses', '--all');
-        await cluster.kubectl('delete', 'namespace', namespace, '--wait=false');
       }
     },
   },

@@ -4,6 +4,7 @@ import { delimiter, join } from 'node:path';
 // The benchmarks use this file too, so it must not import tap, which stops a process after 30 s.
 
 const debianPackages = {
+  conntrack: 'conntrack',
   etcd: 'etcd-server',
   etcdctl: 'etcd-client',
   ip: 'iproute2',

@@ -3,6 +3,7 @@ import { TableWatch } from '@kubelab/component';
 import { filterChange, filterTable, NodeServices } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
+import { missingPrograms } from '@kubelab/world/needs';
 import t, { type Test } from 'tap';
 import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
 import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
@@ -228,17 +229,15 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     t.equal(await b.request(here), `${other} ${of(inB)}`);
   });
 
-  await t.test(
-    'a UDP client that keeps its port leaves a removed endpoint only if conntrack is installed',
-    async (t) => {
-      const same = { ...udp, localPort: 4_444 };
-      await apply([web], { web: [inA] });
-      t.equal(await b.request(here, same), `${inA} ${of(inB)}`);
-      await apply([web], { web: [inC] });
-      const isInstalled = await runScript(world, 'command -v conntrack || true');
-      t.equal(await b.request(here, same), `${isInstalled === '' ? inA : inC} ${of(inB)}`);
-    },
-  );
+  await t.test('a UDP client that keeps its port leaves a removed endpoint', async (t) => {
+    const skip = missingPrograms('conntrack');
+    if (skip !== undefined) return void t.pass(t.name, { skip });
+    const same = { ...udp, localPort: 4_444 };
+    await apply([web], { web: [inA] });
+    t.equal(await b.request(here, same), `${inA} ${of(inB)}`);
+    await apply([web], { web: [inC] });
+    t.equal(await b.request(here, same), `${inC} ${of(inB)}`);
+  });
 
   await t.test('loadBalancerSourceRanges and externalIPs', async (t) => {
     const balancer = service(

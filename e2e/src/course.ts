@@ -41,7 +41,7 @@ export async function tryExercises(
   t.same(invalid, []);
   t.ok(exercises.some(isChosen));
   for (const { name, topic } of exercises.filter(isChosen))
-    await t.test(name, { timeout: 180_000 }, (t) => tryExercise(t, type, name, topic === 'Pods' ? 15 : 2));
+    await t.test(name, (t) => tryExercise(t, type, name, topic === 'Pods' ? 15 : 2));
   await mustType(type, 'kubelab exercise end');
   t.notMatch(await mustType(type, 'kubectl get namespaces'), /exercise/);
 }

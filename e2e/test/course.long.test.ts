@@ -8,10 +8,8 @@ import { chapterFiles, courseText, mustType, type TypeLine, tryExercises } from 
 const run = await startRun();
 const type: TypeLine = (line) => shell(run, line);
 const must = (line: string) => mustType(type, line);
-const options = { timeout: 300_000 };
 
-// Each exercise has a limit of its own.
-t.test('each exercise needs its repair', { timeout: 450_000 }, (t) =>
+t.test('each exercise needs its repair', (t) =>
   tryExercises(t, type, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
 );
 
@@ -29,7 +27,7 @@ t.test('the chapters lead to every exercise', async (t) => {
 for (const file of ['first-steps.md', 'README.md', ...chapterFiles].filter((name) =>
   courseText(name).includes('```sh'),
 ))
-  t.test(`the commands of ${file} do what it says`, options, async (t) => {
+  t.test(`the commands of ${file} do what it says`, async (t) => {
     await readInTab(t, type, file);
     await must('sleep 4');
     t.match(

@@ -22,6 +22,7 @@ Runs all tests but the long ones, or those whose path has one of the words.
               tests of whole clusters, the long tests and the steps of CI that it leaves out
   --long      the long tests (*.long.test.ts) instead: browser, faults, older kubectls. A word with ".long"
               selects them too
+  --time=T    with --long, only the tests that run in "virtual" time, or only those in "real" time
   --list      print the files, and run nothing
   --isolate   run each file in its own process, with an unmodified tap; slower
   --jobs=N    processes at a time; by default one for each CPU, if there are 2 GiB of memory for each
@@ -32,6 +33,11 @@ Runs all tests but the long ones, or those whose path has one of the words.
 
 /** These compute for minutes on one thread. They run together: beside whole clusters they would starve. */
 const simulations = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
+/**
+ * These depend on no real timer, so CI runs them with the lowest priority. They must not set tap timeouts.
+ * page-server paces its simulation in real time.
+ */
+const virtualTime = /^(e2e\/test\/course|tab\/test\/(?!page-server).*|sim\/test\/(?!cluster).*)\.long/;
 /** A job may have two clusters, or a cluster and a browser. */
 const jobBytes = 2 * 1024 ** 3;
 
@@ -40,7 +46,10 @@ const advice = platformAdvice(process.platform, words.length > 0 || values.chang
 if (advice !== undefined && !values.list) fail(advice, 1);
 const changed = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
 const graph = new FileGraph(root, changed);
-const { tests, notes } = changed === undefined ? selectByWords() : selectByChange(changed);
+const { tests: candidates, notes } = changed === undefined ? selectByWords() : selectByChange(changed);
+const tests = candidates.filter(
+  (test) => values.time === undefined || virtualTime.test(test) === (values.time === 'virtual'),
+);
 if (values.list) for (const test of tests) console.log(test);
 const failed = values.list ? [] : await run(tests);
 for (const note of notes) console.log(`# ${note}`);
@@ -60,7 +69,7 @@ async function run(tests) {
     jobs: Number(values.jobs),
     again: Number(values.again),
     isolate: values.isolate,
-    limitSeconds: 480,
+    limitSeconds: values.time === 'virtual' ? 4_800 : 480,
     // End-to-end tests mostly wait for their cluster, so unit tests run beside them.
     waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
     groupOf: partOf,
@@ -144,6 +153,7 @@ function argumentsOrUsage() {
   const options = /** @type {const} */ ({
     jobs: { type: 'string', default: String(jobs) },
     again: { type: 'string', default: '0' },
+    time: { type: 'string' },
     changed: flag,
     long: flag,
     list: flag,
@@ -155,6 +165,8 @@ function argumentsOrUsage() {
     const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
     if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs takes a number from 1');
     if (!/^\d+$/.test(values.again)) throw new Error('--again takes a number');
+    if (values.time !== undefined && !(values.long && ['real', 'virtual'].includes(values.time)))
+      throw new Error('--time takes real or virtual, and needs --long');
     if (values.changed && positionals.length > 1) throw new Error('--changed takes one commit, and no words');
     if (!values.help) return { values, positionals };
     console.log(usage);
@@ -165,8 +177,8 @@ function argumentsOrUsage() {
 }
 
 /**
- * The tests of a package or service share a process, except those of the kubelet's runtime suite. A file gets
- * its own process if it has a comment like this:
+ * The tests of a package or service share a process, except for the kubelet's runtime suite and long tests
+ * in real time. A file gets its own process if it has a comment like this:
  *     // Own process: it measures memory.
  * @param {string} file
  */
@@ -175,7 +187,9 @@ function partOf(file) {
     /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
       file,
     ) ?? [];
-  if (part === undefined || isLong(file) || path.startsWith('runtime-suite/')) return undefined;
-  const source = readFileSync(join(root, part, 'test', `${path}.ts`), 'utf8');
+  if (part === undefined || path.startsWith('runtime-suite/')) return undefined;
+  const test = `${part}/test/${path}.ts`;
+  if (isLong(test) && !virtualTime.test(test)) return undefined;
+  const source = readFileSync(join(root, test), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : part;
 }

@@ -2,6 +2,7 @@
 // Runs one test file, or a group of files (group-main.mjs), in a new process group. A file that hangs fails
 // alone, and the processes that it started are stopped.
 import { spawn } from 'node:child_process';
+import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { root } from '../prepare.mjs';
@@ -23,8 +24,11 @@ const largeYoungHeap = '--max-semi-space-size=64';
 const outputCharactersMax = 50_000_000;
 /** group-main.mjs prints this after each file. */
 const endOfFile = /^# end of file (\{.*\})\n/m;
+/** With autogroups, Linux gives each new session the default priority, even under `nice` (sched(7)). */
+const inheritPriority =
+  getPriority() > 0 ? `{ echo ${getPriority()} >/proc/self/autogroup; } 2>/dev/null; ` : '';
 /** Shell arguments that run a command, and then write its CPU time to file descriptor 3. */
-const timed = ['-c', '"$@" 3>&-; code=$?; times >&3; exit "$code"', 'sh'];
+const timed = ['-c', `${inheritPriority}"$@" 3>&-; code=$?; times >&3; exit "$code"`, 'sh'];
 
 /**
  * With `live`, the file's output is also printed as it arrives.

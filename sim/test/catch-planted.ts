@@ -21,14 +21,6 @@ const caught: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
 };
 const triesMax = 60;
 
-/** Bugs that are caught within a second each; `npm test` plants them, and the long tests all others. */
-export const quicklyCaught: readonly StoreBug[] = [
-  'ackBeforeFsync',
-  'voteWithoutPersisting',
-  'applyTwiceAfterRestart',
-  'watchGapOnReconnect',
-];
-
 /** Other violations do not count, because a bug in the simulation itself could cause them. */
 export async function catchPlanted(t: Test, plantedBug: StoreBug): Promise<void> {
   const { seed: first, property } = caught[plantedBug];

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { isStoreBug, storeBugs } from '../src/planted/bugs.js';
-import { catchPlanted, quicklyCaught } from './catch-planted.js';
+import { catchPlanted } from './catch-planted.js';
 
 for (const bug of Object.keys(storeBugs).filter(isStoreBug))
-  if (!quicklyCaught.includes(bug)) t.test(`the planted bug ${bug} is caught`, (t) => catchPlanted(t, bug));
+  t.test(`the planted bug ${bug} is caught`, (t) => catchPlanted(t, bug));

@@ -1,6 +1,5 @@
 import t from 'tap';
 import { runSeed } from '../src/run.js';
-import { catchPlanted, quicklyCaught } from './catch-planted.js';
 
 t.test('the same seed gives the same hash, and another seed a different hash', async (t) => {
   const [first, again, other] = [
@@ -14,6 +13,3 @@ t.test('the same seed gives the same hash, and another seed a different hash', a
   t.equal(first.violation, undefined);
   t.ok(first.operations > 100, 'clients make progress between the faults');
 });
-
-// planted-store.long.test.ts plants the remaining bugs.
-for (const bug of quicklyCaught) t.test(`the planted bug ${bug} is caught`, (t) => catchPlanted(t, bug));

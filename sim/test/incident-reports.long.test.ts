@@ -111,9 +111,8 @@ function only(t: Test, incidents: readonly Incident[]): Incident {
   return incident;
 }
 
-t.setTimeout(seeds.length * 180_000);
 for (const seed of seeds)
-  await t.test(`seed ${seed}`, { timeout: 180_000 }, async (t) => {
+  await t.test(`seed ${seed}`, async (t) => {
     const scene = await IncidentScene.start(seed);
     const { cluster, simulation } = scene;
     t.same(await scene.incidents(), [], 'the start of a cluster and a rollout are not incidents');

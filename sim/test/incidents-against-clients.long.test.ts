@@ -1,0 +1,68 @@
+import type { Incident } from '@kubelab/history/incidents';
+import { timelineRows, waitedMs } from '@kubelab/history/timeline';
+import t from 'tap';
+import { disagreements } from '../src/incidents/checks.js';
+import { Trial } from '../src/incidents/trial.js';
+import type { HistoryBug } from '../src/planted/bugs.js';
+
+// A sample of `npm run sim -- --stories`.
+
+const trial = await Trial.start(1);
+
+await t.test('a lost quorum and the wait for manual action are reported, but not as timers', async (t) => {
+  const { truth, incidents } = await trial.play([
+    { action: 'kill', role: 'leader', gapMs: 0, lastsMs: 16_000 },
+    { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },
+  ]);
+  t.same(disagreements(truth, incidents), []);
+  const [first, second] = incidents;
+  t.ok(
+    (first?.recoveredMs ?? Number.NaN) - (first?.startMs ?? 0) < 1_000,
+    'the first incident keeps its recovery time',
+  );
+  t.match(second, {
+    effect: {
+      failure: /so etcd lost its quorum\.$/,
+      noticed: /^API reads and writes stalled for 1\d\.\d s/,
+    },
+    notes: [/no quorum for 13\.0 s/, /wait 13\.0 s for etcd-raft-\d to be brought back/],
+    overlapping: [{ id: first?.id }],
+  });
+  const waited = (incident: Incident) =>
+    waitedMs(timelineRows(incident, { all: true }), incident.recoveredMs ?? 0);
+  t.ok(incidents.every((incident) => waited(incident) < 2_500));
+});
+
+await t.test('the incidents of a dead node and a paused leader agree with the clients', async (t) => {
+  const { truth, incidents } = await trial.play([
+    { action: 'kill', role: 'node', gapMs: 0, lastsMs: 16_000 },
+    { action: 'pause', role: 'leader', gapMs: 7_000, lastsMs: 5_000 },
+  ]);
+  t.same(disagreements(truth, incidents), []);
+  t.match(incidents, [
+    {
+      effect: {
+        noticed:
+          /^Service web was down for 1\d\.\d s: it had no working pod, at least 1\d\d connections failed\./,
+      },
+    },
+    {
+      effect: {
+        failure: /The etcd leader/,
+        noticed: /stalled for .* Service \w+: .*; connections succeeded/,
+      },
+    },
+  ]);
+  const noticedBy: readonly (readonly [HistoryBug, RegExp])[] = [
+    ['recoveryAtRepair', /^workedAgain/m],
+    ['outageBeginsLate', /^toldWrites/m],
+    ['majorityOfAll', /^trueSteps/m],
+    ['periodsForConnections', /^toldConnections/m],
+    ['failuresAsSuccesses', /^noFalseHealth/m],
+    ['faultsShareStory', /^oneStory/m],
+  ];
+  await trial.scene.pass(10);
+  t.same(disagreements(truth, await trial.retold(incidents, undefined)), [], 'a restart changes no incident');
+  for (const [bug, check] of noticedBy)
+    t.match(disagreements(truth, await trial.retold(incidents, bug)).join('\n'), check, `${bug} is noticed`);
+});

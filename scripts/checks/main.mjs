@@ -23,7 +23,7 @@ const steps = [
   },
 ];
 
-// npm cannot install shellcheck. CI has a step of its own for it, which fails without it.
+// npm cannot install shellcheck. CI fails without it.
 if (spawnSync('shellcheck', ['--version']).status === 0)
   steps.push({
     name: 'shell scripts',

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -55,9 +55,41 @@ export interface TestCluster {
   remove(): Promise<void>;
 }
 
+/** Fields of the file for `kubelab up --config`. */
+interface ClusterConfig {
+  readonly members: number;
+  readonly apiservers: number;
+  readonly schedulers: number;
+  readonly controllerManagers: number;
+  readonly without?: readonly string[];
+}
+
+/** For tests that need no failover. Each process costs CPU time, both to start and while it is idle. */
+export const unreplicated: ClusterConfig = {
+  members: 1,
+  apiservers: 1,
+  schedulers: 1,
+  controllerManagers: 1,
+};
+
+/** Only the components that run pods and Services. */
+export const minimal: ClusterConfig = {
+  ...unreplicated,
+  without: ['cloud-controller-manager', 'dns', 'chaos', 'history', 'dashboard'],
+};
+
+/** Writes `config` to a file in `directory`, and returns the flags with which `kubelab up` reads it. */
+export function configFlags(directory: string, config: ClusterConfig): string[] {
+  const file = join(directory, 'test-config.json');
+  writeFileSync(file, JSON.stringify(config));
+  return ['--config', file];
+}
+
 interface TestClusterOptions {
   readonly port: number;
   readonly nodes?: number;
+  /** Default: all components, with their usual replicas. */
+  readonly config?: ClusterConfig;
   /** Leaves the choice of the runtime to `kubelab up`. */
   readonly usesDefaultRuntime?: boolean;
   /** Another checkout, whose programs run instead. */
@@ -115,6 +147,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       const args = ['up', '--detach', '--port', String(options.port), '--nodes', String(options.nodes ?? 2)];
       // Tests must not resolve names outside of the cluster.
       args.push('--dns-upstream', 'none');
+      if (options.config !== undefined) args.push(...configFlags(dataDirectory, options.config));
       withoutDockerHub(dataDirectory);
       if (!options.usesDefaultRuntime && !flags.includes('--runtime')) args.push('--runtime', 'process');
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.

@@ -1,6 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { configFlags, unreplicated } from '../src/cluster.js';
 import { createKubectl } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { checkoutFolder, suppliesFolder } from './paths.js';
@@ -45,7 +46,9 @@ export class Session {
 
   /** Returns the notes that `up` prints about this system. */
   async up(): Promise<string> {
-    const output = await this.kubelab('up', '--detach', ...this.system.flags);
+    // Replicas do not depend on the system, so only one system starts the default cluster.
+    const config = this.system.hasApplications ? [] : configFlags(homedir(), unreplicated);
+    const output = await this.kubelab('up', '--detach', ...config, ...this.system.flags);
     return (output.match(/^(note|warning):.*$/gm) ?? []).join('\n');
   }
 

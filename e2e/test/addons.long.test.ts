@@ -2,23 +2,20 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { addonImages } from '../src/addon-images.js';
-import { root, testCluster } from '../src/cluster.js';
+import { root, testCluster, unreplicated } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 
 /** Add-ons as real pods, with conda-forge's Prometheus and Traefik under the names of the official images. */
-const cluster = testCluster({ port: 27_843, nodes: 1 });
+// Prometheus scrapes one apiserver (docs/tasks/addons.md). With two, the scraped one might have no watchers.
+const cluster = testCluster({ port: 27_843, nodes: 1, config: unreplicated });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
 const group = 'gateway.networking.k8s.io';
 
 t.before(async () => {
   const images = await addonImages();
-  // Prometheus scrapes one apiserver (docs/tasks/addons.md). With two, the scraped one might have no
-  // watchers.
-  const config = join(cluster.dataDirectory, 'single.json');
-  writeFileSync(config, JSON.stringify({ members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 }));
-  await cluster.up('--runtime', 'namespace', '--config', config);
+  await cluster.up('--runtime', 'namespace');
   await cluster.kubelab('image', 'load', images);
 });
 t.teardown(() => cluster.remove());

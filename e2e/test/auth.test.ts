@@ -3,7 +3,7 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { testCluster, unreplicated } from '../src/cluster.js';
 import { type HttpResponse, responseTo } from '../src/http.js';
 import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
  * Authentication and authorization in a cluster of processes, for users and pods:
  * certificates, tokens and roles.
  */
-const cluster = testCluster({ port: 17_640, nodes: 1 });
+const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicated });
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-auth-'));
 const waitTimeoutMs = 60_000;
 const newest = cluster.kubectl();

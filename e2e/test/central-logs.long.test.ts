@@ -10,7 +10,7 @@ import { createLinks, dialWire, noBytes, type WireClient } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { testCluster, unreplicated } from '../src/cluster.js';
 import { credentialsOf, sendRequest } from '../src/direct.js';
 import { until } from '../src/run.js';
 
@@ -29,7 +29,7 @@ t.teardown(() => void receiver.close());
 process.env.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT = `http://127.0.0.1:${listeningPort(receiver)}/logs`;
 process.env.OTEL_EXPORTER_OTLP_LOGS_HEADERS = 'key=open';
 
-const cluster = testCluster({ port, nodes: 1 });
+const cluster = testCluster({ port, nodes: 1, config: unreplicated });
 t.setTimeout(600_000);
 t.teardown(() => cluster.remove());
 await cluster.up();

@@ -23,14 +23,18 @@ import {
   Watch,
 } from '@kubernetes/client-node';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { testCluster, unreplicated } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { sleep, until } from '../src/run.js';
 
 /**
  * Tests the API with Kubernetes' official JavaScript client, which shares no code with kubectl or kubelab.
  */
-const cluster = testCluster({ port: 19_243, nodes: 1 });
+const cluster = testCluster({
+  port: 19_243,
+  nodes: 1,
+  config: { ...unreplicated, apiservers: 2, without: ['cloud-controller-manager', 'dashboard'] },
+});
 const config = new KubeConfig();
 const namespace = 'default';
 const waitTimeoutMs = 60_000;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { minimal, testCluster } from '../src/cluster.js';
 import { createEtcdctl, type Etcdctl, pkiFiles, startMember } from '../src/etcd.js';
 import { run, runInBackground, until } from '../src/run.js';
 
@@ -11,7 +11,7 @@ skipFileIf(missingPrograms('etcdctl'));
  * Runs Debian's unmodified etcdctl (etcd-client, 3.4) against the members of a cluster. The expected output
  * is what it prints for etcd 3.4. etcdctl-snapshot.long.test.ts tests snapshots, the quota and `check perf`.
  */
-const cluster = testCluster({ port: 13_443, nodes: 1 });
+const cluster = testCluster({ port: 13_443, nodes: 1, config: { ...minimal, members: 3 } });
 let etcdctl: Etcdctl = createEtcdctl({});
 
 const json = async (...args: readonly string[]) => JSON.parse(await etcdctl(...args, '-w', 'json'));

@@ -5,7 +5,7 @@ import { missingForNamespaces } from '@kubelab/kubelet';
 import { MockRegistry } from '@kubelab/registry/mock';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { minimal, testCluster } from '../src/cluster.js';
 import { layerOfPrograms } from '../src/machine-images.js';
 import { until } from '../src/run.js';
 
@@ -13,7 +13,7 @@ import { until } from '../src/run.js';
  * Images of a registry in a cluster of real containers. The registry stands in for
  * Docker Hub, as a mirror on loopback.
  */
-const cluster = testCluster({ port: 20_443, nodes: 2 });
+const cluster = testCluster({ port: 20_443, nodes: 2, config: minimal });
 
 const deployment = (name: string, image: string) => `
 apiVersion: apps/v1

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { minimal, testCluster } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 
@@ -10,8 +10,8 @@ import { until } from '../src/run.js';
  * A cluster must end when the process that started it is killed, for example a test, a script or an editor.
  */
 const port = 16_643;
-const first = testCluster({ port, nodes: 1 });
-const second = testCluster({ port, nodes: 1 });
+const first = testCluster({ port, nodes: 1, config: minimal });
+const second = testCluster({ port, nodes: 1, config: minimal });
 t.teardown(async () => {
   await first.remove();
   await second.remove();

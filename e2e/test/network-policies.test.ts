@@ -1,5 +1,5 @@
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { testCluster, unreplicated } from '../src/cluster.js';
 import { echoWithoutNodePort, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
@@ -8,7 +8,11 @@ import { until } from '../src/run.js';
  * Policies in the process runtime.
  * services/kubelet/test/runtime-suite/namespace-policies.test.ts tests packets.
  */
-const cluster = testCluster({ port: 16_843, nodes: 1 });
+const cluster = testCluster({
+  port: 16_843,
+  nodes: 1,
+  config: { ...unreplicated, without: ['cloud-controller-manager', 'dashboard'] },
+});
 
 t.teardown(() => cluster.remove());
 

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { missingFor } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { testCluster, unreplicated } from '../src/cluster.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import {
   missingForRealNode,
@@ -45,7 +45,7 @@ const renewal = `
   metadata: {name: renewal}
   spec: {request: $request, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth]}
 END`;
-const cluster = testCluster({ port: 12_443, nodes: 1 });
+const cluster = testCluster({ port: 12_443, nodes: 1, config: unreplicated });
 const kubectl = cluster.kubectl(join(programs[0], 'kubectl'));
 const inPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
 const field = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { testCluster } from '../src/cluster.js';
+import { testCluster, unreplicated } from '../src/cluster.js';
 import { kubeJson } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
@@ -9,7 +9,11 @@ import { until } from '../src/run.js';
  * The scheduler with real apiservers and kubelets: why pods are pending, what unblocks
  * them, and the events about it.
  */
-const cluster = testCluster({ port: 18_443, nodes: 2 });
+const cluster = testCluster({
+  port: 18_443,
+  nodes: 2,
+  config: { ...unreplicated, schedulers: 2, without: ['cloud-controller-manager', 'dashboard'] },
+});
 const waitOptions = { timeoutMs: 60_000 };
 
 t.teardown(() => cluster.remove());

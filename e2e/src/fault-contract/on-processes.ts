@@ -1,9 +1,7 @@
 // Runs the contract on a cluster of `kubelab up`.
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
-import { testCluster } from '../cluster.js';
+import { testCluster, unreplicated } from '../cluster.js';
 import { checkAmounts, checkRow, startServer } from './on-cluster.js';
 import { type ContractRow, contract, hitsNode } from './table.js';
 
@@ -19,18 +17,10 @@ export async function startCluster(
   t: Test,
   { port, nodes, proxyMode }: ClusterChoice & { readonly nodes: number },
 ) {
-  const processes = testCluster({ port, nodes });
+  const config = { ...unreplicated, without: ['cloud-controller-manager'] };
+  const processes = testCluster({ port, nodes, config });
   t.teardown(() => processes.remove());
-  const config = join(processes.dataDirectory, 'small.json');
-  const shape = {
-    members: 1,
-    apiservers: 1,
-    schedulers: 1,
-    controllerManagers: 1,
-    without: ['cloud-controller-manager'],
-  };
-  writeFileSync(config, JSON.stringify({ apiVersion: 'kubelab.dev/v1', kind: 'Cluster', ...shape }));
-  const up = () => processes.up('--runtime', 'namespace', '--proxy-mode', proxyMode, '--config', config);
+  const up = () => processes.up('--runtime', 'namespace', '--proxy-mode', proxyMode);
   await up();
   return { ...processes, up, kubectl: processes.kubectl() };
 }

@@ -1,44 +1,20 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
 import { type HttpResponse, responseTo } from '../src/http.js';
-import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 /**
  * Authentication and authorization in a cluster of processes, for users and pods:
- * certificates, tokens and roles.
+ * certificates, tokens and roles. kubectls.test.ts has the commands that need a stock kubectl.
  */
 const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicated });
-const folder = mkdtempSync(join(tmpdir(), 'kubelab-auth-'));
 const waitTimeoutMs = 60_000;
 const newest = cluster.kubectl();
 
-t.teardown(async () => {
-  await cluster.remove();
-  rmSync(folder, { recursive: true, force: true });
-});
-
-/** kubectl that authenticates with this token. */
-function withToken(token: string): Kubectl {
-  const kubeconfig = join(folder, 'token.kubeconfig');
-  const insecure = 'insecure-skip-tls-verify: true';
-  writeFileSync(
-    kubeconfig,
-    `apiVersion: v1
-kind: Config
-clusters: [{ name: c, cluster: { server: "https://127.0.0.1:${cluster.port}", ${insecure} } }]
-users: [{ name: u, user: { token: "${token}" } }]
-contexts: [{ name: x, context: { cluster: c, user: u } }]
-current-context: x
-`,
-    { mode: 0o600 },
-  );
-  return createKubectl(newest.path, { kubeconfig, cacheDirectory: join(folder, 'cache') });
-}
+t.teardown(() => cluster.remove());
 
 function listPodsWith(token: string): Promise<HttpResponse> {
   const url = `https://127.0.0.1:${cluster.port}/api/v1/pods`;
@@ -88,45 +64,10 @@ get({ host, port, path, ca: read('ca.crt'), headers }, (answer) => {
 });
 `;
 
-/** A role and a binding that `kubectl auth reconcile` merges into the existing ones. */
-const wider = `
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: { name: part }
-rules: [{ apiGroups: [""], resources: [pods], verbs: [list] }]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: { name: whole }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: whole }
-subjects: [{ kind: User, name: bob, apiGroup: rbac.authorization.k8s.io }]
-`;
-
 t.test('the cluster starts', async (t) => {
   await cluster.up();
   await cluster.untilReady();
   await newest('create', 'serviceaccount', 'robot');
-
-  t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
-    const skip = missingKubectl();
-    if (skip !== undefined) return void t.pass(t.name, { skip });
-    const robot = withToken((await newest('create', 'token', 'robot')).trim());
-    const me = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
-    t.equal(me, 'system:serviceaccount:default:robot');
-    const refused = await robot.result(['get', 'configmaps']);
-    t.match(
-      refused.stderr,
-      'configmaps is forbidden: User "system:serviceaccount:default:robot" cannot list resource "configmaps" in API group "" ' +
-        'in the namespace "default"',
-    );
-    const short = await newest.result(['create', 'token', 'robot', '--duration', '5m']);
-    t.match(short.stderr, /may not specify a duration less than 10 minutes/);
-    await newest('create', 'serviceaccount', 'passing');
-    const passing = withToken((await newest('create', 'token', 'passing')).trim());
-    await newest('delete', 'serviceaccount', 'passing');
-    const gone = await passing.result(['get', 'pods']);
-    t.match(gone.stderr, /You must be logged in to the server/);
-  });
 
   t.test('a program in a pod can call the API with its mounted token', async () => {
     await newest('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
@@ -181,41 +122,6 @@ stringData:
     const onlyOne = async () => !(await names()).includes('aaaaaa');
     await until('the expired token is deleted', onlyOne, { timeoutMs: waitTimeoutMs });
     t.match(await names(), 'bootstrap-token-bbbbbb');
-  });
-
-  t.test('all versions of kubectl create, bind, check and reconcile roles', async (t) => {
-    const skip = missingKubectl();
-    if (skip !== undefined) return void t.pass(t.name, { skip });
-    for (const path of kubectlsToTest()) {
-      const kubectl = cluster.kubectl(path);
-      const title = path.split('/').at(-1) ?? path;
-      await kubectl('create', 'clusterrole', 'part', '--verb=get', '--non-resource-url=/metrics');
-      await kubectl('create', 'clusterrole', 'whole', '--aggregation-rule=acme.com/whole=true');
-      await kubectl('create', 'clusterrolebinding', 'whole', '--clusterrole=whole', '--group=devs');
-      await kubectl('label', 'clusterrole', 'part', 'acme.com/whole=true');
-      const can = async (...args: readonly string[]) =>
-        (await kubectl.result(['auth', 'can-i', ...args])).stdout.trim();
-      const dev = ['--as', 'ann', '--as-group', 'devs'];
-      await until('the role is aggregated', async () => (await can('get', '/metrics', ...dev)) === 'yes', {
-        timeoutMs: waitTimeoutMs,
-      });
-      t.equal(await can('get', '/metrics', '--as', 'ann'), 'no', title);
-      const node = ['--as', 'system:node:node-1', '--as-group', 'system:nodes'];
-      t.equal(
-        await can('get', 'secrets/x', ...node),
-        "no - no relationship found between node 'node-1' and this object",
-        title,
-      );
-      t.equal(await can('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
-      t.match(await can('--list', ...dev), /\[\/metrics\] +\[\] +\[get\]/, title);
-      const reconciled = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
-      t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
-      const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');
-      t.equal(verbs, 'get list', `${title}: reconcile keeps the existing verbs`);
-      const names = ['get', 'clusterrolebinding', 'whole', '-o', 'jsonpath={.subjects[*].name}'];
-      t.equal(await kubectl(...names), 'devs bob', title);
-      await kubectl('delete', 'clusterrole/part', 'clusterrole/whole', 'clusterrolebinding/whole');
-    }
   });
 
   t.test('every component had the necessary permissions, and no log contains a token', async (t) => {

@@ -1,13 +1,15 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { echoWithoutNodePort, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { kubectlsToTest, missingKubectl } from '../src/kubectl.js';
+import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
 skipFileIf(missingKubectl());
 
-/** The example of README with unmodified kubectls. */
+/** The README's example, tokens and roles with unmodified kubectls. */
 const cluster = embeddedCluster({ nodes: 2 });
 t.before(() => cluster.up());
 t.teardown(() => cluster.remove());
@@ -48,5 +50,94 @@ t.test('kubectl manages the example from start to end', async (t) => {
         timeoutMs: waitTimeoutMs,
       });
     });
+  }
+});
+
+/** kubectl that authenticates with this token. */
+function withToken(token: string): Kubectl {
+  const kubeconfig = join(cluster.directory, 'token.kubeconfig');
+  const insecure = 'insecure-skip-tls-verify: true';
+  writeFileSync(
+    kubeconfig,
+    `apiVersion: v1
+kind: Config
+clusters: [{ name: c, cluster: { server: "https://127.0.0.1:${cluster.port}", ${insecure} } }]
+users: [{ name: u, user: { token: "${token}" } }]
+contexts: [{ name: x, context: { cluster: c, user: u } }]
+current-context: x
+`,
+    { mode: 0o600 },
+  );
+  return createKubectl(cluster.kubectl().path, {
+    kubeconfig,
+    cacheDirectory: join(cluster.directory, 'cache'),
+  });
+}
+
+t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
+  const newest = cluster.kubectl();
+  await newest('create', 'serviceaccount', 'robot');
+  const robot = withToken((await newest('create', 'token', 'robot')).trim());
+  const me = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
+  t.equal(me, 'system:serviceaccount:default:robot');
+  const refused = await robot.result(['get', 'configmaps']);
+  t.match(
+    refused.stderr,
+    'configmaps is forbidden: User "system:serviceaccount:default:robot" cannot list resource "configmaps" in API group "" ' +
+      'in the namespace "default"',
+  );
+  const short = await newest.result(['create', 'token', 'robot', '--duration', '5m']);
+  t.match(short.stderr, /may not specify a duration less than 10 minutes/);
+  await newest('create', 'serviceaccount', 'passing');
+  const passing = withToken((await newest('create', 'token', 'passing')).trim());
+  await newest('delete', 'serviceaccount', 'passing');
+  const gone = await passing.result(['get', 'pods']);
+  t.match(gone.stderr, /You must be logged in to the server/);
+});
+
+/** A role and a binding that `kubectl auth reconcile` merges into the existing ones. */
+const wider = `
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: part }
+rules: [{ apiGroups: [""], resources: [pods], verbs: [list] }]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: whole }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: whole }
+subjects: [{ kind: User, name: bob, apiGroup: rbac.authorization.k8s.io }]
+`;
+
+t.test('all versions of kubectl create, bind, check and reconcile roles', async (t) => {
+  for (const path of kubectlsToTest()) {
+    const kubectl = cluster.kubectl(path);
+    const title = path.split('/').at(-1) ?? path;
+    await kubectl('create', 'clusterrole', 'part', '--verb=get', '--non-resource-url=/metrics');
+    await kubectl('create', 'clusterrole', 'whole', '--aggregation-rule=acme.com/whole=true');
+    await kubectl('create', 'clusterrolebinding', 'whole', '--clusterrole=whole', '--group=devs');
+    await kubectl('label', 'clusterrole', 'part', 'acme.com/whole=true');
+    const can = async (...args: readonly string[]) =>
+      (await kubectl.result(['auth', 'can-i', ...args])).stdout.trim();
+    const dev = ['--as', 'ann', '--as-group', 'devs'];
+    await until('the role is aggregated', async () => (await can('get', '/metrics', ...dev)) === 'yes', {
+      timeoutMs: waitTimeoutMs,
+    });
+    t.equal(await can('get', '/metrics', '--as', 'ann'), 'no', title);
+    const node = ['--as', 'system:node:node-1', '--as-group', 'system:nodes'];
+    t.equal(
+      await can('get', 'secrets/x', ...node),
+      "no - no relationship found between node 'node-1' and this object",
+      title,
+    );
+    t.equal(await can('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
+    t.match(await can('--list', ...dev), /\[\/metrics\] +\[\] +\[get\]/, title);
+    const reconciled = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
+    t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
+    const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');
+    t.equal(verbs, 'get list', `${title}: reconcile keeps the existing verbs`);
+    const names = ['get', 'clusterrolebinding', 'whole', '-o', 'jsonpath={.subjects[*].name}'];
+    t.equal(await kubectl(...names), 'devs bob', title);
+    await kubectl('delete', 'clusterrole/part', 'clusterrole/whole', 'clusterrolebinding/whole');
   }
 });

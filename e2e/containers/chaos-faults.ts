@@ -30,9 +30,8 @@ const faults: readonly {
   { args: ['pod', 'default/app=echo', '--count', '1'], text: /echo/, lasts: false },
 ];
 
-/** These work in containers as they do in processes, and `asObjects` injects them too. */
-const repeated = isBrief ? ['partition', 'link', 'disk', 'clock'] : [];
-const chosen = faults.filter(({ args: [kind = ''] }) => !repeated.includes(kind));
+/** `asObjects` injects every kind too, and the tour kills, pauses and partitions by command. */
+const chosen = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
 const byCommand = chosen.map(
   ({ args, text, lasts }): Row => ({

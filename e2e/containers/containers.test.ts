@@ -239,6 +239,8 @@ t.test('a second cluster of another size runs alongside it, with docker-compose 
 
   await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, second));
 
+  // The first cluster has lost and restarted a machine in four tests.
+  if (isBrief) return;
   await t.test('one command kills a node, and one brings it back', async (t) => {
     const untilNode = (state: string) =>
       until(

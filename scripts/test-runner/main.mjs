@@ -35,9 +35,9 @@ Runs all tests but the long ones, or those whose path has one of the words.
 const simulations = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /**
  * These depend on no real timer, so CI runs them with the lowest priority. They must not set tap timeouts.
- * page-server paces its simulation in real time.
+ * page-server paces its simulation in real time, and only `.ci/run --all` runs sim's cluster test.
  */
-const virtualTime = /^(e2e\/test\/course|tab\/test\/(?!page-server).*|sim\/test\/(?!cluster).*)\.long/;
+const virtualTime = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
 /** A job may have two clusters, or a cluster and a browser. */
 const jobBytes = 2 * 1024 ** 3;
 

@@ -8,8 +8,6 @@ import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/track
 import { at, components, step } from './evidence.js';
 import { drawSchedule, lastingFailures, recordedSchedule, type Schedule } from './failure-schedule.js';
 
-t.setTimeout(300_000);
-
 const seeds = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
 
 const jsonOf = (incidents: readonly Explained[]): string[] =>

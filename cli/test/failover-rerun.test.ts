@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { IncidentState } from '@kubelab/history/incidents';
 import { ImageStore } from '@kubelab/registry';
 import t from 'tap';
 import { ImagePreparation } from '../src/features/failover/install/image-preparation.adapter.js';
 import { ClusterCache } from '../src/features/failover/run/cluster-cache.js';
 import { settledIncidents } from '../src/features/failover/run/history.js';
+import { cacheSettings } from '../src/features/images/image-cache.adapter.js';
 import { selfTestRecordOf } from '../src/features/machine/containers.js';
 import { fingerprint } from '../src/features/machine/fingerprint.adapter.js';
 import { keepOutcomes, readOutcomes } from '../src/features/machine/self-test-cache.js';
@@ -38,6 +39,18 @@ t.test('a new cluster inherits successful self-tests, and also starts without a 
   t.strictSame([await run(), warnings], [[], []]);
   t.strictSame(await run(`${parent}/file/unwritable`), []);
   t.match(warnings.join(), /^warning: image cache: .*set KUBELAB_IMAGE_CACHE/);
+});
+
+t.test("root creates no cache in another user's directory when sudo keeps the environment", async (t) => {
+  const host = hostWith(t, { file: '' });
+  const HOME = host.resolvePath('.');
+  const user = process.getuid?.() || 1000;
+  chownSync(HOME, user, -1);
+  const directoryFor = (uid: number, XDG_CACHE_HOME: string): string | undefined =>
+    cacheSettings({ ...host, uid, env: { HOME, XDG_CACHE_HOME } })?.directory;
+  for (const path of ['', HOME, `${HOME}/new/cache`]) t.equal(directoryFor(0, path), undefined);
+  t.equal(directoryFor(user, HOME), `${HOME}/kubelab/images`);
+  t.equal(directoryFor(user, '/missing/cache'), '/missing/cache/kubelab/images');
 });
 
 t.test('archives are loaded before the cluster exists', async (t) => {

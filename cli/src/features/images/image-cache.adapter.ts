@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import { parseQuantity, quantityValue } from '@kubelab/api';
 import { type CacheSettings, defaultCacheBytesMax, type OpenCache, openCache } from '@kubelab/registry';
 import { removeImageFiles } from '@kubelab/supervisor/rootless';
@@ -24,9 +24,15 @@ export function openImageCache(host: CommandHost, settings: CacheSettings): Prom
 }
 
 function defaultDirectory({ env: { XDG_CACHE_HOME = '', HOME = '' }, uid }: Host): string | undefined {
-  if (isAbsolute(XDG_CACHE_HOME)) return join(XDG_CACHE_HOME, 'kubelab/images');
-  // sudo may keep HOME. A cache of root in that folder would lock its user out.
+  // sudo may keep both variables. A cache of root in another user's folder would lock that user out.
+  if (isAbsolute(XDG_CACHE_HOME) && (uid !== 0 || nearestOwnerOf(XDG_CACHE_HOME) === 0))
+    return join(XDG_CACHE_HOME, 'kubelab/images');
   return isAbsolute(HOME) && ownerOf(HOME) === uid ? join(HOME, '.cache/kubelab/images') : undefined;
+}
+
+/** Returns the owner of the path, or of its closest existing parent. */
+function nearestOwnerOf(path: string): number | undefined {
+  return ownerOf(path) ?? (dirname(path) === path ? undefined : nearestOwnerOf(dirname(path)));
 }
 
 function ownerOf(path: string): number | undefined {

@@ -105,12 +105,12 @@ export interface AdmissionOptions {
 
 type Observe<Label extends string> = (labels: Readonly<Record<Label, string>>, seconds: number) => void;
 
-/** Measures admission. */
 /** Returns a function that records durations with these labels. */
 type ObserverOf<Label extends string> = (
   labels: Readonly<Record<Label, string>>,
 ) => (seconds: number) => void;
 
+/** Measures admission. */
 export interface AdmissionObserver {
   readonly clock: Pick<World['clock'], 'monotonicMs'>;
   /** One step of a plugin. */

@@ -34,6 +34,7 @@ const unusedModules = [
 /** The start of a cluster calls none of these, so they are not part of the first view. */
 const lazyModules = [
   'packages/api/src/go/values.ts',
+  'packages/checker/src/checker/picture.ts',
   'services/apiserver/src/aggregation/extension-documents.ts',
   'services/apiserver/src/crd/openapi.ts',
   'services/apiserver/src/non-resource-paths.ts',

@@ -24,7 +24,8 @@ const spanDetails = /\.(attributes|links\[\]|error)/;
 const finding = /\.(works|state|kind|type|field|new|user|isInferred)$/;
 const fault = /\.(kind|target|state|skewMs|reason)$/;
 const verdictDetails = /\.(waitingFor\[\]|linearizable)/;
-const incidentDetails = /\.(gaps|open|notes|overlapping)\[\]|\.(wait|rule|traceId|earliestMs|latestMs)$/;
+const incidentDetails =
+  /\.(gaps|open|notes|overlapping|caveats|incomplete)\[\]|\.(wait|rule|traceId|earliestMs|latestMs)$/;
 const wholeOutput = /.+/gs;
 const metricNames = /(?<=^# TYPE ).+/gm;
 const componentsWithMetrics = [

@@ -1,4 +1,4 @@
-import { listOf, propertiesOf } from '@kubelab/world/helpers';
+import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
   add,
@@ -31,7 +31,10 @@ async function takesEffect(lab: Lab, kind: HookKind, isOn: boolean): Promise<voi
     count += 1;
     const refused = await configMap(lab, `try-${count}`).then(
       () => false,
-      () => true,
+      (error: unknown) => {
+        if (messageOf(error).includes('denied the request')) return true;
+        throw error; // After another refusal, such as AlreadyExists, `wait` tries the next name.
+      },
     );
     return refused === isOn ? undefined : `new ConfigMaps are ${refused ? 'refused' : 'accepted'}`;
   }, `${kind} webhooks`);

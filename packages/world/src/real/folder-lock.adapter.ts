@@ -166,7 +166,7 @@ async function release(server: Server, path: string, inode: number): Promise<voi
     }
   } catch (error) {
     // If the folder is gone or full, the socket stays, but nothing listens on it.
-    if (codeOf(error) === undefined) throw error;
+    if (codeOf(error) === '') throw error;
   }
   await new Promise<void>((resolve) => void server.close(() => resolve()));
 }

@@ -106,8 +106,9 @@ function emptyObject(kind: KindInfo): KubeObject {
   if (known !== undefined) return known;
   const empty = { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: '' } };
   if (kind.custom === undefined) normalize(kind.schema, empty);
-  emptyObjects.set(kind, withNulls(kind, empty));
-  return empty;
+  const encoded = withNulls(kind, empty);
+  emptyObjects.set(kind, encoded);
+  return encoded;
 }
 
 /**

@@ -143,6 +143,10 @@ const holding: readonly (readonly [rule: string, spec: object])[] = [
     { s: 'https://e.com:80/p?q=1' },
   ],
   ['url("https://e.com?a=1&a=2").getQuery()["a"] == ["1", "2"] && !isURL("../x")', {}],
+  ['url("/a?b=c#d").getEscapedPath() == "/a" && url("/a?b=c#d").getQuery()["b"] == ["c"]', {}],
+  ['url("/a#b?c=d").getEscapedPath() == "/a" && url("/a#b?c=d").getQuery().size() == 0', {}],
+  ['["223.0.0.1", "240.0.0.0", "255.255.255.254"].all(a, ip(a).isGlobalUnicast())', {}],
+  ['["224.0.0.0", "239.255.255.255", "255.255.255.255"].all(a, !ip(a).isGlobalUnicast())', {}],
   ['isIP("10.0.0.1") && ip("10.0.0.1").family() == 4 && ip("::1").isLoopback() && !isIP("10.0.0")', {}],
   [
     'ip.isCanonical("2001:db8::1") && !ip.isCanonical("2001:DB8::1") && ip("2001:db8::1") == ip("2001:db8:0::1")',

@@ -81,7 +81,11 @@ const isGlobal = (ip: Ip) =>
     ? isV4(
         ip,
         (first, second) =>
-          first !== 127n && first < 224n && ip.bits !== 0n && !(first === 169n && second === 254n),
+          first !== 127n &&
+          first >> 4n !== 0xen &&
+          ip.bits !== 0n &&
+          ip.bits !== 0xffffffffn &&
+          !(first === 169n && second === 254n),
       )
     : ip.bits > 1n && ip.bits >> 120n !== 255n && ip.bits >> 118n !== 0x3fan;
 

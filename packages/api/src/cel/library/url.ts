@@ -20,7 +20,7 @@ class Url extends Opaque {
     this.host = /^[^:/?#]+:\/\/(?:[^@/?#]*@)?([^/?#]*)/.exec(text)?.[1] ?? '';
     this.url = text.startsWith('/') ? undefined : parsed(text);
     const isBare = this.url?.pathname === '/' && !/[^/]\/($|\?|#)/.test(text);
-    this.path = text.startsWith('/') ? text : isBare ? '' : (this.url?.pathname ?? '');
+    this.path = text.startsWith('/') ? text.replace(/[?#].*/s, '') : isBare ? '' : (this.url?.pathname ?? '');
   }
 
   override equals(other: Opaque): boolean {
@@ -39,9 +39,10 @@ function parsed(text: string): URL {
   }
 }
 
-function queryOf({ url }: Url): EntryMap {
+function queryOf({ url, text }: Url): EntryMap {
+  const query = url?.searchParams ?? new URLSearchParams(/^[^?#]*(\?[^#]*)/.exec(text)?.[1]);
   const found = new Map<string, string[]>();
-  for (const [key, value] of url?.searchParams ?? []) {
+  for (const [key, value] of query) {
     const values = found.get(key);
     if (values === undefined) found.set(key, [value]);
     else values.push(value);

@@ -98,3 +98,23 @@ t.test("the list of nodes is followed, and nodes that are not kubelab's are left
   t.equal(await idOf('joined'), undefined);
   t.same(cluster.errors, []);
 });
+
+t.test('a taint that is added during initialization stays', async (t) => {
+  const cluster = await CloudCluster.start(t);
+  await cluster.addNode('node-1', { spec: { taints: [taint] } });
+  let respond: ((metadata: InstanceMetadata) => void) | undefined;
+  let response: Promise<InstanceMetadata> | undefined;
+  const metadata = () => {
+    response ??= new Promise((resolve) => {
+      respond = resolve;
+    });
+    return response;
+  };
+  cluster.run({ name: 'test', instances: { metadata, exists: async () => true } });
+  await cluster.until('the provider is called', async () => respond !== undefined);
+  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, other] } });
+  respond?.({ providerId: 'test://1' });
+  const spec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
+  await cluster.until('the node is initialized', async () => (await spec())?.providerID !== undefined);
+  t.strictSame((await spec())?.taints, [other]);
+});

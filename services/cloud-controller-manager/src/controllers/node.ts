@@ -53,9 +53,11 @@ async function reconcile(
   const metadata = await instances.metadata(node);
   if (metadata === undefined) return;
   const { addresses } = metadata;
-  if (isTainted(node) && addresses !== undefined)
-    await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, call);
-  await client.patch({ name }, 'merge', changesOf(node, metadata), call);
+  const current =
+    isTainted(node) && addresses !== undefined
+      ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, call)
+      : node;
+  await client.patch({ name }, 'merge', changesOf(current, metadata), call);
 }
 
 function changesOf(node: Node, metadata: InstanceMetadata): object {
@@ -68,7 +70,7 @@ function changesOf(node: Node, metadata: InstanceMetadata): object {
     'topology.kubernetes.io/region': metadata.region,
   };
   const taints = (node.spec?.taints ?? []).filter(({ key }) => key !== uninitialized);
-  return { metadata: { labels }, spec: { providerID, taints } };
+  return { metadata: { resourceVersion, labels }, spec: { providerID, taints } };
 }
 
 function idOf({ spec }: Node): string {

@@ -41,6 +41,7 @@ async function start(
       const web = { host, port, name: 'web-1' };
       const cases: Record<string, Partial<Route>> = {
         '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, web] },
+        '/two': { backends: [web, web] },
         '/empty': { backends: [] },
         '/denied': { backends: [], forbidden: web },
       };
@@ -138,4 +139,16 @@ t.test('a strict cluster does not retry a refused request', async (t) => {
   const url = `http://${host}:${await start(t, describe, true)}/retry`;
   const status = async () => (await fetch(url, { method: 'HEAD' })).status;
   t.strictSame([await status(), await status()], [502, 200]);
+});
+
+t.test('a POST is retried only if it was not delivered', async (t) => {
+  const received: unknown[] = [];
+  const port = await start(t, ({ method, socket }) => {
+    received.push(method);
+    socket.destroy();
+  });
+  for (const method of ['POST', 'GET'])
+    t.equal((await fetch(`http://${host}:${port}/two`, { method })).status, 502);
+  t.strictSame(received, ['POST', 'GET', 'GET']);
+  t.equal((await fetch(`http://${host}:${await start(t)}/retry`, { method: 'POST' })).status, 200);
 });

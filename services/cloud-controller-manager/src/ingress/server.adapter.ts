@@ -11,6 +11,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { type Address, rejectUnreadableRequests } from '@kubelab/world';
+import { propertiesOf } from '@kubelab/world/helpers';
 import { createProxyServer } from 'httpxy';
 import type { Route } from './backends.js';
 import type { Certificate } from './certificates.js';
@@ -29,6 +30,8 @@ const maxHeaderSize = 64 * 1024;
 
 /** The headers with which a client requests a protocol upgrade. */
 const offerHeaders: ReadonlySet<string> = new Set(['connection', 'upgrade', 'http2-settings']);
+
+const idempotentMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
 
 export interface IngressServerOptions {
   /** The address at which both ports listen. */
@@ -159,6 +162,7 @@ export class IngressServer {
           return;
         }
         report.failed(backend, error);
+        if (!mayRetry(request, error)) break;
       }
     }
     report.refused(badGateway.code);
@@ -278,6 +282,11 @@ function respond(response: ServerResponse, { code, text, reason }: Refusal): voi
 
 function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0';
+}
+
+/** Once connected, the backend may have executed the request, so only idempotent ones are sent again. */
+function mayRetry({ method = '' }: IncomingMessage, error: unknown): boolean {
+  return idempotentMethods.has(method) || propertiesOf(error).syscall === 'connect';
 }
 
 function contextOf(certificate: Certificate): SecureContext | Error {

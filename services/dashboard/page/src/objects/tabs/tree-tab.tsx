@@ -1,6 +1,6 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
-import { json } from '../../api.js';
+import { ApiError, json } from '../../api.js';
 import { poll } from '../clock.js';
 import { kinds } from '../discovery.js';
 import { apiVersionOf, type Kind, kindOfReference, pathOf } from '../model/kinds.js';
@@ -33,13 +33,13 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
     const gone = new AbortController();
     const refresh = async () => {
       try {
-        const { nodes, refused } = await readAll(object, kinds.value ?? [], gone.signal);
+        const { nodes, refused, failed } = await readAll(object, kinds.value ?? [], gone.signal);
         setTrees(ownerTrees(nodes, ownedOf(object, '')));
-        setOmissionNote(
-          refused.length === 0
-            ? ''
-            : `Not shown, because you lack permission to read them: ${refused.join(', ')}`,
-        );
+        const notes = [
+          ...omitted(refused, 'you lack permission to read them'),
+          ...omitted(failed, 'the request for them failed'),
+        ];
+        setOmissionNote(notes.join(' '));
         setError(undefined);
       } catch (failure) {
         if (gone.signal.aborted) return;
@@ -67,6 +67,10 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
       {omissionNote === '' ? null : <p class="o-note">{omissionNote}</p>}
     </>
   );
+}
+
+function omitted(resources: readonly string[], reason: string): string[] {
+  return resources.length === 0 ? [] : [`Not shown, because ${reason}: ${resources.join(', ')}.`];
 }
 
 function Branch({ node }: { readonly node: TreeNode }) {
@@ -106,12 +110,13 @@ async function readAll(
   object: JsonObject,
   all: readonly Kind[],
   signal: AbortSignal,
-): Promise<{ readonly nodes: Node[]; readonly refused: string[] }> {
+): Promise<{ readonly nodes: Node[]; readonly refused: string[]; readonly failed: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
   const wanted = all.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
   const nodes: Node[] = [];
   const refused: string[] = [];
+  const failed: string[] = [];
   const work = wanted.values();
   const reader = async () => {
     for (const kind of work) {
@@ -119,12 +124,13 @@ async function readAll(
         nodes.push(...(await readKind(kind, scope, signal)));
       } catch (error) {
         if (signal.aborted) throw error;
-        refused.push(kind.resource);
+        if (error instanceof ApiError && error.code === 403) refused.push(kind.resource);
+        else failed.push(kind.resource);
       }
     }
   };
   await Promise.all(Array.from({ length: requestsMax }, reader));
-  return { nodes, refused };
+  return { nodes, refused, failed };
 }
 
 async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<Node[]> {

@@ -93,7 +93,8 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
 }
 
 function LogError({ error, previous }: { readonly error: Error; readonly previous: boolean }) {
-  if (previous) return <Notice title="The container was not restarted">{error.message}</Notice>;
+  if (previous && error.message.includes('previous terminated container'))
+    return <Notice title="The container was not restarted">{error.message}</Notice>;
   return <Trouble error={error} what="The log" />;
 }
 

@@ -51,10 +51,7 @@ export function adaptNodes(keys: Keys, target: Target, hasOtherCa: boolean): str
     return undefined;
   });
   const moves = adaptVolumes(keys, target, isMissing);
-  return [
-    ...[...missing].map((name) => `this cluster has no ${name}, so its pods are rescheduled`),
-    ...moves,
-  ];
+  return [...[...missing].map((name) => `no ${name}, so its pods are rescheduled`), ...moves];
 }
 
 function isTiedToNode({ metadata }: Pod): boolean {

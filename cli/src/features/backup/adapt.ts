@@ -42,9 +42,7 @@ export function adapt(keys: Keys, target: Target): string[] {
   for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);
   const hasOtherCa = adaptAuthority(keys, target);
   return [
-    ...(hasOtherCa
-      ? ['this cluster has a different CA, so the original certificates and tokens are not valid here']
-      : []),
+    ...(hasOtherCa ? ['a different CA, so the original certificates and tokens are not valid here'] : []),
     ...adaptServices(keys, target),
     ...adaptNodes(keys, target, hasOtherCa),
   ];

@@ -292,7 +292,7 @@ t.test('a member that is unreachable from the start delays a client by less than
       cluster.block('a', 'client');
       cluster.simulation.crash('b');
       const store = cluster.client('client');
-      t.ok((await timed(cluster, () => store.range(range))) < 2_500);
+      t.ok((await timed(cluster, () => store.range(range))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
       await store.close();
     });

@@ -1,2 +1,2 @@
-// The documented command for measurements/tab.mjs.
+// Measures the in-browser cluster. The implementation is in measurements/tab.mjs.
 import './measurements/tab.mjs';

@@ -1,2 +1,2 @@
-// The documented command for pictures/animation.mjs.
+// Records the README animation. The implementation is in pictures/animation.mjs.
 import './pictures/animation.mjs';

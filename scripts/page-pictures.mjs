@@ -1,2 +1,2 @@
-// The documented command for pictures/screenshots.mjs.
+// Takes the dashboard screenshots for the docs. The implementation is in pictures/screenshots.mjs.
 import './pictures/screenshots.mjs';

@@ -15,7 +15,7 @@ import { measureComponents } from './workloads/main.js';
 
 /** Components save their compiled code ten seconds after their start (scripts/build/load-program.cjs). */
 const warmUpMs = 12_000;
-/** Components collect the garbage of their start after 30 s. */
+/** Components collect their startup garbage after 30 s. */
 const settleMs = 35_000;
 const idleMs = 15_000;
 
@@ -30,7 +30,7 @@ interface Options {
   readonly json: boolean;
 }
 
-/** Values by the title of their row. Less is better in all of them. */
+/** Values by the title of their row. Lower is always better. */
 type Metrics = ReadonlyMap<string, number>;
 
 /** Prepares a checkout, and returns the function that measures one round. */

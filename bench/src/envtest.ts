@@ -20,7 +20,10 @@ interface Round {
   readonly memoryMiB: number;
 }
 
-/** Starts and stops the programs as envtest does. The rows take turns. The first round is not counted. */
+/**
+ * Starts and stops the programs as envtest does. The configurations run alternately. The first round is not
+ * counted.
+ */
 export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOptions): Promise<void> {
   const tempDirectory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
   const rows: { name: string; folder: string; env: object; measured: Round[] }[] = [

@@ -80,7 +80,7 @@ t.test('if a cluster cannot run images, the error says what to do', async (t) =>
   t.match(whyNoImages(nodes('hollow'), false), 'need a node that runs pods');
 });
 
-t.test('definitions that are unreachable, altered or incomplete are refused with the remedy', async (t) => {
+t.test('unreachable, altered or incomplete CRD downloads are rejected with a suggested fix', async (t) => {
   const download = (send: Http['send']) => downloadDefinition({ send, close() {} }, definitionNames[0] ?? '');
   const respond = (status: number, bytes: number) => async () => {
     async function* body() {

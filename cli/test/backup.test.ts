@@ -154,7 +154,10 @@ t.test('a volume in any state is saved or named', async (t) => {
   }
 });
 
-/** Returns the calls of a restore in which the call `failing` fails, or with `signal at` gets a signal. */
+/**
+ * Returns the calls of a restore in which the step `failing` throws. `signal at STEP` interrupts that step
+ * instead.
+ */
 async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promise<string> {
   const calls: string[] = [];
   const interruption = new AbortController();
@@ -348,21 +351,18 @@ t.test(
   },
 );
 
-t.test(
-  'a cluster of compose that replaces a lost one takes its version; all others keep theirs',
-  async (t) => {
-    const { keys } = keysOf(fromCompose);
-    const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: t.testdir(), fromMachine: true };
-    const after = (version: string, caPem: string, containers = true) =>
-      restoredMinors(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem).after;
-    t.equal(after('1.36-lenient', 'new'), 34);
-    t.equal(after('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
-    t.equal(after('1.36', 'new'), 36, 'a named version');
-    t.equal(after('1.36-lenient', 'new', false), 36, 'processes');
-    keys.put('/kubelab/format', storeRecord(37));
-    t.throws(() => after('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
-    await writeCluster(world, cluster);
-    await noteVersionOnMachine(world, cluster, { minor: 35, isStrict: false });
-    t.equal((await readCluster(world, cluster.dataDirectory))?.kubernetesVersion?.minor, 35);
-  },
-);
+t.test('only a Compose cluster that replaces a lost cluster adopts the version of the backup', async (t) => {
+  const { keys } = keysOf(fromCompose);
+  const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: t.testdir(), fromMachine: true };
+  const after = (version: string, caPem: string, containers = true) =>
+    restoredMinors(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem).after;
+  t.equal(after('1.36-lenient', 'new'), 34);
+  t.equal(after('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
+  t.equal(after('1.36', 'new'), 36, 'a named version');
+  t.equal(after('1.36-lenient', 'new', false), 36, 'processes');
+  keys.put('/kubelab/format', storeRecord(37));
+  t.throws(() => after('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
+  await writeCluster(world, cluster);
+  await noteVersionOnMachine(world, cluster, { minor: 35, isStrict: false });
+  t.equal((await readCluster(world, cluster.dataDirectory))?.kubernetesVersion?.minor, 35);
+});

@@ -88,7 +88,7 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
   const lost = facts({ ...base, 'etcd-raft-1': down });
   t.match(obstacle(lost, 'scheduler-0'), /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/);
   t.match(problemsOf(lost)[0], /^etcd has no quorum/, 'the cause comes first');
-  t.equal(obstacle(lost, 'etcd-raft-1'), undefined, 'the remedy is not refused');
+  t.equal(obstacle(lost, 'etcd-raft-1'), undefined, 'the missing member may start');
 });
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
@@ -98,7 +98,7 @@ t.test('a start is refused while something that the component needs is missing',
   t.equal(obstacle(facts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
 });
 
-t.test('static pods need a kubelet, and may bring back a store that is down', async (t) => {
+t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {
   const refusal = (known: Facts, ...names: string[]) =>
     staticObstacleOf(
       known,

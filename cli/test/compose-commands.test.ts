@@ -110,7 +110,7 @@ t.test('env prints values for the machine, also in a container', async (t) => {
   t.equal(path('/lab', '/srv/$data'), "'/srv/$data/compose/kubeconfig'");
 });
 
-t.test('env prometheus names published ports and files of the machine, also in a container', async (t) => {
+t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
   const jobOf = async (data: string) => parse(await kubelab(data, 'env', 'prometheus')).scrape_configs[0];
   const [onMachine, inContainer] = [await jobOf(`${out}/compose`), await jobOf(state)];
   t.same(onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets, [

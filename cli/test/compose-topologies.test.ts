@@ -140,52 +140,49 @@ const tls = await prepareContainerPki(world, folder, topologyOfFile({ nodes: 1, 
   address: '127.0.0.1',
 });
 
-t.test(
-  'the supervisor holds and erases a member that cannot start, and set-up keeps its shape',
-  async (t) => {
-    const root = t.testdir({ identities: { 'etcd-raft-0': {}, 'etcd-raft-1': {} }, data: { wal: 'old' } });
-    const [identities, data] = [`${root}/identities`, `${root}/data`];
-    const keys = `${identities}/etcd-raft-1`;
-    const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
-    // No container responds.
-    const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
-    const machinery = containerMachinery({
-      context,
-      tls,
-      reissue: async () => {},
-      containers,
-      net,
-      identities,
+t.test('the supervisor delays and erases a joining etcd member, and set-up keeps the topology', async (t) => {
+  const root = t.testdir({ identities: { 'etcd-raft-0': {}, 'etcd-raft-1': {} }, data: { wal: 'old' } });
+  const [identities, data] = [`${root}/identities`, `${root}/data`];
+  const keys = `${identities}/etcd-raft-1`;
+  const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
+  // No container responds.
+  const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
+  const machinery = containerMachinery({
+    context,
+    tls,
+    reissue: async () => {},
+    containers,
+    net,
+    identities,
+  });
+  const script = fileURLToPath(new URL('../../../deploy/compose/admit.sh', import.meta.url));
+  const admit = () =>
+    spawn(script, ['etcd-raft-1', 'touch', `${data}/started`], {
+      env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keys, KUBELAB_DATA_DIRECTORY: data },
     });
-    const script = fileURLToPath(new URL('../../../deploy/compose/admit.sh', import.meta.url));
-    const admit = () =>
-      spawn(script, ['etcd-raft-1', 'touch', `${data}/started`], {
-        env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keys, KUBELAB_DATA_DIRECTORY: data },
-      });
-    const startsOnlyAfter = async (release: () => Promise<void>) => {
-      const child = admit();
-      t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
-      await Promise.all([once(child, 'exit'), release()]);
-      t.same(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
-    };
-    const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
-    await writeCluster(world, small);
-    await machinery.apply(begin(small, add('etcd-raft')).cluster);
-    t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
-    await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
-    writeFileSync(`${data}/wal`, 'new');
-    await once(admit(), 'exit');
-    t.ok(existsSync(`${data}/wal`), 'a restart erases nothing');
+  const startsOnlyAfter = async (release: () => Promise<void>) => {
+    const child = admit();
+    t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
+    await Promise.all([once(child, 'exit'), release()]);
+    t.same(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
+  };
+  const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
+  await writeCluster(world, small);
+  await machinery.apply(begin(small, add('etcd-raft')).cluster);
+  t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
+  await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
+  writeFileSync(`${data}/wal`, 'new');
+  await once(admit(), 'exit');
+  t.ok(existsSync(`${data}/wal`), 'a restart erases nothing');
 
-    await machinery.stop('etcd-raft-1');
-    await machinery.erase('etcd-raft-1');
-    await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
-    await machinery.apply(after(small, add('etcd-raft'), remove('etcd-raft-0')));
-    t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
-    t.notOk(existsSync(`${keys}/erase`));
-    t.same((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
-  },
-);
+  await machinery.stop('etcd-raft-1');
+  await machinery.erase('etcd-raft-1');
+  await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
+  await machinery.apply(after(small, add('etcd-raft'), remove('etcd-raft-0')));
+  t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
+  t.notOk(existsSync(`${keys}/erase`));
+  t.same((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
+});
 
 t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
   const state = t.testdir({ old: {} });
@@ -299,7 +296,7 @@ t.test('a node that Docker has failed to start can be removed without another at
   t.notOk(await (await open()).accepted('remove'));
 });
 
-t.test('finish starts a cluster that is down, without the containers of removed names', async (t) => {
+t.test('finishing a change starts a stopped cluster, without its removed containers', async (t) => {
   const { cluster, open, read } = await tools(t);
   await writeCluster(world, after(cluster, remove('scheduler-0')));
   const docker = await open();

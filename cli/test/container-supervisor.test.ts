@@ -164,7 +164,7 @@ t.test('a kill counts as a restart, and the next action waits for the new proces
   t.not(after?.startTime, before?.startTime);
 });
 
-t.test('stop leaves pods running, and --whole-node stops them even after a stop', async (t) => {
+t.test('`kubelab stop` leaves pods running, and --whole-node stops them even after a stop', async (t) => {
   const podsStopped = () => existsSync(`${folder}/node-1.ended`);
   await act('stop', 'node-1');
   t.match(await statusOf('node-1'), { state: 'stopped', needsDocker: undefined });
@@ -176,7 +176,7 @@ t.test('stop leaves pods running, and --whole-node stops them even after a stop'
   t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'start does not count');
 });
 
-t.test('an expired certificate is shown, and renew replaces it', async (t) => {
+t.test('an expired certificate is shown, and `kubelab renew` replaces it', async (t) => {
   await act('expire', 'node-1');
   t.match(await statusOf('node-1'), { state: 'unresponsive', certificateExpired: /^\d{4}-\d\d-\d\dT/ });
   await t.rejects(act('kill', 'node-1'), /run 'kubelab renew node-1'/);

@@ -77,24 +77,27 @@ t.test('the dashboard link of a published cluster is HTTPS by default', async (t
   t.equal(link, `https://127.0.0.1:${port}/login?token=once\n`);
 });
 
-t.test('new volumes get containers; existing ones keep their runtime unless the user chooses', async (t) => {
-  const tempDirectory = t.testdir({ state: {}, nodes: {} });
-  const where = [
-    '--net=172.30.64',
-    '--port=6443',
-    `--kubeconfig=${tempDirectory}/kubeconfig`,
-    `--nodes-folder=${tempDirectory}/nodes`,
-  ];
-  const runtimeAfter = async (chosen: string) => {
-    await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...where, `--runtime=${chosen}`);
-    return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
-  };
-  t.equal(await runtimeAfter(''), 'namespace');
-  writeFileSync(
-    `${tempDirectory}/state/cluster.json`,
-    JSON.stringify({ port: 6443, nodes: 2, containers: true }),
-  );
-  t.equal(await runtimeAfter(''), 'process', 'earlier versions did not record the runtime');
-  t.equal(await runtimeAfter('namespace'), 'namespace');
-  t.equal(await runtimeAfter(''), 'namespace');
-});
+t.test(
+  'a new cluster uses the namespace runtime; an existing one keeps its runtime by default',
+  async (t) => {
+    const tempDirectory = t.testdir({ state: {}, nodes: {} });
+    const where = [
+      '--net=172.30.64',
+      '--port=6443',
+      `--kubeconfig=${tempDirectory}/kubeconfig`,
+      `--nodes-folder=${tempDirectory}/nodes`,
+    ];
+    const runtimeAfter = async (chosen: string) => {
+      await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...where, `--runtime=${chosen}`);
+      return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
+    };
+    t.equal(await runtimeAfter(''), 'namespace');
+    writeFileSync(
+      `${tempDirectory}/state/cluster.json`,
+      JSON.stringify({ port: 6443, nodes: 2, containers: true }),
+    );
+    t.equal(await runtimeAfter(''), 'process', 'earlier versions did not record the runtime');
+    t.equal(await runtimeAfter('namespace'), 'namespace');
+    t.equal(await runtimeAfter(''), 'namespace');
+  },
+);

@@ -7,7 +7,7 @@ import { nothingToDo, undoOf } from '../src/actions/faults/control.js';
 import { writesLine } from '../src/features/faults/after-kill.js';
 import { WriteProbe } from '../src/features/faults/write-probe.js';
 
-t.test('kill accepts an instance, a kind or a role, like faults', async (t) => {
+t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', async (t) => {
   const components = [
     { name: 'etcd-raft-0', kind: 'etcd-raft', role: 'follower' },
     { name: 'etcd-raft-1', kind: 'etcd-raft', role: 'leader' },

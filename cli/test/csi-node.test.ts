@@ -33,6 +33,7 @@ const storage = 'storage.k8s.io/v1';
 class TestNode extends SimulatedCluster {
   readonly calls: { readonly name: string; readonly request: unknown }[] = [];
   readonly sockets = new Map([['/reg.sock', 'first']]);
+  /** The keys of the pods for which the volume manager requested a sync. */
   readonly woken: string[] = [];
   readonly plugin: { -readonly [Name in keyof NodePlugin]: NodePlugin[Name] } = {
     getInfo: () => ({

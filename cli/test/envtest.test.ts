@@ -125,7 +125,7 @@ t.test('the programs behave as envtest expects', async (t) => {
   );
 });
 
-t.test('variables add controllers and nodes', async (t) => {
+t.test('environment variables add controllers and nodes', async (t) => {
   const { call, directory, startEtcd, startApiserver, stop } = await createEnvironment(assets);
   t.teardown(stop);
   const untilGone = (path: string) =>

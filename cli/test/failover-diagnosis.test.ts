@@ -251,7 +251,7 @@ t.test("the evidence quotes the pod's log, and dates lost writes", async (t) => 
   t.match(diagnosed(loses(8)).causes?.[0]?.evidence, 'between 2.0 s before and 0 ms before');
 });
 
-t.test('a workload that may hold state gets no replicas', async (t) => {
+t.test('a workload that may hold state gets no suggestion to add replicas', async (t) => {
   const stores = [
     workload('web', { image: 'redis:7' }),
     workload('web', {}, { kind: 'StatefulSet' }),

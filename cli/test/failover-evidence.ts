@@ -1,4 +1,5 @@
-// Builds the evidence of a failed row. Times are seconds: the fault starts at 10, and the row ends at 100.
+// Builds the evidence of a failed test case. Times are seconds: the fault starts at 10, and the case ends at
+// 100.
 import type { Container } from '@kubelab/api';
 import { ClientLog } from '../src/features/failover/client/log.js';
 import { metricsOf } from '../src/features/failover/client/metrics.js';
@@ -20,7 +21,7 @@ import { faultKinds } from '../src/features/failover/run/suite.js';
 export interface Scene extends Partial<Evidence> {
   readonly fault: SuiteFault;
   readonly rule: RuleName;
-  /** Default: web-a. */
+  /** The pods that the fault targets. Default: web-a. */
   readonly hit?: readonly string[];
   /** The client's line after `kubelab`, ten times a second. Undefined is a success, and '' is no line. */
   readonly client?: (seconds: number) => string | undefined;

@@ -40,29 +40,32 @@ const reportOf = (fixes: Fixes): TestReport => ({
 });
 const cluster = { install: async () => {}, run: async (id: string) => passed(id), progress: () => {} };
 
-t.test('a masked mistake adds a patch, and all rows run again with the final patches', async (t) => {
-  const calls: string[] = [];
-  let hasTcpProbe = true;
-  const fixes = await tryFixes(manifests, cases, {
-    ...cluster,
-    install: async (objects) => {
-      calls.push(`${valueAt(objects[0], 'spec', 'replicas')} replicas`);
-      hasTcpProbe = JSON.stringify(objects).includes('tcpSocket');
-    },
-    run: async (id) => {
-      calls.push(id);
-      return id === 'freeze' && hasTcpProbe ? masked : passed(id);
-    },
-  });
-  t.equal(calls.join(), '2 replicas,power-off,freeze,2 replicas,freeze,power-off');
-  t.match(
-    markdownReport(reportOf(fixes)),
-    /power-off, freeze.*\(verified\).*only after patching.*\(verified\).*FAILED -> passed/s,
-  );
-  t.equal(valueAt(deployment, 'spec', 'replicas'), undefined, 'the original is unchanged');
-});
+t.test(
+  'a problem revealed by one patch adds another, and all cases rerun with the final patches',
+  async (t) => {
+    const calls: string[] = [];
+    let hasTcpProbe = true;
+    const fixes = await tryFixes(manifests, cases, {
+      ...cluster,
+      install: async (objects) => {
+        calls.push(`${valueAt(objects[0], 'spec', 'replicas')} replicas`);
+        hasTcpProbe = JSON.stringify(objects).includes('tcpSocket');
+      },
+      run: async (id) => {
+        calls.push(id);
+        return id === 'freeze' && hasTcpProbe ? masked : passed(id);
+      },
+    });
+    t.equal(calls.join(), '2 replicas,power-off,freeze,2 replicas,freeze,power-off');
+    t.match(
+      markdownReport(reportOf(fixes)),
+      /power-off, freeze.*\(verified\).*only after patching.*\(verified\).*FAILED -> passed/s,
+    );
+    t.equal(valueAt(deployment, 'spec', 'replicas'), undefined, 'the original is unchanged');
+  },
+);
 
-t.test('a patch is verified only if all of its rows pass', async (t) => {
+t.test('a patch is verified only if all of its cases pass', async (t) => {
   t.match(markdownReport(reportOf(suggestFixes(manifests, cases))), '(not tested)');
   const partial = await tryFixes(manifests, cases, {
     ...cluster,
@@ -89,7 +92,7 @@ t.test('an autoscaler keeps the added replica', async (t) => {
   t.strictSame(applyPatches(scaled, patchesOf(causes, scaled))[1]?.spec, { ...spec, minReplicas: 2 });
 });
 
-t.test("the application's text stays text in Markdown", async (t) => {
+t.test("the application's text is escaped in Markdown", async (t) => {
   const text = markdownReport({ ...reportOf(suggestFixes(manifests, [])), notes: ['<img>\n# [a](b)|'] });
   t.match(text, String.raw`- \<img> \# \[a\](b)\|`);
 });

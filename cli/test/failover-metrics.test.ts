@@ -23,7 +23,7 @@ function logOf(...lines: string[]): ClientLog {
   return log;
 }
 
-t.test('the figures of a failover that loses a write', async (t) => {
+t.test('the metrics of a failover that loses a write', async (t) => {
   const log = logOf(
     '0 fail starting',
     '1 ok write=a ms=900',
@@ -105,7 +105,7 @@ t.test('duplicated, refused and unwritten values are counted', async (t) => {
   t.strictSame(notes('4 unknown timeout', '8 read a maybe unnamed'), []);
 });
 
-t.test('a decorated error is counted or rejected', async (t) => {
+t.test('an error line with ANSI codes is counted, and one with a log prefix is rejected', async (t) => {
   const parse = (...lines: string[]) => {
     const log = new ClientLog();
     log.append(
@@ -184,7 +184,7 @@ t.test('a stall is evidence of an outage', async (t) => {
   );
 });
 
-t.test("the client's output stays text in HTML and XML", async (t) => {
+t.test("the client's output is escaped in HTML and XML", async (t) => {
   const text = '"><script>]]>\u0001\uffff';
   const log = logOf('1 ok ms=1', `2 fail ${text}`, '7 ok');
   const texts = {

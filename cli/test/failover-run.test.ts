@@ -40,7 +40,7 @@ t.test('the workload must recover without a client, too', async (t) => {
   t.match((await runCase({ objects: shop(0), file: steps })).failures.join(), /not ready.*0 of 1 pods/);
 });
 
-t.test('continuing errors have no time to recover, whichever operation is last', async (t) => {
+t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
   for (const parity of [0, 1]) {
     const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
     const { figures, failures } = await runCase({

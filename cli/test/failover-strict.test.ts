@@ -1,4 +1,4 @@
-// Runs strict rows in virtual time, against models of applications.
+// Runs strict test cases in virtual time, against models of applications.
 import t from 'tap';
 import { cellsOf } from '../src/features/failover/report/summary.js';
 import { type Injection, inSession, labels, object, ready, runCase } from './failover-session.js';
@@ -192,18 +192,22 @@ t.test('a fault lasts until the client has recovered and probes have had their e
   t.strictSame(await held({ container: { livenessProbe: { periodSeconds: 20 } } }), [95]);
 });
 
-t.test('the replica that matters is hit', async (t) => {
-  const tested = async (model: Model) => (await runRow('freeze', { fails: forSeconds(5), ...model })).tested;
-  t.equal(await tested({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
-  t.equal(await tested({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
-  t.equal(await tested({ leaseHolder: 'db-2_1234' }), 'db-2');
-  const pinned = await runRow('freeze', {
-    fails: ({ target, isActive }) => isActive && target.endsWith('db-1'),
-  });
-  t.strictSame([pinned.tested, pinned.outcome], ['db-0,db-1', 'FAILED recovers']);
-});
+t.test(
+  'faults hit each StatefulSet pod, the Lease holder, or the replica that the client uses',
+  async (t) => {
+    const tested = async (model: Model) =>
+      (await runRow('freeze', { fails: forSeconds(5), ...model })).tested;
+    t.equal(await tested({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
+    t.equal(await tested({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
+    t.equal(await tested({ leaseHolder: 'db-2_1234' }), 'db-2');
+    const pinned = await runRow('freeze', {
+      fails: ({ target, isActive }) => isActive && target.endsWith('db-1'),
+    });
+    t.strictSame([pinned.tested, pinned.outcome], ['db-0,db-1', 'FAILED recovers']);
+  },
+);
 
-t.test('several workloads have a row each for pod faults, and share the others', async (t) => {
+t.test('several workloads have a case each for pod faults, and share the others', async (t) => {
   const file =
     'workload: [deploy/web, sts/data/db]\nclient: { image: app }\nsuite: { faults: [crash, drain] }';
   const ids = await inSession({ objects: [], file }, async ({ test }) => test.cases.map(({ id }) => id));

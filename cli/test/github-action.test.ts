@@ -29,16 +29,19 @@ function runStep(t: Test, inputs: Readonly<Record<string, string>>, body: string
   return { status, lines: stdout.trimEnd().split('\n'), page: readFileSync(join(cwd, 'page'), 'utf8') };
 }
 
-t.test('inputs stay text, and a failed test has a summary and its exit code', async (t) => {
-  for (const { run } of action.runs.steps) t.notMatch(run, /\$\{\{/);
-  const text = `-my "app's" $(echo x); \\n *`;
-  const inputs = { app: text, 'try-fixes': 'true', args: `--only=crash\n\n${text}\n` };
-  t.strictSame(runStep(t, inputs, 'echo failed >kubelab-report/summary.md; return 1'), {
-    status: 1,
-    lines: ['test', '--report=kubelab-report', `--app=${text}`, '--try-fixes', '--only=crash', text],
-    page: 'failed\n',
-  });
-});
+t.test(
+  'inputs are not expanded by the shell, and a failed test has a summary and its exit code',
+  async (t) => {
+    for (const { run } of action.runs.steps) t.notMatch(run, /\$\{\{/);
+    const text = `-my "app's" $(echo x); \\n *`;
+    const inputs = { app: text, 'try-fixes': 'true', args: `--only=crash\n\n${text}\n` };
+    t.strictSame(runStep(t, inputs, 'echo failed >kubelab-report/summary.md; return 1'), {
+      status: 1,
+      lines: ['test', '--report=kubelab-report', `--app=${text}`, '--try-fixes', '--only=crash', text],
+      page: 'failed\n',
+    });
+  },
+);
 
 t.test('a failed setup does not show the summary of an earlier run', async (t) => {
   t.match(runStep(t, { scenario: 'a.yaml' }, 'return 3'), { status: 3, page: /^kubelab exited with code 3/ });

@@ -132,32 +132,35 @@ t.test('--follow shows each step once, also a late one, and survives a restart o
   t.same(shown, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
 });
 
-t.test("kill's report has the times of the incident, and not those of an earlier kill", async (t) => {
-  let known = incidentOf(kill);
-  const queryHistory = historyOf(() => [known]);
-  let elapsedMs = 0;
-  const observe = (earlierMs: number) =>
-    lookAtIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
-  t.same(await observe(0), {
-    succession: 'etcd-raft-0 leads after 0.09 s',
-    back: 'etcd-raft-2 was started again and is ready after 1.5 s',
-    source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
-  });
-  const earlierMs = await lastEndMs(queryHistory, 'etcd-raft-2');
-  t.same(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
-  elapsedMs = 6_000;
-  await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
-  known = incidentOf([
-    ...kill,
-    [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
-    [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
-  ]);
-  t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
-  known = { ...known, isStale: true };
-  await t.rejects(observe(earlierMs), { message: 'history-0 cannot store new steps' });
-});
+t.test(
+  'the report of `kubelab kill` has the times of the incident, and not those of an earlier kill',
+  async (t) => {
+    let known = incidentOf(kill);
+    const queryHistory = historyOf(() => [known]);
+    let elapsedMs = 0;
+    const observe = (earlierMs: number) =>
+      lookAtIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
+    t.same(await observe(0), {
+      succession: 'etcd-raft-0 leads after 0.09 s',
+      back: 'etcd-raft-2 was started again and is ready after 1.5 s',
+      source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
+    });
+    const earlierMs = await lastEndMs(queryHistory, 'etcd-raft-2');
+    t.same(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
+    elapsedMs = 6_000;
+    await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
+    known = incidentOf([
+      ...kill,
+      [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
+      [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
+    ]);
+    t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
+    known = { ...known, isStale: true };
+    await t.rejects(observe(earlierMs), { message: 'history-0 cannot store new steps' });
+  },
+);
 
-t.test("without history-0, kill's report has upper bounds", async (t) => {
+t.test('without history-0, the report of `kubelab kill` has upper bounds', async (t) => {
   const status = (name: string, role: string, pid: number) =>
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
   const killed = status('scheduler-0', 'active', 1);
@@ -177,7 +180,7 @@ t.test("without history-0, kill's report has upper bounds", async (t) => {
   });
 });
 
-t.test('chaos report describes a kill if the kill came after the last fault', async (t) => {
+t.test('`kubelab chaos report` describes a kill if the kill came after the last fault', async (t) => {
   const queryHistory = historyOf(() => [incidentOf(kill)]);
   const report = await latestKillReport(queryHistory, startMs - 1);
   t.match(report, {

@@ -10,7 +10,7 @@ t.test('the package requires the versions of Node.js that its bundler needs', as
 });
 
 t.test(
-  'an unsuitable Node.js installs nothing, and each other version or platform installs again',
+  'an unsupported Node.js is rejected, and a new version or architecture triggers a reinstall',
   async (t) => {
     const cwd = t.testdir({
       scripts: { 'prepare.mjs': read('scripts/prepare.mjs') },

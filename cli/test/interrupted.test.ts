@@ -103,7 +103,7 @@ async function interrupted(
   return { code, result: result.join('\n'), progress: progress.join('\n') };
 }
 
-t.test('Ctrl-C ends a followed verdict with code 0, and says that checks continue', async (t) => {
+t.test('Ctrl-C stops `verdict --follow` with code 0, and says that checks continue', async (t) => {
   const options = {
     action: undefined,
     follow: true,

@@ -95,7 +95,7 @@ t.test('no packet for pods or Services leaves a new node, with or without kube-p
   t.same(stdout.match(/(?<=packets )\d+/g), ['3', '3', '4'], 'only a translated packet passes', { stderr });
 });
 
-t.test('no packet of a new node leaves through a machine of docker compose that starts', async (t) => {
+t.test('no packet of a new node leaves through a Compose machine that is still starting', async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const { router, first: joined, second: machine, leaving } = await twoMachines(t);
   countIcmpErrors(router);

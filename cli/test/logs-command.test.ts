@@ -11,7 +11,7 @@ import { filterOf, type Selection } from '../src/features/logs/filter.js';
 const nowMs = Date.parse('2026-01-31T12:00:00Z');
 const selected = (selection: Selection) => JSON.parse(JSON.stringify(filterOf(selection, nowMs)));
 
-t.test('targets are named as for kubectl, and components as for kubelab', async (t) => {
+t.test('a target is a kubectl-style object reference or a component name', async (t) => {
   const pods = { of: 'pods', namespace: 'default' };
   t.same(selected({}), {});
   t.same(selected({ target: 'web-1' }), { ...pods, pod: 'web-1' });

@@ -42,23 +42,29 @@ t.test('startCluster() with simulated nodes works on simulated macOS and Windows
   t.same(readdirSync(directory), []);
 });
 
-t.test('on those systems, up names an alternative at once, and writes nothing', async (t) => {
-  const directory = t.testdir();
-  for (const [system, message] of [
-    ['darwin', /^kubelab: .* has only 127\.0\.0\.1, .*docker compose up.* up --nodes 0 --hollow-nodes 2'\n$/],
-    ['win32', /^kubelab: .* does not work on Windows\. Run kubelab in WSL 2 .*\n$/],
-  ] as const) {
-    const { status, stderr } = on(
-      system,
-      main,
-      '--data',
-      `${directory}/data`,
-      'up',
-      '--until-exit-of',
-      String(process.pid),
-    );
-    t.match(stderr, message);
-    t.equal(status, 1);
-  }
-  t.same(readdirSync(directory), []);
-});
+t.test(
+  'on macOS and Windows, `kubelab up` suggests an alternative immediately, and writes nothing',
+  async (t) => {
+    const directory = t.testdir();
+    for (const [system, message] of [
+      [
+        'darwin',
+        /^kubelab: .* has only 127\.0\.0\.1, .*docker compose up.* up --nodes 0 --hollow-nodes 2'\n$/,
+      ],
+      ['win32', /^kubelab: .* does not work on Windows\. Run kubelab in WSL 2 .*\n$/],
+    ] as const) {
+      const { status, stderr } = on(
+        system,
+        main,
+        '--data',
+        `${directory}/data`,
+        'up',
+        '--until-exit-of',
+        String(process.pid),
+      );
+      t.match(stderr, message);
+      t.equal(status, 1);
+    }
+    t.same(readdirSync(directory), []);
+  },
+);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { checkProgram } from '../src/features/reconfigure/program.js';
 
-t.test('a program that cannot run is refused with the remedy', async (t) => {
+t.test('a program that cannot run is rejected with a suggested fix', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const file = (name: string, text: string, mode: number) => {

@@ -101,7 +101,7 @@ function replay(...args: readonly string[]) {
   return { stdout, stderr, status };
 }
 
-t.test('replay prints messages as they were, and changes between them', async (t) => {
+t.test('`trace replay` prints the recorded messages, notes and role changes', async (t) => {
   const path = await write('replayed.ndjson.gz');
   const all = replay(path, '--speed', 'max');
   t.equal(all.status, 0, all.stderr);

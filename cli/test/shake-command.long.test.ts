@@ -101,7 +101,7 @@ t.test(
 );
 
 t.test(
-  "the webhooks of kubebuilder's layout are set up, and their absence is no finding",
+  "the webhooks of kubebuilder's layout are set up, and their downtime is not a finding",
   { timeout },
   async (t) => {
     const { code, stdout, stderr } = await run(

@@ -108,7 +108,7 @@ t.test(
   },
 );
 
-t.test('symptoms that overlap are one finding, and it shows little of the output', async (t) => {
+t.test('symptoms that overlap are one finding, with only an excerpt of the output', async (t) => {
   const lacks = (object: string) => ({ ...missing, object, text: `${object} is missing` });
   const failure = (second: number) => `2026-01-02T03:04:0${second}Z\tERROR\t${'x'.repeat(400)} the cause`;
   const output = [failure(1), 'example.com/pkg.(*Controller).Start', '\t/go/controller.go:1', failure(2)];

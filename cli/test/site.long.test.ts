@@ -7,8 +7,11 @@ import { writeSite } from '../src/actions/site/write-site.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-t.test("a teacher's repairs are played before the site is written", { timeout: 300_000 }, async (t) => {
-  const exercise = `title: No Service
+t.test(
+  'the solutions of custom exercises are tested before the site is written',
+  { timeout: 300_000 },
+  async (t) => {
+    const exercise = `title: No Service
 symptom: The shop has no Service.
 steps: [{ apply: manifests/web.yaml }]
 check: [{ goal: It answers., expect: service web answers }]
@@ -16,33 +19,34 @@ hints: [Expose it.]
 solution: kubectl -n exercise expose deployment web --port=8080
 wrong: [kubectl -n exercise expose deployment web --port=8080 --type=NodePort]
 explanation: None.`;
-  const manifests = { 'web.yaml': readFileSync(join(root, 'examples/exercises/manifests/web.yaml')) };
-  const directory = t.testdir({ own: { 'mine.yaml': exercise, manifests } });
-  const lines: string[] = [];
-  const print = (line: unknown) => void lines.push(String(line));
-  const terminal = { print, write: print, progress: print, colour: false };
-  const host = { terminal, root, env: {}, version: '1.0.0', world: createRealWorld({ host: 'teacher' }) };
-  const folder = join(directory, 'public');
-  const options = { exercises: join(directory, 'own'), onlyOwn: true };
-  await t.rejects(writeSite(host, folder, options), /1 of 2 failed/);
-  t.match(lines, [/^ok .* the solution/, /^FAILED .* wrong repair 1/, /passes the check/]);
-  t.notOk(existsSync(folder));
+    const manifests = { 'web.yaml': readFileSync(join(root, 'examples/exercises/manifests/web.yaml')) };
+    const directory = t.testdir({ own: { 'mine.yaml': exercise, manifests } });
+    const lines: string[] = [];
+    const print = (line: unknown) => void lines.push(String(line));
+    const terminal = { print, write: print, progress: print, colour: false };
+    const host = { terminal, root, env: {}, version: '1.0.0', world: createRealWorld({ host: 'teacher' }) };
+    const folder = join(directory, 'public');
+    const options = { exercises: join(directory, 'own'), onlyOwn: true };
+    await t.rejects(writeSite(host, folder, options), /1 of 2 failed/);
+    t.match(lines, [/^ok .* the solution/, /^FAILED .* wrong repair 1/, /passes the check/]);
+    t.notOk(existsSync(folder));
 
-  await writeSite(host, folder, { ...options, play: false });
-  const material = readdirSync(join(folder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
-  t.same(
-    [...new Map(JSON.parse(readFileSync(join(folder, 'assets', material), 'utf8'))).keys()],
-    ['own/exercises/mine.yaml', 'own/exercises/manifests/web.yaml'],
-  );
-  t.match(readFileSync(join(folder, 'index.html'), 'utf8'), 'kubelab-only-own');
-  await t.rejects(writeSite(host, folder, { onlyOwn: true }), /needs --exercises or --labs/);
+    await writeSite(host, folder, { ...options, play: false });
+    const material = readdirSync(join(folder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
+    t.same(
+      [...new Map(JSON.parse(readFileSync(join(folder, 'assets', material), 'utf8'))).keys()],
+      ['own/exercises/mine.yaml', 'own/exercises/manifests/web.yaml'],
+    );
+    t.match(readFileSync(join(folder, 'index.html'), 'utf8'), 'kubelab-only-own');
+    await t.rejects(writeSite(host, folder, { onlyOwn: true }), /needs --exercises or --labs/);
 
-  const forPeople = exercise.replace(
-    /^solution:.*\nwrong:.*/m,
-    'solution: kubectl -n exercise edit deploy web',
-  );
-  writeFileSync(join(options.exercises, 'mine.yaml'), forPeople);
-  await writeSite(host, join(directory, 'warned'), options);
-  t.match(lines.join('\n'), /WARNING .* the solution.*opens an editor/s);
-  t.ok(existsSync(join(directory, 'warned/index.html')), 'a file of version 0.12 is still published');
-});
+    const forPeople = exercise.replace(
+      /^solution:.*\nwrong:.*/m,
+      'solution: kubectl -n exercise edit deploy web',
+    );
+    writeFileSync(join(options.exercises, 'mine.yaml'), forPeople);
+    await writeSite(host, join(directory, 'warned'), options);
+    t.match(lines.join('\n'), /WARNING .* the solution.*opens an editor/s);
+    t.ok(existsSync(join(directory, 'warned/index.html')), 'a file of version 0.12 is still published');
+  },
+);

@@ -16,7 +16,7 @@ function buildOf(folder: string): string | undefined {
   return /name="kubelab-tab" content="(\w+)"/.exec(readFileSync(join(folder, 'index.html'), 'utf8'))?.[1];
 }
 
-t.test("a teacher's files change the build id, and unused files are not published", async (t) => {
+t.test('custom labs and exercises change the build id, and unused files are not published', async (t) => {
   const directory = t.testdir({
     labs: {
       'README.md': '',

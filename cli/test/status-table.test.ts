@@ -4,7 +4,7 @@ import { statusTable } from '../src/actions/component-text.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
-t.test('status shows the values of running components, and dashes for others', async (t) => {
+t.test('`kubelab status` shows the values of running components, and dashes for others', async (t) => {
   const common = {
     ...({ kind: 'etcd-raft', ready: true, restarts: 0, address: 'h:1' } as const),
     lastError: null,

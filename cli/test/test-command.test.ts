@@ -8,7 +8,7 @@ import { startProcessTree } from '../src/features/test-run/process-tree.adapter.
 const kubelab = [process.execPath, fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url))];
 const light = [...kubelab, 'test', '--no-controllers', '--no-scheduler', '--ready-timeout', '5m'];
 
-/** `ended` resolves when no process holds the output open any more, so a leftover fails the test. */
+/** `ended` resolves when no process holds the output open any more, so a leaked process fails the test. */
 function run(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
   const directory = t.testdir();
   const child = spawn(program, args, { env: { ...process.env, TMPDIR: directory, ...env } });

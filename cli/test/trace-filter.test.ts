@@ -36,7 +36,7 @@ function shown(follow: boolean, limit: number): string[] {
   return lines.map((line) => /key-\d/.exec(line)?.[0] ?? line);
 }
 
-t.test('a limit selects the latest remembered messages, or the first followed ones', async (t) => {
+t.test('a limit selects the latest recorded messages, or the first ones with --follow', async (t) => {
   t.same(shown(false, 3), ['key-3', 'key-4', 'key-5']);
   t.equal(shown(true, 3).length, 3);
 });

@@ -31,13 +31,13 @@ async function outcomeWith(faults: string[], components: object[]): Promise<stri
   return result;
 }
 
-t.test('up continues if a minority of members cannot start, but fails for a majority', async (t) => {
+t.test('`up` continues if a minority of members cannot start, but fails for a majority', async (t) => {
   const [first, second, third] = [ready('etcd-raft-0'), ready('etcd-raft-1'), broken('etcd-raft-2')];
   t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
   t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
-t.test("up only warns if the user's program cannot start or a node is still joining", async (t) => {
+t.test("`up` only warns if the user's program cannot start or a node is still joining", async (t) => {
   const api = ready('apiserver-0');
   t.match(
     await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),
@@ -50,7 +50,7 @@ t.test("up only warns if the user's program cannot start or a node is still join
   t.equal(await outcome(api, broken('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
 });
 
-t.test('up leaves a cluster running whose fault keeps a node down', async (t) => {
+t.test('`up` leaves the cluster running if an active fault keeps a node down', async (t) => {
   const components = [ready('chaos-0'), { ...ready('node-2'), ready: false, state: 'stopped' }];
   t.match(await outcomeWith(['f1: power off node-2'], components), /^warning: .*f1: power off.*chaos heal/);
   t.match(await outcome(...components), /^error: not ready/);
@@ -83,7 +83,7 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
   return lines.filter((line) => !line.includes('dns-'));
 }
 
-t.test('up waits while there is progress, and longer on an overloaded machine', async (t) => {
+t.test('`up` waits while there is progress, and longer on an overloaded machine', async (t) => {
   const notice = 'still waiting: the machine is overloaded (load 8 on 2 CPUs)';
   t.strictSame(await slowStart({ stepMs: 100_000, load: 1 }), ['done']);
   t.strictSame(await slowStart({ stepMs: 200_000, load: 1 }), ['not ready after 120 s']);

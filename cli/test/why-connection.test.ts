@@ -162,7 +162,7 @@ const obstacles: readonly (readonly [title: string, to: string, Partial<Connecti
   ['a pod that has ended', 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],
 ];
-t.test('the result also names further obstacles', async (t) => {
+t.test('the result also reports problems other than NetworkPolicies', async (t) => {
   for (const [title, to, changed, expected] of obstacles) {
     const [first = '', ...rest] = lines(to, { policies: [], ...changed });
     t.match(first, /^default\/web-0 cannot connect to /, title);

@@ -97,7 +97,7 @@ t.test('the wrapper hides the progress messages of docker-compose 1.29', async (
   });
 });
 
-t.test('the wrapper runs the Docker steps that a command writes, and then runs finish', async (t) => {
+t.test('the wrapper runs the Docker steps that a command writes, and then `kubelab finish`', async (t) => {
   const { home, run, recorded } = machine(t, []);
   mkdirSync(join(home, '.compose'));
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));

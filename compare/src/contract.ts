@@ -1,7 +1,7 @@
 import type { KubeObject } from '@kubelab/api';
 
 /**
- * A script that runs once on each control plane. It asserts nothing: the session records the answers, and
+ * A script that runs once on each control plane. It asserts nothing: the session records the responses, and
  * the two transcripts are compared. So it must do the same in every run.
  */
 export interface Scenario {
@@ -83,7 +83,7 @@ export interface Request {
   readonly body?: unknown;
   /** Names in lower case, such as `content-type`, `accept` and `impersonate-user`. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Selects the part of the answer that is recorded. */
+  /** Selects the part of the response that is recorded. */
   readonly select?: (response: ApiResult) => unknown;
 }
 

@@ -18,7 +18,7 @@ import { Writes } from './writes.js';
 const quietRounds = 6;
 const roundMs = 200;
 const settleRoundsMax = 150;
-/** The exit code of a program that run() has ended. */
+/** The exit code of a program that run() has killed after its timeout. */
 const timeoutCode = 124;
 
 export interface SessionPlace {
@@ -29,6 +29,7 @@ export interface SessionPlace {
   readonly kubeconfig: string;
   readonly auditLog: string;
   readonly namespace: string;
+  /** Whether the object belongs to this scenario. */
   owns(object: KubeObject): boolean;
 }
 

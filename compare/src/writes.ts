@@ -7,10 +7,10 @@ import { differences } from './transcript/differences.js';
 /** Timers and random choices of controllers change these kinds. Snapshots compare them. */
 const restlessKinds = ['Pod', 'Node', 'Event', 'Lease'];
 
-/** Observes the effects of a scenario's writes that masked answers do not show. */
+/** Observes the effects of a scenario's writes that masked responses do not show. */
 export class Writes {
   readonly #api: Api;
-  /** The answer to the last write of each object, by its kind, namespace and name. */
+  /** The response to the last write of each object, by its kind, namespace and name. */
   readonly #written = new Map<string, KubeObject>();
 
   constructor(api: Api) {
@@ -35,7 +35,7 @@ export class Writes {
 
   /**
    * Reads each written object again, in the preferred version if its own is no longer served. Returns the
-   * fields that differ from the answer to its last write, or the code of a refusal.
+   * fields that differ from the response to its last write, or an error code.
    */
   async readAgain(): Promise<Map<string, unknown>> {
     const resources = await this.#api.discover();

@@ -16,7 +16,7 @@ function runOf(side: SideName, fault: FaultName, errors: number, more: Partial<R
 
 const rowOf = (...runs: Run[]) => comparisonOf(runs).lines[2];
 
-await t.test("figures may leave Kubernetes' range by 25%, or by three requests", async (t) => {
+await t.test("metrics may leave Kubernetes' range by 25%, or by three requests", async (t) => {
   const differs = (reference: number[], errors: number) =>
     comparisonOf([
       ...reference.map((count) => runOf('kubernetes', 'crash', count)),
@@ -32,7 +32,7 @@ await t.test("figures may leave Kubernetes' range by 25%, or by three requests",
   );
 });
 
-await t.test('a different verdict counts even if the figures match', async (t) => {
+await t.test('a different verdict counts even if the metrics match', async (t) => {
   t.equal(
     rowOf(runOf('kubernetes', 'drain', 2), runOf('kubelab', 'drain', 0)),
     '| drain | web | failed | 2 | 0.2 | passed | 0 | 0 | verdict |',

@@ -32,22 +32,25 @@ function rollout(hashes: string[], pods: string[], more = {}) {
   return snapshotOf(objects, mask, []);
 }
 
-t.test('hashes, suffixes and uids are masked, but revisions, numbers and empty values count', async (t) => {
-  const expected = rollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
-  const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
-  const paths = (actual: Transcript) => differences(expected, actual).map(({ path }) => path.join(' '));
-  t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
-  t.strictSame(paths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
-    'Pod/web-<hash 2>-*****',
-    'Pod/web-<hash 1>-*****',
-  ]);
-  t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
-    'Pod/web-<hash 2>-***** (2)',
-  ]);
-  t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
-    'Pod/web-<hash 2>-***** status',
-  ]);
-});
+t.test(
+  'hashes, suffixes and uids are masked, but revisions, numbers and empty values are compared',
+  async (t) => {
+    const expected = rollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
+    const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
+    const paths = (actual: Transcript) => differences(expected, actual).map(({ path }) => path.join(' '));
+    t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
+    t.strictSame(paths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
+      'Pod/web-<hash 2>-*****',
+      'Pod/web-<hash 1>-*****',
+    ]);
+    t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
+      'Pod/web-<hash 2>-***** (2)',
+    ]);
+    t.strictSame(paths(rollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
+      'Pod/web-<hash 2>-***** status',
+    ]);
+  },
+);
 
 t.test('ages are masked, but amounts, fixed times and the order of conditions stay', async (t) => {
   const mask = new Mask();
@@ -56,13 +59,16 @@ t.test('ages are masked, but amounts, fixed times and the order of conditions st
   t.strictSame(mask.value(fixed), fixed);
 });
 
-t.test('the rows of a described LimitRange may come in any order, but their amounts count', async (t) => {
-  const described = (...rows: string[]) => new Mask().output(rows.join('\n'));
-  const cpu = 'Container   cpu       -    2    2      2    2';
-  const memory = 'Container   memory    1Mi  -    1Mi    -    -';
-  t.strictSame(described(memory, cpu), described(cpu, memory));
-  t.strictNotSame(described(memory, cpu), described(cpu.replace('2', '3'), memory));
-});
+t.test(
+  'the rows of a described LimitRange may come in any order, but their amounts are compared',
+  async (t) => {
+    const described = (...rows: string[]) => new Mask().output(rows.join('\n'));
+    const cpu = 'Container   cpu       -    2    2      2    2';
+    const memory = 'Container   memory    1Mi  -    1Mi    -    -';
+    t.strictSame(described(memory, cpu), described(cpu, memory));
+    t.strictNotSame(described(memory, cpu), described(cpu.replace('2', '3'), memory));
+  },
+);
 
 t.test('a scenario that fails on both sides is not equal', async (t) => {
   for (const transcript of [{ [failureLabel]: 'TypeError' }, { 'until ready': timedOut }])

@@ -19,7 +19,7 @@ export function groupOf({ id }: Lab): string {
 }
 
 /**
- * A definition of `labs.GROUP` with kind Lab. The first version is stored, and all are served, unless a
+ * A CRD for `labs.GROUP` with kind Lab. The first version is stored, and all are served, unless a
  * version overrides that.
  */
 export function definition(
@@ -47,7 +47,7 @@ export function definition(
   };
 }
 
-/** Creates a definition and waits until its first version is served. Registers `labs` with the lab. */
+/** Creates a CRD and waits until its first version is served. Registers `labs` with the lab. */
 export async function define(
   lab: Lab,
   versions: readonly Version[],

@@ -12,7 +12,7 @@ function flagsFor(lab: Lab): string[] {
   return ['--cache-dir', cache, '--namespace', lab.id];
 }
 
-/** Starts kubectl, and ends it with the lab. */
+/** Starts kubectl, and kills it when the check finishes. */
 export function startKubectl(lab: Lab, args: readonly string[]) {
   const env = { ...process.env, KUBECONFIG: lab.connection.kubeconfig };
   const child = spawn('kubectl', [...flagsFor(lab), ...args], { env });

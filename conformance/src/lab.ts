@@ -26,7 +26,8 @@ const pollFirstMs = 30;
 const pollLastMs = 500;
 
 /**
- * The tools of one behaviour: a namespace of its own, and requests that throw a Refusal unless they succeed.
+ * The test fixture of one check: a namespace of its own, and requests that throw a RequestError unless they
+ * succeed.
  */
 export class Lab {
   /** The namespace's name. It is unique in the cluster, so it also names and labels cluster-wide objects. */
@@ -207,7 +208,7 @@ export class Lab {
     );
   }
 
-  /** Retries `check` until it returns undefined instead of a problem. A Refusal also causes a retry. */
+  /** Retries `check` until it returns undefined instead of a problem. A RequestError also causes a retry. */
   async wait(check: () => Promise<string | undefined>, about: string, limitMs = waitLimitMs): Promise<void> {
     const endMs = performance.now() + limitMs;
     for (let pauseMs = pollFirstMs; ; pauseMs = Math.min(pauseMs * 1.5, pollLastMs)) {

@@ -40,7 +40,7 @@ export async function logOf(lab: Lab, name = 'pod', query = {}): Promise<string>
   return text;
 }
 
-/** Runs a command in busybox to its end and returns its output. Throws if it fails. */
+/** Runs a command in busybox to completion and returns its output. Throws if it fails. */
 export async function output(
   lab: Lab,
   command: readonly string[],

@@ -1,4 +1,7 @@
-/** An object of Kubernetes. Its other fields are compared by pattern (match.ts) or read by path. */
+/**
+ * A Kubernetes object, as the API returns it. Its other fields are compared by pattern (match.ts) or read by
+ * path.
+ */
 export interface Thing {
   readonly apiVersion?: string;
   readonly kind?: string;
@@ -14,6 +17,7 @@ export interface Thing {
   readonly [field: string]: unknown;
 }
 
+/** An object to create. Its apiVersion, kind and name may be omitted. */
 export interface Draft {
   readonly metadata?: Readonly<Record<string, unknown>>;
   readonly [field: string]: unknown;

@@ -7,6 +7,7 @@ import type { Draft, Thing } from './thing.js';
 /** An object to try requests on. */
 export interface Sample {
   readonly plural: string;
+  /** Returns the manifest of the object to create. */
   readonly draft: (lab: Lab) => Draft | Promise<Draft>;
   /** Names of the two objects. By default they are derived from the lab's id. */
   readonly names?: readonly [string, string];

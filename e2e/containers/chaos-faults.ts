@@ -11,6 +11,7 @@ import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 const faults: readonly {
   readonly args: readonly string[];
   readonly text: RegExp;
+  /** The fault stays active until it is healed. */
   readonly lasts: boolean;
 }[] = [
   { args: ['kill', 'leader'], text: /kill leader/, lasts: false },

@@ -59,7 +59,7 @@ function runRows(rows: readonly Row[]): void {
 }
 
 t.test(
-  'with only Docker and CRLF, the output of up ends with a link that signs in',
+  'with only Docker and CRLF, the output of `docker compose up` ends with a link that signs in',
   { bail: true },
   async (t) => {
     t.not((await run('sh', ['-c', 'command -v node || command -v kubectl'], onlyDocker)).code, 0);
@@ -132,7 +132,7 @@ t.test('starting one container leaves the other killed ones down', async (t) => 
   await cluster.untilReady();
 });
 
-t.test('status has a remedy for a node that is connected again without its address', async (t) => {
+t.test('`kubelab status` suggests a fix for a node that was reconnected without its address', async (t) => {
   const machine = await cluster.container('machine-2');
   await docker('network', 'disconnect', cluster.network, machine);
   await docker('network', 'connect', cluster.network, machine);

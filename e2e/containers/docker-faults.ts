@@ -12,6 +12,7 @@ const loadPauseMs = 150;
 
 interface Harm {
   readonly title: string;
+  /** Injects the fault. */
   harm(): Promise<unknown>;
   heal(): Promise<unknown>;
 }

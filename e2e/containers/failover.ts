@@ -8,7 +8,7 @@ import { configMapWriter, pause } from './docker-faults.js';
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const writeEveryMs = 100;
 const kills = 20;
-/** README promises 10 to 12 s. A node that is only silent keeps its pods for at least 35 s. */
+/** README promises 10 to 12 s. A node that merely stops responding keeps its pods for at least 35 s. */
 const replacedMsMax = 20_000;
 
 const toldOutage: Row = {

@@ -42,7 +42,7 @@ const growsAndShrinks: Row = {
     t.has(grown, before, 'no container was started again');
     t.hasProps(grown, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
-    t.same(await startsOf(cluster), grown, 'neither does up');
+    t.same(await startsOf(cluster), grown, '`docker compose up` restarts none either');
 
     await change(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await change(t, cluster, 'remove node-1', 'node-1 removed');
@@ -63,7 +63,7 @@ const growsAndShrinks: Row = {
     t.notMatch(status, 'finish');
     const { 'cloud-controller-manager-2': moved, ...others } = await startsOf(cluster);
     t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
-    t.has(grown, others, 'the others have gone on');
+    t.has(grown, others, 'the other containers kept running');
     t.notMatch(Object.keys(others).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();

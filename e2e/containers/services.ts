@@ -48,7 +48,7 @@ async function ingressMachine({ kubectl }: ComposeCluster): Promise<number> {
   return lease.at('spec.holderIdentity') === 'cloud-controller-manager-0' ? 1 : 2;
 }
 
-/** The first row creates the objects, and the last deletes them. 30080 and 30081 must be free. */
+/** The first test creates the objects, and the last deletes them. 30080 and 30081 must be free. */
 export const serviceRows: readonly Row[] = [
   {
     title: 'NodePorts, load balancers and the Ingress answer at 127.0.0.1',

@@ -1,4 +1,7 @@
-/** Broken clients and idle faults, with `kubelab scenario run` in the cluster that `--keep` has left. */
+/**
+ * Checks that broken clients and faults that hit nothing fail the test. It uses `kubelab scenario run` in the
+ * cluster that `--keep` has left.
+ */
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Test } from 'tap';

@@ -13,8 +13,8 @@ const places = [
 ];
 
 /**
- * The dashboard in Chromium, signed in with the link from `kubelab dashboard`. Records
- * everything that the page must not do.
+ * The dashboard in Chromium, signed in with the link from `kubelab dashboard`. Records page errors and
+ * requests to other hosts.
  */
 export interface DashboardPage {
   readonly page: Page;

@@ -1,4 +1,4 @@
-/** Reads the chapters like a learner, in the shell of a tab or of this machine. */
+/** Runs the commands of the course's chapters, in the shell of a browser tab or of this machine. */
 import { hasPromisedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import { courseText, type TypeLine } from './course.js';

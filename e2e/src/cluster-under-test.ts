@@ -70,6 +70,7 @@ export class ClusterUnderTest {
     return this.#find(`${role} ${kind}`, (component) => component.kind === kind && component.role === role);
   }
 
+  /** Returns the faults that are active on a component. */
   async suffers(name: string): Promise<Suffered> {
     return (await this.#request((await this.component(name)).address, 'debug.faults')) as Suffered;
   }

@@ -9,7 +9,7 @@ import { type Background, type Result, requireSuccess, run, runInBackground, sle
 import { untilSubnetIsFree } from './turns.js';
 
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
-/** When a test is killed, its cluster needs up to this long to notice, end its pods and free its ports. */
+/** When a test is killed, its cluster needs up to this long to notice, stop its pods and free its ports. */
 const lateEndMs = 30_000;
 /** `status` waits 0.6 s for each component. On a busy machine, a healthy one can miss that. */
 const unresponsiveRetries = 5;

@@ -66,7 +66,7 @@ const connectionsMax = 64;
 /** The apiserver closes idle connections after a minute, which would fail a request sent at that moment. */
 const idleMs = 30_000;
 
-/** The client of compare and conformance: HTTPS with the current context of a kubeconfig. */
+/** The API client of compare/ and conformance/: HTTPS with the current context of a kubeconfig. */
 export class Connection {
   /** One or several paths, joined as in KUBECONFIG. */
   readonly kubeconfig: string;
@@ -134,7 +134,7 @@ export class Connection {
     };
   }
 
-  /** Returns the body, or undefined for the `tolerated` codes. Throws a Refusal for other failures. */
+  /** Returns the body, or undefined for the `tolerated` codes. Throws a RequestError for other failures. */
   async must(method: string, path: string, call?: Call, tolerated: readonly number[] = []): Promise<unknown> {
     const response = await this.call(method, path, call);
     if (response.code >= 200 && response.code < 300) return response.body;

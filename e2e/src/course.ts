@@ -1,4 +1,4 @@
-/** Takes the course like a learner, in the shell of a tab or of this machine. */
+/** Runs the course's commands in the shell of a browser tab or of this machine. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

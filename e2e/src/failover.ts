@@ -80,6 +80,6 @@ function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): 
       lost: figures.lostWrites ?? 0,
     },
     { errors: errors.length, outageMs: Math.max(...gaps), lost: lost.length },
-    "the figures match the client's log",
+    "the metrics match the client's log",
   );
 }

@@ -10,6 +10,7 @@ export interface Printed {
 
 /** One shell for all commands of a guide, so that its aliases and variables stay. */
 export interface GuideShell {
+  /** Runs a command line, as if a user had typed it. */
   type(command: string): Promise<Printed>;
   /** Closes the shell's input, and waits until the shell exits. */
   close(): Promise<void>;

@@ -22,7 +22,7 @@ export async function listen(server: Server): Promise<number> {
   return listeningPort(server);
 }
 
-/** Serves the webhooks and aggregated APIs of compare and conformance. */
+/** Serves the webhooks and aggregated APIs for compare/ and conformance/. */
 export async function serve(
   { certPem: cert, keyPem: key }: AuthorityPem,
   handle: Handler,

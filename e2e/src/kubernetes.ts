@@ -40,7 +40,7 @@ export interface RealControlPlane {
   kubeconfig(user: User): string;
   /** Starts Kubernetes' scheduler and controller-manager, without ports and without waiting for them. */
   startControllers(flags?: ControllerFlags): Promise<void>;
-  /** Starts a program that ends with the control plane. Returns a function that reads its output. */
+  /** Starts a program that is killed with the control plane. Returns a function that reads its output. */
   run(name: string, command: string, args: readonly string[]): () => string;
   /** Kills all programs except etcd. Returns a function that starts them again, the apiserver first. */
   interrupt(): Promise<() => Promise<void>>;

@@ -96,6 +96,6 @@ export async function expectNoTemporaryGrant(t: Test, type: TypeLine): Promise<v
   t.same(
     { code, left: output.match(/.*(scenario-loan|\blab\b).*/g) },
     { code: 0, left: null },
-    'no rights or cluster-wide objects are left',
+    'no permissions or cluster-wide objects are left',
   );
 }

@@ -7,6 +7,7 @@ export interface Attempt {
   readonly startedMs: number;
   readonly endedMs: number;
   readonly ok: boolean;
+  /** The result of the attempt, or its error message. */
   readonly what: string;
 }
 

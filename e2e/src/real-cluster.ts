@@ -111,7 +111,7 @@ async function writeImages(folder: string): Promise<void> {
   });
 }
 
-/** Resolves when the node takes pods. */
+/** Resolves when the node is schedulable. */
 async function connect(
   node: RealNode,
   index: number,

@@ -33,7 +33,10 @@ export const mainChainOf = ({ steps }: Incident): string[] =>
     .filter(({ isMain, kind }) => isMain && kind !== 'command.given' && kind !== 'machine.ended')
     .map(({ kind }) => kind);
 
-/** Lists incidents, except silences and elections after a timeout: a busy machine can cause these. */
+/**
+ * Lists incidents, except unresponsive components and elections after a timeout: a busy machine can cause
+ * these.
+ */
 export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary[]> {
   const all: IncidentSummary[] = JSON.parse(await kubelab('incidents', '-o', 'json'));
   return all.filter(

@@ -20,7 +20,7 @@ export interface ServiceLoad {
   /** The failed attempts that are known so far, in the order in which they started. */
   failures(): Attempt[];
   answered(): number;
-  /** Ends the clients. Afterwards, all failures are known. */
+  /** Stops the clients. Afterwards, all failures are known. */
   stop(): Promise<void>;
 }
 

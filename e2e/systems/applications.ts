@@ -138,7 +138,7 @@ async function assertLister(t: Test, { kubectl }: Session): Promise<void> {
   t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');
 }
 
-/** nginx, postgres and a client of the API, as people write them. */
+/** Runs typical manifests for nginx, PostgreSQL and a pod that calls the API. */
 export async function runApplications(t: Test, session: Session): Promise<void> {
   const { registry } = session;
   const statefulSets = databases.map((database) => postgres(registry, database));

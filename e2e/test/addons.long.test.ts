@@ -26,7 +26,7 @@ function fileWith(name: string, items: readonly object[]): string {
   return path;
 }
 
-/** Stands in for a definition of the Gateway API. It has no schema, and so no defaults. */
+/** Stands in for a Gateway API CRD. It has no schema, and so no defaults. */
 function definitionOf(kind: string) {
   const plural = kind.toLowerCase().replace(/s$/, 'se').replace(/cy$/, 'cie').concat('s');
   const version = {
@@ -66,7 +66,7 @@ const enable = async (...args: readonly string[]) =>
 const addons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));
 const names = async (...args: readonly string[]) => (await kubectl('get', ...args, '-o=name')).trim();
 
-t.test("enable and disable leave a user's object with the same name alone", async (t) => {
+t.test("`addons enable` and `addons disable` leave a user's object with the same name alone", async (t) => {
   await kubectl('create', 'configmap', 'prometheus', '-n', 'kube-system');
   const { code, stderr } = await cluster.kubelabResult('addons', 'enable', 'prometheus');
   t.equal(code, 1);
@@ -101,7 +101,7 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   await until('no target is down', async () => (await query('up == 0')).length === 0, waitOptions);
 });
 
-t.test('enable says why an add-on is not ready', async (t) => {
+t.test('`addons enable` says why an add-on is not ready', async (t) => {
   await cluster.kubelab('addons', 'enable', 'grafana', '--no-wait');
   await until(
     'the pull has failed',
@@ -119,7 +119,7 @@ t.test('enable says why an add-on is not ready', async (t) => {
   ]);
 });
 
-t.test("disable removes the add-ons, and a user's routes only on request", async (t) => {
+t.test("`addons disable` removes the add-ons, and a user's routes only on request", async (t) => {
   const disable = (name: string) => cluster.kubelab('addons', 'disable', name);
   const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disable));
   t.match(printed, 'CRDs were kept for HTTPRoute default/shop');

@@ -71,7 +71,7 @@ t.before(async () => {
 });
 t.teardown(() => cluster.remove());
 
-t.test('helm test passes for the chart that helm create makes', async (t) => {
+t.test('`helm test` passes for the chart from `helm create`', async (t) => {
   const program = join(await fetchHelmAndKubectl(), 'helm/helm');
   const env = { KUBECONFIG: cluster.kubeconfig, HOME: cluster.dataDirectory };
   const helm = (...args: readonly string[]) =>

@@ -153,7 +153,7 @@ t.test('a restore blocks a second one; if it is killed, the next one repairs it'
   await cluster.untilReady();
 });
 
-t.test('a retained volume is saved, and only force deletes it with its node', { timeout }, async (t) => {
+t.test('a retained volume is saved, and only --force deletes it with its node', { timeout }, async (t) => {
   const volume = basename(dirname(noteIn(cluster)));
   const node = String((await kubectl.json('get', 'pod', 'notes')).at('spec.nodeName'));
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}');

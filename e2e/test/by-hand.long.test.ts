@@ -104,7 +104,7 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
     await detours.get(step.command)?.(t);
     detours.delete(step.command);
   }
-  t.same([...detours.keys()], [], 'each detour has its place in the guide');
+  t.same([...detours.keys()], [], 'each mistake follows a command of the guide');
   const left = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
   t.equal(left.stdout.trim().split('\n').length, 1, `only the shell is left:\n${left.stdout}`);
 });

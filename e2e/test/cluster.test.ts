@@ -9,12 +9,15 @@ import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { kill, underLoad } from '../src/under-load.js';
 
-/** The life of a cluster of processes. kills.long.test.ts kills every component. */
+/**
+ * Tests the lifecycle of a cluster whose components run as separate processes. kills.long.test.ts kills every
+ * component.
+ */
 const cluster = testCluster({ port: 16_443 });
 
 t.teardown(() => cluster.remove());
 
-t.test('up waits until all components are ready, and prints the address of the API', async (t) => {
+t.test('`kubelab up` waits until all components are ready, and prints the address of the API', async (t) => {
   const output = await cluster.up();
   t.match(output, /ready at https:\/\/127\.0\.0\.1:16443/);
   t.match(output, /^Kubernetes 1\.\d+, with (lenient|strict) validation$/m);
@@ -24,7 +27,7 @@ t.test('up waits until all components are ready, and prints the address of the A
   t.equal(components.filter((component) => component.role === 'leader').length, 1);
 });
 
-t.test('`which` prints the holder of a role, and never gives Docker an empty name', async (t) => {
+t.test('`which` prints the holder of a role, and a placeholder for an unknown name', async (t) => {
   const { name } = await cluster.withRole('etcd-raft', 'leader');
   t.equal(await cluster.kubelab('which', 'leader'), `${name}\n`);
   t.equal(await cluster.kubelab('which', 'kubelet'), 'node-1\nnode-2\n');
@@ -62,7 +65,7 @@ t.test(
   },
 );
 
-t.test('trace shows the messages between components', async (t) => {
+t.test('`kubelab trace` shows the messages between components', async (t) => {
   const output = await cluster.kubelab(
     'trace',
     '--from',
@@ -84,7 +87,7 @@ t.test('trace shows the messages between components', async (t) => {
   t.match(raft, /etcd-raft-\d > etcd-raft-\d\s+AppendEntries/);
 });
 
-t.test('the state is the same after down and up', async (t) => {
+t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) => {
   const kubectl = cluster.kubectl();
   const digest = async () => {
     const text = await kubectl(

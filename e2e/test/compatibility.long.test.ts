@@ -17,7 +17,7 @@ await withSession(root, async ({ cluster, observe }) => {
       t.strictSame(lostFacts(expected, await observe(call, expected)), [], call.line);
     }
   });
-  await t.test('only the Kubernetes API shows a Secret that the runtime quotes', (t) =>
+  await t.test('only the Kubernetes API shows a Secret value that appears in a runtime error', (t) =>
     checkRedaction(t, cluster),
   );
   await t.test("a name is looked up in the context's namespace, then in default", (t) =>
@@ -62,6 +62,6 @@ async function checkNamespaces(t: Test, cluster: TestCluster): Promise<void> {
   const isDeleted = async () => (await exitCode('why service/web')) === 1;
   await t.resolves(
     until('history-0 has the Service', isDeleted, { timeoutMs: 30_000 }),
-    'also if only the history knows the object',
+    'that namespace comes first even if the object is deleted and only in the history',
   );
 }

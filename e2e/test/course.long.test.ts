@@ -4,16 +4,16 @@ import { isBrief } from '../src/brief.js';
 import { readInTab } from '../src/chapters.js';
 import { chapterFiles, courseText, mustType, type TypeLine, tryExercises } from '../src/course.js';
 
-/** The exercises and the chapters, in the simulated cluster of a tab and in virtual time. */
+/** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
 const run = await startRun();
 const type: TypeLine = (line) => shell(run, line);
 const must = (line: string) => mustType(type, line);
 
-t.test('each exercise needs its repair', (t) =>
+t.test('each exercise fails its check until its solution is applied', (t) =>
   tryExercises(t, type, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
 );
 
-t.test('the chapters lead to every exercise', async (t) => {
+t.test('the chapters link to every exercise', async (t) => {
   const { exercises }: { exercises: { name: string }[] } = JSON.parse(
     await must('kubelab exercise list -o json'),
   );

@@ -11,7 +11,7 @@ skipFileIf(missingKubectl());
 
 /**
  * CustomResourceDefinitions with the oldest and the newest kubectl that use OpenAPI v3 for `kubectl
- * explain`. The definitions are the CronTab from Kubernetes' documentation, and one with validation rules
+ * explain`. The CRDs are the CronTab from Kubernetes' documentation, and one with validation rules
  * like those of database operators.
  */
 const cluster = embeddedCluster({ nodes: 1 });

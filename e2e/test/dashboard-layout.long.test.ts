@@ -6,8 +6,8 @@ import { serveSite } from '../src/site-server.js';
 import { textFaults } from '../src/text-layout.js';
 
 /**
- * Opens every view of a cluster in a tab, and looks for text that overlaps or is cut off. With
- * KUBELAB_SCREENSHOTS=DIRECTORY, it also saves a screenshot of each check.
+ * Opens every dashboard view of the simulated browser cluster, and looks for text that overlaps or is cut
+ * off. With KUBELAB_SCREENSHOTS=DIRECTORY, it also saves a screenshot of each check.
  */
 const screenshots = process.env.KUBELAB_SCREENSHOTS;
 const screens = {
@@ -46,7 +46,10 @@ async function run(command: string): Promise<void> {
   await page.locator('.transcript-run[data-code]', { hasText: command }).waitFor();
 }
 
-/** Returns the faults of the open view on each screen. A brief run alternates the themes between views. */
+/**
+ * Returns the layout problems of the open view on each screen. A brief run alternates the themes between
+ * views.
+ */
 async function faultsOf(name: string): Promise<string[]> {
   const faults: string[] = [];
   const usedThemes = isBrief ? themes.filter((_, index) => index === checkedViews.size % 2) : themes;
@@ -160,7 +163,7 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   t.same(errors, []);
 });
 
-t.test('the check finds each kind of fault', waitOptions, async (t) => {
+t.test('the layout check finds each kind of problem', waitOptions, async (t) => {
   const mistakes = {
     overlap: 'margin-bottom: -1.2em',
     clipped: 'width: 3em; overflow: hidden',

@@ -159,7 +159,7 @@ t.test(
 );
 
 t.test(
-  'kinds are found by a few letters, custom ones too, in their own columns',
+  'the kind picker finds a custom resource by short name, and shows its printer columns',
   { timeout: 150_000 },
   async (t) => {
     const { page, open: go } = open();
@@ -435,6 +435,6 @@ t.test('the scheduler explains its decision for each node', { timeout: 150_000 }
   t.pass('the dashboard also shows where the pod would be placed now');
 });
 
-t.test('the dashboard did not violate its own policy, and no script failed', async (t: Test) => {
+t.test('the dashboard did not violate its Content Security Policy, and no script failed', async (t: Test) => {
   t.same(open().errors, []);
 });

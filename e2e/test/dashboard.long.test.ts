@@ -44,7 +44,7 @@ t.test('the cluster starts, and its link signs in', async (t) => {
   await shown().page.waitForSelector('[data-component=etcd-raft-0]');
 });
 
-t.test('requests without credentials, with a used link or from foreign pages are refused', async (t) => {
+t.test('requests without credentials, with a used link or from other origins are refused', async (t) => {
   const url = await link();
   const first = await fetch(url, { redirect: 'manual' });
   t.equal(first.status, 303);
@@ -104,20 +104,23 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   await tab.close();
 });
 
-t.test('the dashboard sends its own policy, and proxied programs get a stricter one', async (t) => {
-  const cookie = await cookieOf(await link());
-  const page = await fetch(`${origin}/`);
-  t.match(
-    page.headers.get('content-security-policy'),
-    /default-src 'none'; script-src 'self'; style-src 'self'/,
-  );
-  t.notMatch(page.headers.get('content-security-policy'), /unsafe/);
-  const api = await fetch(`${origin}/api/v1/namespaces/default`, { headers: { cookie } });
-  t.match(api.headers.get('content-security-policy'), /^sandbox/);
-  t.match(await api.json(), { kind: 'Namespace', metadata: { name: 'default' } });
-});
+t.test(
+  'the dashboard sends a Content Security Policy, and proxied programs get a stricter one',
+  async (t) => {
+    const cookie = await cookieOf(await link());
+    const page = await fetch(`${origin}/`);
+    t.match(
+      page.headers.get('content-security-policy'),
+      /default-src 'none'; script-src 'self'; style-src 'self'/,
+    );
+    t.notMatch(page.headers.get('content-security-policy'), /unsafe/);
+    const api = await fetch(`${origin}/api/v1/namespaces/default`, { headers: { cookie } });
+    t.match(api.headers.get('content-security-policy'), /^sandbox/);
+    t.match(await api.json(), { kind: 'Namespace', metadata: { name: 'default' } });
+  },
+);
 
-t.test('requests of the dashboard are made as the visitor', async (t) => {
+t.test('requests of the dashboard are made as the signed-in user', async (t) => {
   const cookie = await cookieOf(await link());
   const review = await fetch(`${origin}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
     method: 'POST',

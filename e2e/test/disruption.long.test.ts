@@ -4,7 +4,7 @@ import { readyPods } from '../src/echo.js';
 import { until } from '../src/run.js';
 import { noneFailed, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
-/** Deployments that change, and drained and lost nodes, while clients send requests. */
+/** Scales and updates a Deployment, and drains and kills nodes, while clients send requests. */
 const cluster = testCluster({ port: 17_043, nodes: 3 });
 t.teardown(() => cluster.remove());
 

@@ -3,7 +3,7 @@ import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { until } from '../src/run.js';
 
-/** Names of Services, as pods and their clients find them. */
+/** Tests DNS resolution of Services, from pods and from the host. */
 const cluster = embeddedCluster({ nodes: 1 });
 t.teardown(() => cluster.remove());
 t.before(() => cluster.up());
@@ -50,7 +50,7 @@ async function resolver(): Promise<Resolver> {
   return made;
 }
 
-t.test('Services and pods have names', async (t) => {
+t.test('Services have A, SRV and PTR records', async (t) => {
   const kubectl = cluster.kubectl();
   const names = await resolver();
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });

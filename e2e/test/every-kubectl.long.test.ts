@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { fetchHelmAndKubectl } from '../src/foreign-clients.js';
 
 /**
- * Runs the tests that compare versions of kubectl with kubectl 1.35 and every one on this machine, not only
+ * Runs the kubectl compatibility tests with kubectl 1.35 and every installed version, not only
  * with the oldest and the newest.
  */
 process.env.KUBELAB_KUBECTLS = 'all';

@@ -3,7 +3,10 @@ import { shell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
 import { courseText, mustType, type TypeLine, tryRepairs } from '../src/course.js';
 
-/** Other repairs, clean-up, permissions and a teacher's file, in the simulated cluster of a tab. */
+/**
+ * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
+ * exercise files.
+ */
 const run = await startRun();
 const type: TypeLine = (line) => shell(run, line);
 const must = (line: string) => mustType(type, line);

@@ -7,6 +7,6 @@ import { learnerShell } from '../src/learner-shell.js';
  */
 const type = await learnerShell(t, 17_443);
 
-t.test('each exercise needs its repair', (t) =>
+t.test('each exercise fails its check until its solution is applied', (t) =>
   tryExercises(t, type, ({ level, runsInTab }) => level === 1 && runsInTab),
 );

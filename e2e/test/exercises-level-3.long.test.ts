@@ -7,6 +7,6 @@ import { learnerShell } from '../src/learner-shell.js';
  */
 const type = await learnerShell(t, 15_643);
 
-t.test('each exercise needs its repair', (t) =>
+t.test('each exercise fails its check until its solution is applied', (t) =>
   tryExercises(t, type, ({ level, runsInTab }) => level === 3 && runsInTab),
 );

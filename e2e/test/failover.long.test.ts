@@ -1,4 +1,5 @@
-// A sample. `npm run e2e -- failover` runs all examples and the whole corpus.
+// This file runs only a sample of the failover tests. `npm run e2e -- failover` runs all examples and the
+// whole corpus.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingFor } from '@kubelab/kubelet';
@@ -33,9 +34,12 @@ t.test(
   },
 );
 
-t.test('a mistake of the corpus fails, and its twin passes', { timeout: 500_000 }, (t) =>
-  checkCorpus(
-    t,
-    mistakes.filter(({ name }) => name === 'data-in-emptydir'),
-  ),
+t.test(
+  'a misconfigured app from the corpus fails, and its corrected version passes',
+  { timeout: 500_000 },
+  (t) =>
+    checkCorpus(
+      t,
+      mistakes.filter(({ name }) => name === 'data-in-emptydir'),
+    ),
 );

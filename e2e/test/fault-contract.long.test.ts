@@ -5,12 +5,12 @@ import { root } from '../src/cluster.js';
 import { checkContract } from '../src/fault-contract/on-processes.js';
 import { withContractTable } from '../src/fault-contract/table.js';
 
-t.test('the manual has the contract', async (t) => {
+t.test('the table of fault effects in the manual is up to date', async (t) => {
   const page = readFileSync(join(root, 'docs/faults/nodes-and-pods.md'), 'utf8');
   t.match(page, '| `power-off node-2` |');
   t.equal(page, withContractTable(page), "run 'npm run generate'");
 });
 
-t.test('the userspace proxy mode meets the contract', (t) =>
+t.test('faults have the documented effect in the userspace proxy mode', (t) =>
   checkContract(t, { port: 9_143, proxyMode: 'userspace' }),
 );

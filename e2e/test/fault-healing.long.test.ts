@@ -57,5 +57,5 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
 
   await injectAll();
   await kubelab('down');
-  t.strictSame(await state(), clean, 'down leaves nothing');
+  t.strictSame(await state(), clean, '`kubelab down` removes all fault effects');
 });

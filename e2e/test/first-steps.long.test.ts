@@ -3,7 +3,10 @@ import t from 'tap';
 import { launchChromium } from '../src/browser.js';
 import { serveSite } from '../src/site-server.js';
 
-/** A newcomer has nothing but the link to a site. Each test continues where the one before has ended. */
+/**
+ * Follows the first-steps tutorial in a browser, as a new user would. Each test continues where the one
+ * before has ended.
+ */
 const waitOptions = { timeout: 240_000 };
 const messagesMax = 60;
 
@@ -17,7 +20,7 @@ t.teardown(async () => {
 });
 
 /**
- * Takes shared workers away, which tab.long.test.ts covers. Notes whether the active worker has been a spare.
+ * Disables shared workers, which tab.long.test.ts covers. Notes whether the active worker has been a spare.
  */
 const watchWorkers = `delete window.SharedWorker;
   window.Worker = class extends Worker {
@@ -46,7 +49,7 @@ const outputOf = (command: string) =>
 const wordsOf = (shown: Page) =>
   shown.locator('.stepper[aria-busy=false] .stepper-words strong').textContent();
 
-/** Clicks each command of the open page, and waits for its tick. */
+/** Clicks each command of the open page, and waits until it is marked as done. */
 async function clickCommands(shown: Page): Promise<void> {
   for (const command of await shown.locator('.command').all()) {
     await command.click();

@@ -89,7 +89,7 @@ t.test('images from a registry', async (t) => {
     t.match(await cluster.kubelab('images'), new RegExp(`web +1\\.0 +${digest.slice(7, 19)} .*registry`));
   });
 
-  await t.test('busybox is the image of the registry, not the stand-in', async (t) => {
+  await t.test('busybox is pulled from the registry instead of using the built-in substitute', async (t) => {
     registry.addImage('library/busybox', '1.36', [layer], { config });
     await apply(deployment('named', 'busybox:1.36'));
     await running('named', 2);

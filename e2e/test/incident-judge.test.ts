@@ -13,7 +13,7 @@ function problemsOf(state: StateInterval['state'], toMs: number): readonly strin
   return judge(client, [timeline], { fromMs: 0, toMs: 20_000 }).problems;
 }
 
-t.test('the judge of the Compose matrix rejects false health and wrong durations', async (t) => {
+t.test('`judge` rejects timelines that hide an outage or misreport its duration', async (t) => {
   t.strictSame(problemsOf('down', 15_500), []);
   t.strictSame(problemsOf('not-observed', 15_000), []);
   t.strictSame(problemsOf('up', 15_000), ['9800 ms of the outage are reported as up, and 0 ms not at all']);

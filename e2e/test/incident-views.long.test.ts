@@ -7,7 +7,7 @@ import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
 /**
- * One kill of the leader, as each view shows it: reports, the report, the file, a recording and the
+ * Kills the etcd leader, and checks the incident in the CLI reports, the saved HTML file, a recording and the
  * dashboard.
  */
 const cluster = testCluster({ port: 24_043, nodes: 1 });
@@ -19,7 +19,7 @@ let succession = '';
 
 t.teardown(() => cluster.remove());
 
-t.test("kill's report, chaos report, --follow and a recording show the same election", async (t) => {
+t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the same election', async (t) => {
   await cluster.up();
   const recorder = cluster.kubelabInBackground('trace', 'record', recording);
   const follower = cluster.kubelabInBackground('incidents', '--follow');
@@ -88,7 +88,7 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   t.same([dashboard.errors, dashboard.foreign], [[], []]);
 });
 
-t.test('without history-0, kill still reports, and incidents says what is wrong', async (t) => {
+t.test('without history-0, `kill` still reports, and `incidents` says what is wrong', async (t) => {
   await cluster.kubelab('stop', 'history-0');
   const { stderr } = await cluster.kubelabResult('kill', 'active', 'scheduler');
   t.match(stderr, /is active after at most .*\n.*is ready after at most .*\nhistory-0 could not report/);

@@ -221,7 +221,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
     metadata: meta('web'),
     spec: { podSelector: { matchLabels: { app: 'web' } }, policyTypes: ['Ingress'], ingress: rules },
   });
-  // The test's own server plays a pod that no node runs.
+  // The test's own server acts as a pod that no node runs.
   await apply({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -247,7 +247,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
 });
 
 t.test(
-  'an Ingress names the address of the load balancer; the Service goes with the last Ingress',
+  'an Ingress names the address of the load balancer; the Service is deleted with the last Ingress',
   async (t) => {
     const kubectl = cluster.kubectl();
     const ip = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';

@@ -146,7 +146,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
   t.pass('the pods have moved, and the node is Ready again');
 });
 
-t.test('an external kill -9 becomes an incident, and all incidents survive down and up', async (t) => {
+t.test('an external kill -9 becomes an incident, and all incidents survive a cluster restart', async (t) => {
   const { name, pid } = await cluster.withRole('etcd-raft', 'leader');
   process.kill(Number(pid), 'SIGKILL');
   const isListed = async () =>

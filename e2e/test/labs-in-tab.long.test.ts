@@ -5,7 +5,7 @@ import t from 'tap';
 import { mustType, type TypeLine } from '../src/course.js';
 import { expectNoTemporaryGrant, expectPromise, prompt, takeLab } from '../src/labs.js';
 
-/** The labs with their commands, and the clean-up of scenarios, in virtual time. */
+/** Tests the labs, their commands and scenario cleanup in the simulated cluster, in virtual time. */
 const run = await startRun();
 const type: TypeLine = (line) => shell(run, line);
 const must = (line: string) => mustType(type, line);
@@ -75,7 +75,7 @@ function customScenario(...steps: readonly string[]): string {
 }
 
 for (const end of ['an interruption', 'a crash of chaos-0'])
-  t.test(`a loan is narrow, and all is undone after ${end}`, options, async (t) => {
+  t.test(`a temporary RBAC grant is minimal, and everything is undone after ${end}`, options, async (t) => {
     const scenario = await begin(
       customScenario(
         priority('name: lab-own, finalizers: [example.com/stay]'),
@@ -124,7 +124,9 @@ t.test('a scenario gets no temporary grant for objects that belong to others', o
   await expectNoTemporaryGrant(t, type);
 });
 
-/** Runs a file with the certificate of an operator, and returns the last event or the refusal. */
+/**
+ * Runs a scenario or exercise with the certificate of an operator, and returns the last event or the refusal.
+ */
 async function runAs(commonName: string, method: string, head: object): Promise<string> {
   const { wire, tls, components } = run.cluster.user;
   const identity = { commonName, organizations: ['kubelab:operators'] };
@@ -144,7 +146,7 @@ async function runAs(commonName: string, method: string, head: object): Promise<
   );
 }
 
-t.test('a file gets no permissions that its user lacks', options, async (t) => {
+t.test('a scenario file gets no permissions that its user lacks', options, async (t) => {
   await must('kubectl create rolebinding learner --clusterrole=admin --user=learner');
   // Each apiserver learns of the binding through its watch.
   await pass(run, 2_000);

@@ -17,7 +17,7 @@ t.before(async () => {
 
 /** These need real processes, a real resolver and real TLS for their checks. */
 const real = ['lost-node', 'lost-database', 'expired-certificate'];
-/** The tests of the tab prove these in virtual time. */
+/** labs-in-tab.long.test.ts also runs these labs, in virtual time. */
 const repeated = [
   'leader-failover',
   'split-brain-that-is-not',

@@ -1,4 +1,5 @@
-// `up` and `doctor` on machines that lack something. Mount and network namespaces simulate each machine.
+// Tests `kubelab up` and `kubelab doctor` on machines with missing features or privileges. Mount and network
+// namespaces simulate each machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {

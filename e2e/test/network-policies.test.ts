@@ -5,7 +5,7 @@ import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 
 /**
- * Policies in the process runtime.
+ * Tests NetworkPolicies in the process runtime.
  * services/kubelet/test/runtime-suite/namespace-policies.test.ts tests packets.
  */
 const cluster = testCluster({
@@ -31,7 +31,7 @@ const onlyFrom = (app: string) => ({
     ingress: [{ from: [{ podSelector: { matchLabels: { app } } }] }],
   },
 });
-/** Tries to get a page of the Service. */
+/** Sends a request to the Service, and prints the HTTP status or the error code. */
 const request = `require('node:http')
   .get({ host: process.env.ECHO_SERVICE_HOST, port: process.env.ECHO_SERVICE_PORT }, (answer) => console.log(answer.resume().statusCode))
   .on('error', (error) => console.log(error.code))`;

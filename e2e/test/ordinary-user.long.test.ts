@@ -222,7 +222,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   t.same(
     pids.filter((pid) => !before.includes(pid)),
     [],
-    'status has the pids that this machine shows',
+    '`kubelab status` reports host PIDs',
   );
 
   process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');

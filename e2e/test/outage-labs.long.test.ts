@@ -6,7 +6,7 @@ import { root, testCluster } from '../src/cluster.js';
 import { outageLabs, prompt, takeLab } from '../src/labs.js';
 import { shellOf } from '../src/learner-shell.js';
 
-/** Takes the outage labs with processes. labs-in-tab.long.test.ts has all but one of them. */
+/** Runs the outage labs with real processes. labs-in-tab.long.test.ts simulates all but one of them. */
 const cluster = testCluster({ port: 27_043 });
 
 t.teardown(() => cluster.remove());

@@ -6,7 +6,10 @@ import { root, testCluster } from '../src/cluster.js';
 import { kubernetesProgram } from '../src/kubernetes.js';
 import { mustRun, until } from '../src/run.js';
 
-/** Kubernetes' scheduler and controller-manager, and the examples, as members of a kubelab cluster. */
+/**
+ * Runs kube-scheduler, kube-controller-manager and the programs in examples/own as components of a kubelab
+ * cluster.
+ */
 const cluster = testCluster({ port: 11_443, nodes: 2 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000 };
@@ -93,7 +96,7 @@ t.test("Kubernetes' programs join as standbys, and take over when ours are gone"
   for (const name of ours) await untilRole(name, 'standby');
 });
 
-t.test('the examples work alongside them, without a Lease', async (t) => {
+t.test('the example scheduler and controller work without a Lease', async (t) => {
   const broken = cluster.kubelabResult(
     'add',
     'scheduler',

@@ -53,7 +53,7 @@ async function works(t: Test, project: string): Promise<void> {
   t.equal(await mustRun('npx', ['--no', '--', 'kubelab', '--version'], { cwd: project }), `${version}\n`);
 }
 
-t.test('the file of npm pack contains the command, the library and its types', async (t) => {
+t.test('the `npm pack` tarball contains the command, the library and its types', async (t) => {
   const file = join(folder, 'kubelab.tgz');
   await packKubelab(file);
   const project = await installed(t, 'from-file', file);

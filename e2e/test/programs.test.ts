@@ -42,7 +42,7 @@ t.test('stack traces have lines of the sources, although the program is one file
 });
 
 t.test(
-  'with the flags of up, a component caches its code and keeps the default cache tag of V8',
+  'with the Node.js flags of `kubelab up`, a component caches its code and keeps the default cache tag of V8',
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
     t.teardown(() => rmSync(folder, { recursive: true, force: true }));

@@ -4,7 +4,7 @@ import t from 'tap';
 import { root } from '../src/cluster.js';
 import { readmeSteps } from '../src/tours.js';
 
-t.test('the tours that tests take are those of README and the manual, word for word', async (t) => {
+t.test('the tested commands match the README and the tour in the manual exactly', async (t) => {
   const readme = ['README.md', 'docs/start/tour.md']
     .map((page) => readFileSync(join(root, page), 'utf8'))
     .join('');

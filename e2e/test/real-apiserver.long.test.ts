@@ -69,7 +69,7 @@ t.test('the default roles and bindings are those of Kubernetes, except kubelab:*
   }
 });
 
-/** Does a kubelet's part: pods on a node become ready, and deleted ones disappear. */
+/** Simulates a kubelet: pods on a node become ready, and deleted ones disappear. */
 async function actAsKubelet(client: Client): Promise<void> {
   const pods = client.for<Pod>(podKind);
   for (const { metadata, spec, status } of (await pods.list()).items) {

@@ -99,44 +99,48 @@ t.test(
   },
 );
 
-t.test('a drain waits for a budget, and the next start finishes it after kill -9', { timeout }, async (t) => {
-  await kubectl(
-    'run',
-    'alone',
-    '--image=kubelab/echo',
-    '--overrides={"apiVersion":"v1","spec":{"nodeName":"node-3"}}',
-  );
-  t.match(
-    (await cluster.kubelabResult('remove', 'node-3')).stderr,
-    /no controller would replace \(default\/alone\)/,
-  );
-  await kubectl('delete', 'pod', 'alone', '--now');
-  await kubectl('create', 'poddisruptionbudget', 'echo', '--selector=app=echo', '--min-available=3');
-  const node = (await untilPods(kubectl, 3))[0]?.node ?? '';
-  await cluster.kubelab('remove', node, '--no-wait');
-  const status = async () => (await cluster.kubelabResult('status')).stdout;
-  await until(
-    'the disruption budget blocks the drain',
-    async () => /is leaving.*disruption budget/.test(await status()),
-    waitOptions,
-  );
+t.test(
+  'a drain waits for a PodDisruptionBudget, and the next start finishes it after kill -9',
+  { timeout },
+  async (t) => {
+    await kubectl(
+      'run',
+      'alone',
+      '--image=kubelab/echo',
+      '--overrides={"apiVersion":"v1","spec":{"nodeName":"node-3"}}',
+    );
+    t.match(
+      (await cluster.kubelabResult('remove', 'node-3')).stderr,
+      /no controller would replace \(default\/alone\)/,
+    );
+    await kubectl('delete', 'pod', 'alone', '--now');
+    await kubectl('create', 'poddisruptionbudget', 'echo', '--selector=app=echo', '--min-available=3');
+    const node = (await untilPods(kubectl, 3))[0]?.node ?? '';
+    await cluster.kubelab('remove', node, '--no-wait');
+    const status = async () => (await cluster.kubelabResult('status')).stdout;
+    await until(
+      'the disruption budget blocks the drain',
+      async () => /is leaving.*disruption budget/.test(await status()),
+      waitOptions,
+    );
 
-  const [member = ''] = await namesOfKind('etcd-raft');
-  await cluster.kubelab('replace', member, '--no-wait');
-  process.kill(Number(readFileSync(fileOf('supervisor.pid'), 'utf8')), 'SIGKILL');
-  writeFileSync(fileOf('cluster.yaml'), 'apiservers: 1\nschedulers: 1\nwithout: [dashboard]\n');
-  await cluster.up('--config', fileOf('cluster.yaml'));
-  await kubectl('delete', 'poddisruptionbudget', 'echo');
-  await until(
-    'no change is left',
-    async () => !/ is (leaving|joining|being)/.test(await status()),
-    waitOptions,
-  );
-  t.same([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
-  const counts = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
-  t.same(
-    counts.map((names) => names.length),
-    [3, 1, 2],
-  );
-  await cluster.untilReady();
-});
+    const [member = ''] = await namesOfKind('etcd-raft');
+    await cluster.kubelab('replace', member, '--no-wait');
+    process.kill(Number(readFileSync(fileOf('supervisor.pid'), 'utf8')), 'SIGKILL');
+    writeFileSync(fileOf('cluster.yaml'), 'apiservers: 1\nschedulers: 1\nwithout: [dashboard]\n');
+    await cluster.up('--config', fileOf('cluster.yaml'));
+    await kubectl('delete', 'poddisruptionbudget', 'echo');
+    await until(
+      'no change is left',
+      async () => !/ is (leaving|joining|being)/.test(await status()),
+      waitOptions,
+    );
+    t.same([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
+    const counts = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
+    t.same(
+      counts.map((names) => names.length),
+      [3, 1, 2],
+    );
+    await cluster.untilReady();
+  },
+);

@@ -84,7 +84,7 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   const file = join(cluster.dataDirectory, 'what-if.json');
   writeFileSync(file, podOf('question', { tolerations: [{ operator: 'Exists' }] }));
   t.match(await cluster.kubelab('why', '-f', file), /would be scheduled to node-[12]/);
-  t.notOk((await kubectl('get', 'pods')).includes('question'), 'asking why creates no pod');
+  t.notOk((await kubectl('get', 'pods')).includes('question'), '`kubelab why -f` creates no pod');
   await cluster.kubelab('kill', (await cluster.withRole('scheduler', 'active')).name);
   await kubectl('uncordon', 'node-1');
   await until('the pod is on node-1', async () => (await nodeOf('waiting')) === 'node-1', waitOptions);
@@ -119,26 +119,30 @@ t.test('a pod with a higher priority replaces one with a lower priority', { time
   );
 });
 
-t.test('why names who bound a pod, and says when nothing runs', { timeout: 120_000 }, async (t) => {
-  const errorOf = async (...args: string[]) => {
-    const { code, stderr } = await cluster.kubelabResult(...args);
-    t.equal(code, 1, args.join(' '));
-    return stderr;
-  };
-  await apply(podOf('by-hand', { schedulerName: 'mine' }));
-  const binding = {
-    apiVersion: 'v1',
-    kind: 'Binding',
-    metadata: { name: 'by-hand' },
-    target: { name: 'node-2' },
-  };
-  await cluster.kubectl().result(['create', '-f', '-'], JSON.stringify(binding));
-  const namesBinder = async () =>
-    /was bound to node-2 by .*kubectl/.test((await cluster.kubelabResult('why', 'by-hand')).stderr);
-  await until('why names the client that bound the pod', namesBinder, waitOptions);
-  await cluster.kubelab('stop', 'scheduler');
-  t.match(await errorOf('why', 'by-hand'), /^kubelab: no scheduler runs/);
-  await cluster.down();
-  t.match(await errorOf('why', 'by-hand'), /^kubelab: no cluster is running here/);
-  t.match(await errorOf('trace', '--limit', '5'), /^kubelab: no cluster is running here/);
-});
+t.test(
+  '`kubelab why` names the client that bound a pod, and reports a stopped scheduler or cluster',
+  { timeout: 120_000 },
+  async (t) => {
+    const errorOf = async (...args: string[]) => {
+      const { code, stderr } = await cluster.kubelabResult(...args);
+      t.equal(code, 1, args.join(' '));
+      return stderr;
+    };
+    await apply(podOf('by-hand', { schedulerName: 'mine' }));
+    const binding = {
+      apiVersion: 'v1',
+      kind: 'Binding',
+      metadata: { name: 'by-hand' },
+      target: { name: 'node-2' },
+    };
+    await cluster.kubectl().result(['create', '-f', '-'], JSON.stringify(binding));
+    const namesBinder = async () =>
+      /was bound to node-2 by .*kubectl/.test((await cluster.kubelabResult('why', 'by-hand')).stderr);
+    await until('why names the client that bound the pod', namesBinder, waitOptions);
+    await cluster.kubelab('stop', 'scheduler');
+    t.match(await errorOf('why', 'by-hand'), /^kubelab: no scheduler runs/);
+    await cluster.down();
+    t.match(await errorOf('why', 'by-hand'), /^kubelab: no cluster is running here/);
+    t.match(await errorOf('trace', '--limit', '5'), /^kubelab: no cluster is running here/);
+  },
+);

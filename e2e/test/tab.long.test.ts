@@ -8,7 +8,10 @@ import { serveSite } from '../src/site-server.js';
 
 const waitTimeoutMs = 240_000;
 const firstViewBytesMax = 1_000_000;
-/** The page stores the moment that its own cluster has reached, with its own hash. */
+/**
+ * A browser expression that reads the page's saved moment: the replay link of its simulated cluster, with a
+ * state hash.
+ */
 const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
 const site = await serveSite({
   'report.html': `<iframe></iframe><script>
@@ -17,7 +20,7 @@ const site = await serveSite({
   </script>`,
 });
 
-/** Returns the link to a run in Node.js, without the bundle and its substitutes. */
+/** Returns the link to a run in Node.js, without the browser bundle and its shims. */
 async function momentOfNode(): Promise<string> {
   const [, content] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
   const run = await startRun(11, JSON.parse(String(content)));

@@ -49,73 +49,79 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
   await page.setViewportSize({ width: 1440, height: 900 });
 });
 
-t.test('after Kill the leader, one election follows, and one click leads to the incident', async (t) => {
-  await page.locator('.health-good').waitFor();
-  await page.reload(); // Empties the list.
-  const leading = '[data-component^=etcd-raft].node-leads';
-  const before = (await page.locator(leading, { hasText: 'term' }).getAttribute('data-component')) ?? '';
-  await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
-  await page.getByRole('button', { name: 'Kill the leader' }).click();
-  await page.locator(`${leading}:not([data-component=${before}])`).waitFor();
-  const lines = page.locator('.happenings li');
-  await lines.filter({ hasText: `${before} is back after` }).waitFor();
-  const incidentLink = lines.getByRole('link', { name: 'is the new leader' });
-  await incidentLink.first().waitFor();
-  const texts = (await lines.allTextContents()).reverse();
-  const terms = texts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
-  t.same(terms, [...new Set(terms)], 'a busy machine may need another election, but each is listed once');
-  const death = texts.findIndex((text) => new RegExp(`${before} (is down|is not responding)`).test(text));
-  const election = texts.findIndex((text) => text.includes('is the new leader'));
-  t.ok(death >= 0 && death < election, texts.join('; '));
-  t.notMatch(texts[election], before);
-  await incidentLink.last().click();
-  await page.waitForURL(/#\/incidents\/\d+$/);
-  await page.getByText(before).first().waitFor();
-});
+t.test(
+  'after a click on "Kill the leader", one election follows, and one click leads to the incident',
+  async (t) => {
+    await page.locator('.health-good').waitFor();
+    await page.reload(); // Empties the list.
+    const leading = '[data-component^=etcd-raft].node-leads';
+    const before = (await page.locator(leading, { hasText: 'term' }).getAttribute('data-component')) ?? '';
+    await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
+    await page.getByRole('button', { name: 'Kill the leader' }).click();
+    await page.locator(`${leading}:not([data-component=${before}])`).waitFor();
+    const lines = page.locator('.happenings li');
+    await lines.filter({ hasText: `${before} is back after` }).waitFor();
+    const incidentLink = lines.getByRole('link', { name: 'is the new leader' });
+    await incidentLink.first().waitFor();
+    const texts = (await lines.allTextContents()).reverse();
+    const terms = texts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
+    t.same(terms, [...new Set(terms)], 'a busy machine may need another election, but each is listed once');
+    const death = texts.findIndex((text) => new RegExp(`${before} (is down|is not responding)`).test(text));
+    const election = texts.findIndex((text) => text.includes('is the new leader'));
+    t.ok(death >= 0 && death < election, texts.join('; '));
+    t.notMatch(texts[election], before);
+    await incidentLink.last().click();
+    await page.waitForURL(/#\/incidents\/\d+$/);
+    await page.getByText(before).first().waitFor();
+  },
+);
 
-t.test('connections are drawn to their pod, and a red one opens with its reason', async (t) => {
-  await open('#/');
-  await kubectl('run', 'shop', '--image=kubelab/echo');
-  await kubectl('expose', 'pod', 'shop', '--port=8080');
-  const address = await kubectl('get', 'service', 'shop', '-o=jsonpath={.spec.clusterIP}');
-  const requestUntil = (selector: string) =>
-    until(
-      `the drawing has ${selector}`,
+t.test(
+  'connections are drawn to their pod, and a click on a failed connection shows the reason',
+  async (t) => {
+    await open('#/');
+    await kubectl('run', 'shop', '--image=kubelab/echo');
+    await kubectl('expose', 'pod', 'shop', '--port=8080');
+    const address = await kubectl('get', 'service', 'shop', '-o=jsonpath={.spec.clusterIP}');
+    const requestUntil = (selector: string) =>
+      until(
+        `the drawing has ${selector}`,
+        async () => {
+          await fetch(`http://${address}:8080/`, { headers: { connection: 'close' } }).then(
+            (response) => response.text(),
+            String,
+          );
+          return (await page.locator(selector).count()) > 0;
+        },
+        { timeoutMs: waitTimeoutMs },
+      );
+    await requestUntil('path.way-good[d^=M]');
+    await page.locator('[data-service="default/shop"]').click();
+    t.match(await page.locator('.endpoints li').textContent(), /^shopready.* on node-\d/);
+    await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"ports":[{"port":8080,"targetPort":9}]}}');
+    const mark = '.failure-mark[title$=":9"]';
+    await requestUntil(mark);
+    await page.locator(mark).click();
+    t.match(
+      await page.locator('.connection-steps').textContent(),
+      /kube-proxy-\d chooses.*shop on node-\d did not accept/,
+    );
+    const lines = await cluster.kubelab('trace', '--kind', 'tcp');
+    t.match(lines, /client > kube-proxy-\d > shop {2}tcp service\/shop {2}refused/);
+    t.match(lines, /client > endpoint-0 > apiserver-\d/);
+    await page.getByTitle('List all links').click();
+    await until(
+      'the links of the endpoint count kubectl',
       async () => {
-        await fetch(`http://${address}:8080/`, { headers: { connection: 'close' } }).then(
-          (response) => response.text(),
-          String,
-        );
-        return (await page.locator(selector).count()) > 0;
+        await kubectl('get', 'pod', 'shop');
+        const rates = await page.locator('.links [title$=endpoint-0] .number').allTextContents();
+        return rates.filter((rate) => Number(rate) > 0).length >= 2;
       },
       { timeoutMs: waitTimeoutMs },
     );
-  await requestUntil('path.way-good[d^=M]');
-  await page.locator('[data-service="default/shop"]').click();
-  t.match(await page.locator('.endpoints li').textContent(), /^shopready.* on node-\d/);
-  await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"ports":[{"port":8080,"targetPort":9}]}}');
-  const mark = '.failure-mark[title$=":9"]';
-  await requestUntil(mark);
-  await page.locator(mark).click();
-  t.match(
-    await page.locator('.connection-steps').textContent(),
-    /kube-proxy-\d chooses.*shop on node-\d did not accept/,
-  );
-  const lines = await cluster.kubelab('trace', '--kind', 'tcp');
-  t.match(lines, /client > kube-proxy-\d > shop {2}tcp service\/shop {2}refused/);
-  t.match(lines, /client > endpoint-0 > apiserver-\d/);
-  await page.getByTitle('List all links').click();
-  await until(
-    'the links of the endpoint count kubectl',
-    async () => {
-      await kubectl('get', 'pod', 'shop');
-      const rates = await page.locator('.links [title$=endpoint-0] .number').allTextContents();
-      return rates.filter((rate) => Number(rate) > 0).length >= 2;
-    },
-    { timeoutMs: waitTimeoutMs },
-  );
-  await kubectl('delete', 'service,pod', 'shop', '--wait=false');
-});
+    await kubectl('delete', 'service,pod', 'shop', '--wait=false');
+  },
+);
 
 t.test('the dashboard shows the pod of a lost node being replaced', async (t) => {
   await open('#/');
@@ -178,7 +184,7 @@ t.test('a view whose styles fail to load says so, and the dashboard tries again'
   await tab.close();
 });
 
-t.test('a failing pod opens with its reason', async (t) => {
+t.test('the details of a failing pod show the reason', async (t) => {
   const command = ['sh', '-c', 'echo no database; exit 3'];
   await kubectl('run', 'failing', '--image=busybox', '--restart=Never', '--', ...command);
   await page.getByRole('link', { name: 'Pod default/failing is failing' }).waitFor();

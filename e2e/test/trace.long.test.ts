@@ -60,7 +60,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   const { roots, orphans } = joinTrace(spans);
   t.equal(roots.length, 1, 'one root');
   const shown = orphans.map(({ span }) => `${span.name} of ${span.instance}`);
-  t.same(shown, [], 'no span without its cause');
+  t.same(shown, [], 'every span has its parent');
   const byId = new Map(spans.map((span) => [span.spanId, span]));
   for (const span of spans) {
     const parent = byId.get(span.parentSpanId);
@@ -212,7 +212,7 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
   t.equal(silent.output().stdout, '');
 });
 
-t.test('a message opens with its answer, and without the value of a Secret', (t) =>
+t.test('a captured message shows its response, and hides Secret values', (t) =>
   checkOpenedSecret(t, cluster.kubelab, cluster.kubectl()),
 );
 

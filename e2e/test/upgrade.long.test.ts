@@ -4,7 +4,8 @@ import t, { type Test } from 'tap';
 import { root, testCluster } from '../src/cluster.js';
 import { mustRun, sleep, until } from '../src/run.js';
 
-// Starts the cluster that commit ce9303e0 left, and upgrades it. objects.yaml says how it was made.
+// Starts a cluster from the data that commit ce9303e0 wrote, and upgrades it. objects.yaml says how it was
+// made.
 const released = join(root, 'e2e/fixtures/ce9303e0');
 const cluster = testCluster({ port: 15_643, nodes: 0 });
 const kubectl = cluster.kubectl();
@@ -23,7 +24,7 @@ const auditLines = () =>
     readFileSync(join(cluster.dataDirectory, `apiserver-${at}/audit.log`), 'utf8').split('\n'),
   );
 
-t.test('fields keep their owners, and our components have the names of Kubernetes', async (t) => {
+t.test('fields keep their managers, and components use the field manager names of Kubernetes', async (t) => {
   const pod = await kubectl('get', '--raw', '/api/v1/namespaces/default/pods/db-0');
   t.same(
     new Set(pod.match(/(?<="manager":")[^"]+/g)),
@@ -79,18 +80,22 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
   );
 }
 
-t.test('without the flag, the cluster stays at 1.34 and nothing rolls out', async (t) => {
+t.test('without --kubernetes-version, the cluster stays at 1.34 and nothing rolls out', async (t) => {
   t.match(JSON.parse(await kubectl('get', '--raw', '/version')), { minor: '34' });
   await expectNoRollout(t, 2);
   t.match(await read('nodes', '..kubeletVersion'), /^(v1\.34\S* ?)+$/);
 });
 
-t.test('the flag upgrades the cluster, and nothing rolls out', { timeout: 120_000 }, async (t) => {
-  await cluster.down();
-  await cluster.up('--kubernetes-version=1.37', ...flags);
-  t.match(JSON.parse(await kubectl('get', '--raw', '/version')), { minor: '37' });
-  await expectNoRollout(t, 3);
-});
+t.test(
+  '--kubernetes-version upgrades the cluster, and nothing rolls out',
+  { timeout: 120_000 },
+  async (t) => {
+    await cluster.down();
+    await cluster.up('--kubernetes-version=1.37', ...flags);
+    t.match(JSON.parse(await kubectl('get', '--raw', '/version')), { minor: '37' });
+    await expectNoRollout(t, 3);
+  },
+);
 
 t.test('the nodes have the new version', async (t) => {
   const areUpgraded = async () => !(await read('nodes', '..kubeletVersion')).includes('v1.34');
@@ -105,7 +110,7 @@ t.test('a Service gets its IPAddress', async (t) => {
   );
 });
 
-t.test('a rollback finds the earlier ReplicaSet, with the options of this start', async (t) => {
+t.test('a rollback finds the earlier ReplicaSet, and the current startup flags apply', async (t) => {
   await kubectl('rollout', 'undo', 'deployment/web');
   const isBack = async () => (await read('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
   await until('the first revision runs', isBack, waitOptions);

@@ -6,7 +6,10 @@ import { openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
-/** The options of `up` in a real cluster, its charts of usage, and the Raft view and a lab on a projector. */
+/**
+ * Tests the history options of `kubelab up`, the usage charts, and the Raft and lab views at projector
+ * resolution.
+ */
 const cluster = testCluster({ port: 25_243, nodes: 1 });
 const screen = { width: 1280, height: 720 };
 const waitOptions = { timeout: 120_000 };

@@ -50,7 +50,7 @@ t.test(
 );
 
 t.test(
-  'with the bug, the verdict turns red and shows the counterexample',
+  'with the bug, the verdict reports a violation and shows the counterexample',
   { timeout: 240_000 },
   async (t) => {
     process.env.KUBELAB_TEST_ONLY = '1';

@@ -63,7 +63,7 @@ t.test('a missing TLS Secret is named, and a wrong ingress class is an incident'
   t.match(
     await kubectl('get ingress web -o yaml --show-managed-fields'),
     /manager: .*cloud-controller-manager/,
-    'why recognizes the built-in controller by this name',
+    '`kubelab why` recognizes the built-in controller by this name',
   );
   await kubectl('patch ingress web -p {"spec":{"ingressClassName":"ngnix"}}');
   t.match(await untilIncident('ingress/default/web', 'ongoing'), 'IngressClass ngnix does not exist');
@@ -71,7 +71,7 @@ t.test('a missing TLS Secret is named, and a wrong ingress class is an incident'
   await untilIncident('ingress/default/web', 'resolved');
 });
 
-t.test('a program that binds to loopback is named, with the change', async (t) => {
+t.test('a program that binds to loopback is reported, with the change that caused it', async (t) => {
   await apply('v1', 'Pod', 'client', program(`setInterval(() => ${request('web')}, 500)`));
   await kubectl('wait pod/client --for=condition=Ready --timeout=90s');
   await kubectl('set env deployment/web BIND=127.0.0.1');

@@ -1,7 +1,7 @@
 import type { Test } from 'tap';
 import type { Shell } from './guest.js';
 
-/** The checks need a shell with the function `kubelab`. These are defined on top of it. */
+/** The checks need a shell with the function `kubelab`. These shell functions call it. */
 export const helpers = `kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
@@ -75,7 +75,10 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   t.ok(large > 5 * small && large < 12 * small, `requests of 100m and 800m give ${small} and ${large} ms`);
 }
 
-/** The remedy of docs/tasks/troubleshooting.md for a program at a path for which the host has a profile. */
+/**
+ * Checks the workaround in docs/tasks/troubleshooting.md for a program whose path matches one of the host's
+ * AppArmor profiles.
+ */
 export async function checkOwnProfile(t: Test, shell: Shell): Promise<void> {
   const script =
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';

@@ -83,6 +83,7 @@ export class Arguments {
     return value;
   }
 
+  /** Returns the value of a boolean flag. */
   has(name: string, fallback = false): boolean {
     const value = this.all(name).at(-1) ?? String(fallback);
     if (!/^(t|true|1|f|false|0)$/i.test(value)) throw this.#invalid(name, 'true or false');

@@ -10,10 +10,11 @@ export const containersFlag = '-c, --containers=PATTERN';
 interface ContainerChange {
   /** The arguments that name the objects. */
   readonly words: readonly string[];
-  /** Changes the containers of `-c`, or their object, in place. */
+  /** Changes the containers that `-c` selects, or their object, in place. */
   change(containers: Container[], found: Found): void;
   /** Follows `failed to` if the server refuses. */
   readonly action: string;
+  /** Printed after the object's name on success. */
   readonly outcome: string;
 }
 

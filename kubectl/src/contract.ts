@@ -3,7 +3,7 @@ import type { ApiTransport } from '@kubelab/client';
 import type { Terminal } from '@kubelab/terminal';
 import type { Clock, Timers } from '@kubelab/world';
 
-/** Everything that the built-in kubectl uses of its surroundings. Nothing here depends on Node.js. */
+/** Everything that the built-in kubectl needs from its environment. Nothing here depends on Node.js. */
 export interface KubectlContext {
   /** Returns a connection to the cluster's endpoint, or to the apiserver at the URL of `--server`. */
   reach(server: string | undefined): ServerLink;
@@ -65,7 +65,7 @@ export interface StreamRequest {
 export class KubectlError extends Error {
   override readonly name = 'KubectlError';
   readonly text: string;
-  /** The text if the command has further errors. */
+  /** The text to print instead of `text` if the command reports several errors. */
   readonly amongOthers: string;
   readonly exitCode: number;
   constructor(message: string, { prefix = 'error: ', exitCode = 1, amongOthers = '' } = {}) {
@@ -76,7 +76,7 @@ export class KubectlError extends Error {
   }
 }
 
-/** A command line that kubectl accepts, often by ignoring a part of it. */
+/** The built-in kubectl rejects a command line that stock kubectl accepts, often by ignoring a part of it. */
 export class RefusedError extends KubectlError {
   constructor(what: string) {
     super(`the built-in kubectl refuses ${what}`);

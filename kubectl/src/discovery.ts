@@ -97,7 +97,7 @@ function matchesName(kind: KindInfo, word: string): boolean {
   );
 }
 
-/** Like kindsCalled(), but without categories. Returns undefined if there is no such kind. */
+/** Like `resolveKinds`, but without categories. Returns undefined if there is no such kind. */
 export async function findKindCalled(session: Session, word: string): Promise<KindInfo | undefined> {
   return findResourceByName(word) ?? (await servedKinds(session)).find((kind) => matchesName(kind, word));
 }

@@ -20,7 +20,9 @@ export function refusal(code: number, body: Uint8Array): ApiError {
   );
 }
 
-/** Like refusal(), for exec and attach. A plain-text body is the kubelet's reason, which kubectl prints. */
+/**
+ * Like `responseError`, for exec and attach. A plain-text body is the kubelet's reason, which kubectl prints.
+ */
 export function upgradeRefusal(code: number, body: Uint8Array): Error {
   const message = decoder.decode(body).trim();
   if (message === '' || message.startsWith('{')) return refusal(code, body);

@@ -1,4 +1,4 @@
-/** The record of the last `apply`, from which the next one learns which fields the user has dropped. */
+/** Stores the last applied manifest, so that the next `apply` can detect removed fields. */
 import {
   deepEqual,
   getField,
@@ -27,7 +27,7 @@ export function withLastApplied(object: KubeObject): KubeObject {
   return annotated({ ...others, [lastApplied]: `${goJson(annotated(others))}\n` });
 }
 
-/** `create` and `replace` renew the record if the manifest has one. */
+/** `create` and `replace` update the annotation if the manifest has one. */
 export function withRenewedRecord({ kind, object }: Found): Found {
   return { kind, object: object.metadata.annotations?.[lastApplied] ? withLastApplied(object) : object };
 }

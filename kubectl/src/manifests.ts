@@ -13,7 +13,7 @@ export const hasManifests = ({ args }: Session): boolean =>
   args.list('filename').length > 0 || args.text('kustomize') !== undefined;
 
 /**
- * Works on each object of the files of `-f`. A kind is looked up when its turn comes, because an earlier
+ * Visits each object in the `-f` files. A kind is looked up when its turn comes, because an earlier
  * object may define it. Resolves to the number of objects.
  */
 export async function eachManifest(

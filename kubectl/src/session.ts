@@ -58,7 +58,7 @@ type PatchType = keyof typeof patchTypes;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** One run of a verb: its arguments, its client, and the errors after which it has continued. */
+/** One run of a verb: its arguments, its client, and the errors collected so far. */
 export class Session {
   readonly context: KubectlContext;
   readonly link: ServerLink;
@@ -240,7 +240,7 @@ export class Session {
     return { kind, object: patched };
   }
 
-  /** Follows the outcome of a write. */
+  /** The suffix for the message of a write, such as ` (dry run)`. */
   get dryRunNote(): string {
     return { server: ' (server dry run)', client: ' (dry run)' }[this.dryRun] ?? '';
   }

@@ -28,7 +28,7 @@ interface Choice {
   readonly words?: readonly string[];
   /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
   readonly listsType?: boolean;
-  /** Whether the objects of `-f` and their labels count as the files have them, and not as the server has. */
+  /** Whether to use the objects and labels in the `-f` files instead of reading them from the server. */
   readonly trustsFiles?: boolean;
   readonly ignoresMissing?: boolean;
   /** For a verb whose `--selector` has another meaning. */
@@ -89,7 +89,7 @@ export function requireName(name: string | undefined): void {
   if (/^\.\.?$/.test(name)) throw new KubectlError(`invalid resource name "${name}": [may not be '${name}']`);
 }
 
-/** For the verbs in which kubectl does not let the selector win. */
+/** Rejects `--all` combined with a selector, as kubectl does for some verbs. */
 export function refuseAllWithSelector({ args }: Session): void {
   const flag = ['selector', 'field-selector'].find((name) => args.text(name) !== undefined);
   if (flag && args.has('all')) throw new KubectlError(`cannot set --all and --${flag} at the same time`);

@@ -12,7 +12,10 @@ import {
 } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 
-/** The patch sets what differs between `live` and `wanted`, and removes what `wanted` lacks of `earlier`. */
+/**
+ * The patch sets what differs between `live` and `wanted`, and removes the fields that are in `earlier` but
+ * not in `wanted`.
+ */
 interface Versions<T = unknown> {
   readonly earlier: T;
   readonly wanted: T;

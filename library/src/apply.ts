@@ -22,7 +22,7 @@ export interface ApplyTools {
 }
 
 /**
- * Applies the objects in order, server-side. Before the next object, waits until a definition is served, or
+ * Applies the objects in order, server-side. Before the next object, waits until a CRD is served, or
  * until a namespace accepts pods. Throws ManifestError for the first object that the API refuses.
  */
 export async function applyAll(tools: ApplyTools, objects: readonly SourcedObject[]): Promise<void> {

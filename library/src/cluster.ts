@@ -48,7 +48,7 @@ export interface Host {
   /** An absolute path of an existing, empty directory. stop() deletes it. */
   readonly directory: string;
   readonly imageDirectory: string;
-  /** The folder of the built web page. */
+  /** The folder of the built dashboard. */
   readonly siteDirectory: string;
   readonly processInfo: DebugOptions['processInfo'];
   readonly writeLog: (line: string) => void;

@@ -1,6 +1,6 @@
 /*
- * The library's types may name no other package, so these repeat the faults of packages/chaos.
- * docs/faults/README.md describes their effects.
+ * The library's public types cannot import other packages, so these duplicate the fault types of
+ * packages/chaos. docs/faults/README.md describes their effects.
  */
 
 /** Selects requests. A request matches if it matches all fields that are present. */
@@ -81,7 +81,7 @@ export interface InjectedFault {
   readonly id: string;
   /** The number of requests, watches or connections that the fault has hit. It stays after healing. */
   readonly hits: number;
-  /** Sentences about what the fault cannot affect at the moment, and why. */
+  /** Warnings about what the fault cannot affect at the moment, and why. */
   readonly warnings: readonly string[];
   /** Ends the fault: delayed requests and events continue, and held watches end with 410. Idempotent. */
   heal(): Promise<void>;

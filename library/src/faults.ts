@@ -25,7 +25,7 @@ export interface FaultTargets {
   readonly proxies: readonly { add(id: string, fault: PodNetworkFault): Promise<Part> }[];
 }
 
-/** Gives kubelab's own commands the apiserver's faults and observers. It is not part of the library. */
+/** Gives kubelab's own commands the apiserver's faults and observers. It is not part of the public API. */
 export function apiFaultsOf(cluster: Cluster): ApiFaultControl {
   return internalsOf(cluster).apiFaults;
 }

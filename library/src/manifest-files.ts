@@ -8,7 +8,7 @@ export interface SourcedObject {
   readonly file: string | undefined;
 }
 
-/** Gets a message for each path that has no effect. */
+/** Receives a warning for each path that contains no usable object. */
 type Warn = (text: string) => void;
 
 const manifestName = /\.(ya?ml|json)$/i;
@@ -61,7 +61,7 @@ async function readPath(disk: Disk, option: string, path: string, warn: Warn): P
   };
   try {
     const fileObjects = await read(path);
-    // kubebuilder's config/crd has only kustomize's files, and the definitions are in bases/.
+    // kubebuilder's config/crd has only kustomize's files, and the CRDs are in bases/.
     const usesBases =
       option === 'crds' && fileObjects.objects.length === 0 && (await disk.exists(`${path}/bases`));
     const { files, objects } = usesBases ? await read(`${path}/bases`) : fileObjects;

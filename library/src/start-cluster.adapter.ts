@@ -27,7 +27,7 @@ import type { StartOptions } from './options.js';
  *  await promisify(execFile)('kubectl', ['get', 'nodes', '--kubeconfig', cluster.kubeconfig.path]);
  *  ```
  *
- *  @example With an operator's definitions and manifests
+ *  @example With an operator's CRDs and manifests
  *  ```ts
  *  const cluster = await startCluster({ crds: ['config/crd/bases'], manifests: ['config/rbac/role.yaml'] });
  *  ```

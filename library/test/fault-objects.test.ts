@@ -32,7 +32,7 @@ async function open(t: Test, options: StartOptions) {
 const failAll = { kind: 'api', effect: 'fail', code: 500 };
 const conditions = [{ type: 'Injected', status: 'True' }];
 
-t.test('a light cluster applies Fault objects', async (t) => {
+t.test('an embedded cluster applies Fault objects', async (t) => {
   const example = fileURLToPath(new URL('../../../examples/chaos/api-conflicts.yaml', import.meta.url));
   const { cluster, client, faults, statusOf, create } = await open(t, {
     faultObjects: true,
@@ -62,26 +62,29 @@ t.test('a light cluster applies Fault objects', async (t) => {
   await t.rejects(refusal('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
 });
 
-t.test('the kind is absent by default, and the controller upgrades an older definition', async (t) => {
-  const { client, create } = await open(t, {});
-  const definitions = client.for<CustomResourceDefinition>(definitionKind);
-  t.same((await definitions.list()).items, []);
-  const older = JSON.parse(JSON.stringify(faultDefinition));
-  older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
-  await definitions.create(older);
-  const engine = new EmbeddedEngine(world, async () => ({
-    hits: 0,
-    warnings: [],
-    heal: async () => undefined,
-  }));
-  const controller = new FaultController({
-    world,
-    client,
-    engine,
-    telemetry: silentTelemetry(world, 'chaos', 'chaos-0'),
-  });
-  t.teardown(() => controller.stop());
-  controller.start();
-  await eventually(async () => controller.synced);
-  t.match(await create('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
-});
+t.test(
+  'the Fault CRD is absent by default, and the controller upgrades an older version of it',
+  async (t) => {
+    const { client, create } = await open(t, {});
+    const definitions = client.for<CustomResourceDefinition>(definitionKind);
+    t.same((await definitions.list()).items, []);
+    const older = JSON.parse(JSON.stringify(faultDefinition));
+    older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
+    await definitions.create(older);
+    const engine = new EmbeddedEngine(world, async () => ({
+      hits: 0,
+      warnings: [],
+      heal: async () => undefined,
+    }));
+    const controller = new FaultController({
+      world,
+      client,
+      engine,
+      telemetry: silentTelemetry(world, 'chaos', 'chaos-0'),
+    });
+    t.teardown(() => controller.stop());
+    controller.start();
+    await eventually(async () => controller.synced);
+    t.match(await create('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+  },
+);

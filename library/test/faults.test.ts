@@ -65,7 +65,9 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     t.match(misspelled.warnings, [/^secret is no built-in or custom resource/]);
   });
 
-  await t.test('between pods, through a Service', (t) => testPods(t, cluster, core));
+  await t.test('network faults affect traffic between pods through a Service', (t) =>
+    testPods(t, cluster, core),
+  );
 });
 
 /** This process connects from the address of the pod `client`. */

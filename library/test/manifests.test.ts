@@ -70,7 +70,7 @@ function read(cluster: Cluster, object: { apiVersion: string; kind: string; name
   return KubernetesObjectApi.makeApiClient(config).read({ ...kind, metadata: { name, namespace: 'shop' } });
 }
 
-t.test('definitions and manifests exist when startCluster() resolves', async (t) => {
+t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
   const at = project(t);
   const extra = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
   // As in kubebuilder's config/crd.
@@ -100,7 +100,7 @@ t.test('definitions and manifests exist when startCluster() resolves', async (t)
   );
 });
 
-t.test('a path without any effect is named, and the cluster starts', async (t) => {
+t.test('a path without CRDs causes a warning, and the cluster starts', async (t) => {
   const written = t.capture(process.stderr, 'write');
   const cluster = await startCluster({ ...quiet, crds: [project(t)('manifests')] });
   await cluster.stop();
@@ -153,7 +153,7 @@ t.test('a port that is in use causes a PortInUseError', async (t) => {
   t.match(error, { port, code: 'addressInUse', name: 'NetworkError' });
 });
 
-t.test('keys without a value and wrong types have the outcome of kubectl apply', async (t) => {
+t.test('keys without a value and wrong types are handled as in `kubectl apply`', async (t) => {
   const text = { type: 'string' };
   const properties = {
     tags: { type: 'array', items: text },

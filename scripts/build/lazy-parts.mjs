@@ -1,5 +1,6 @@
-// Splits the bundle of a tab's worker into parts that load at their first use. They load synchronously, so no
-// virtual time passes, and a run is the same as in Node.js, where the imports are static.
+// Splits the bundle of the in-browser cluster's web worker into parts that load at their first use. They load
+// synchronously, so no virtual time passes, and a run is the same as in Node.js, where the imports are
+// static.
 
 import { parseSync } from 'rolldown/utils';
 import { readWithoutTypes } from './sources.mjs';

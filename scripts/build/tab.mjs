@@ -31,7 +31,7 @@ const unusedModules = [
   /history\/src\/logs\/export\/(encodings|records)\.ts$/,
   /etcd-raft\/src\/bolt\/save-state\.ts$/,
 ];
-/** The start of a cluster calls none of these, so they are not part of the first view. */
+/** The start of a cluster calls none of these, so they are not part of the initial download. */
 const lazyModules = [
   'packages/api/src/go/values.ts',
   'packages/checker/src/checker/picture.ts',

@@ -1,4 +1,4 @@
-// The plan of cli/src, which cli/README.md describes. The order of its folders is in rules.mjs.
+// Checks the structure of cli/src, which cli/README.md describes. The order of its folders is in rules.mjs.
 import { basename } from 'node:path';
 import { circlesIn, importsOf } from './import-circles.mjs';
 
@@ -15,7 +15,7 @@ const forbidden = [
   },
 ];
 
-/** Yields `[path, line, breach]`. `sources` maps paths to texts. */
+/** Yields `[path, line, message]`. `sources` maps paths to texts. */
 export function* cliBreaches(sources) {
   for (const [path, text] of sources) {
     if (!path.startsWith('cli/src/')) continue;

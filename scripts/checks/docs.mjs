@@ -11,7 +11,7 @@ const link = /(?:\]\(|\bsrc(?:set)?=")(?!https?:)([^)#"\s]*)#?([^)"\s]*)[)"]/g;
 const pagePath =
   /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|bench|cli|e2e|examples|packages|scripts|services|sim)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
 
-/** Yields `[path, line, breach]`. */
+/** Yields `[path, line, message]`. */
 export function* docBreaches(root) {
   const files = textFiles(root);
   for (const path of files) {

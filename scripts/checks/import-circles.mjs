@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 
 /**
- * Returns the groups of files that import each other in a circle, also if only types are imported. `sources`
+ * Returns the groups of files that import each other in a cycle, even if only types are imported. `sources`
  * maps paths to texts. Imports of packages do not matter, because these have an order.
  */
 export function importCircles(sources) {

@@ -11,7 +11,7 @@ const rules = [
   [/\bnpx --no kubelab +-/g, 'passes its first flag to npx: write `npx --no -- kubelab`'],
 ];
 
-/** Returns `[path, line, breach]` for the files below `root`. */
+/** Returns `[path, line, message]` for the files below `root`. */
 export function npxBreaches(root) {
   return textFiles(root).flatMap((path) => {
     const text = readFileSync(join(root, path), 'utf8');

@@ -1,7 +1,7 @@
 // This project's own rules, which no linter knows: all I/O through packages/world, the direction of imports,
 // sizes of files and lines, words that promise later work, a README per folder, links and names in the docs.
-// docs/architecture.md says why. Prints one line per breach: `file:line: breach`, and what to do. biome.json
-// limits the length of functions.
+// docs/architecture.md says why. Prints one line per violation: `file:line: message`, and what to do.
+// biome.json limits the length of functions.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -21,7 +21,7 @@ const commentLengthMax = 110;
 /** Comment lines, except those with an address, table rows and indented lines (formats and examples). */
 const comment = /^\s*(\/\/|\/?\*)(?!.*https?:)(?! *\|| {2,})/;
 
-/** The order of imports: a place may only import those of a lower rank. */
+/** The order of imports: a workspace may only import those of a lower rank. */
 const ranks = [
   [/^packages\/(world|topology)$/, 0],
   [/^packages\/telemetry$/, 1],
@@ -156,7 +156,7 @@ function sourceFiles(folder) {
 /** Whether a file may bypass packages/world. Tests, benchmarks and adapters may. */
 function mayReachOutside(place, name) {
   if (['packages/world', 'bench', 'compare', 'conformance', 'e2e'].includes(place)) return true;
-  // The web page uses the browser's APIs instead of a World.
+  // The dashboard uses the browser's APIs instead of a World.
   if (name.startsWith('services/dashboard/page/')) return true;
   return name.includes('/test/') || basename(name) === 'main.ts' || /(-main|\.adapter)\.ts$/.test(name);
 }

@@ -1,8 +1,8 @@
-// The names of Go types and fields that Kubernetes' error messages contain. They come from the program,
-// because the published repositories lack the internal structs.
+// The names of Go types and fields that Kubernetes' error messages contain. They come from the kube-apiserver
+// binary, because the published repositories lack the internal structs.
 import { goKinds } from './go-reflection.mjs';
 
-/** Returns `field=type` for the fields whose type is a named text or map, or a list of such. */
+/** Returns `field=type` for the fields whose type is a named string or map, or a list of such. */
 function namedTypes(struct, fields) {
   return struct
     .filter(({ json, typeName }) => json && typeName.includes('.'))

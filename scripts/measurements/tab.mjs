@@ -67,7 +67,7 @@ async function undoAndReload(page, system) {
     await page.keyboard.press('Enter');
     await page.getByText(`pod/${name} created`).waitFor();
   }
-  // A user who had spent the minutes in this tab would have spares that have caught up.
+  // Waits until the spare workers have caught up, as they would have in a real session.
   for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
     const before = await cpuTimesMs(system);
     await page.waitForTimeout(3_000);
@@ -85,7 +85,10 @@ async function undoAndReload(page, system) {
   return { megabytes, reloadMs, undoMs: await timed(() => press('Rewind to'), '.time-bar-paused') };
 }
 
-/** The page stores its first moment when the cluster is ready. Animations would be drawn without a GPU here. */
+/**
+ * The page first writes its replay position to sessionStorage when the cluster is ready. Animations would be
+ * drawn without a GPU here.
+ */
 async function open(browser, hash) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });
   await page.goto(site.url + hash);

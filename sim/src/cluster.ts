@@ -40,12 +40,13 @@ interface Member {
   state: ReplicatedState | undefined;
   role: string;
   /**
-   * 0 for an initial member, otherwise the number of this newcomer. Newcomers ask
+   * 0 for an initial member, otherwise its position in the order of joining. New members ask
    * the other members for their id.
    */
   readonly joined: number;
+  /** The contents of the member's database that survive a crash. */
   readonly platter: Platter;
-  /** Whether the member votes. A newcomer starts as a learner. */
+  /** Whether the member votes. A new member starts as a learner. */
   votes: boolean;
   /** Bits of its log have been flipped, or are about to be, so the member is right to refuse to start. */
   rotten: boolean;
@@ -67,6 +68,7 @@ export class SimulatedStore {
   #joined = 0;
   /** Hashes of the replicated state by applied index. They must be equal on all members. */
   readonly #hashes = new Map<number, { readonly hash: string; readonly by: string }>();
+  /** The timeline of the run, one line per event. */
   readonly story: string[] = [];
   readonly electedAtMs: number[] = [];
   /** The first property that was violated. */
@@ -193,7 +195,7 @@ export class SimulatedStore {
 
   /* ------------------------------------------------------------ clients */
 
-  /** `only` restricts the client to one member, which refuses it while it does not lead. */
+  /** `only` restricts the client to one member, which rejects requests unless it is the leader. */
   client(name: string, only?: string): { readonly world: World; readonly store: Store } {
     const world = this.#simulation.world(name);
     const telemetry = silentTelemetry(world, 'client', name);

@@ -10,6 +10,7 @@ export interface Observation {
   /** Components keep journals and record their starts and stops, for a history-0. */
   readonly withHistory?: boolean | undefined;
   readonly recorder?: SimulationRecorder | undefined;
+  /** Adds a line to the timeline. */
   readonly note: (what: string) => void;
 }
 

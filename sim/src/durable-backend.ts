@@ -12,7 +12,7 @@ import {
 } from '@kubelab/etcd-raft';
 import type { DiskFaults, World } from '@kubelab/world';
 
-/** Content of a member's database, which survives the member. */
+/** Content of a member's database, which survives a crash. */
 export interface Platter {
   /** Undefined for an empty database, or after an interrupted restore. */
   state: BackendState | undefined;

@@ -13,6 +13,7 @@ export class Violation extends Error {
 interface Applied {
   readonly term: number;
   readonly data: string;
+  /** The member that applied the entry. */
   readonly by: string;
 }
 

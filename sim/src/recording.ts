@@ -78,7 +78,7 @@ export class SimulationRecorder {
     for (const id of [...this.#active.keys()]) this.#heal(id, this.#simulation.nowMs);
   }
 
-  /** Records a host that starts, ends, or changes its role. */
+  /** Records a host that starts, goes down, or changes its role. */
   status(name: string, now: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
     // Forget the last status, so that the first status after a restart is recorded.
     if (!now.up) this.#raft.delete(name);

@@ -60,10 +60,11 @@ export interface RunResult {
   readonly violation: Pick<Finding, 'property' | 'message' | 'story'> | undefined;
   /** Parts of the history that the checker could not decide. */
   readonly undecided: readonly string[];
+  /** The timeline of the run, one line per event. */
   readonly story: readonly string[];
   /** The schedule of this run, from which shrinking starts. */
   readonly schedule: Schedule;
-  /** The page with the counterexample. */
+  /** An HTML page that shows the counterexample. */
   readonly page: string | undefined;
 }
 
@@ -161,7 +162,7 @@ class Run {
     try {
       await this.#simulation.run({ untilMs, until: () => done || this.#broken() });
     } catch (error) {
-      // A failed assertion of the core would end the member's process.
+      // A failed assertion in the Raft core would crash the member's process.
       if (!(error instanceof Error)) throw error;
       this.#store.note(error.stack ?? error.message);
       this.#store.fail(new Violation('assertion', error.message));
@@ -223,8 +224,8 @@ class Run {
   }
 
   /**
-   * Watchers are part of the checks and are never omitted: one stays, one leaves and
-   * returns, and one watches only a part.
+   * Watchers are part of the checks and are never omitted: one stays connected, one reconnects often, and one
+   * watches only the register keys.
    */
   #watchers(): Promise<void>[] {
     const watcher = (
@@ -256,7 +257,7 @@ class Run {
   }
 
   /**
-   * After the faults, a write must succeed, leases must end, all members must reach the same state,
+   * After the faults, a write must succeed, leases must expire, all members must reach the same state,
    * and every watch must be complete.
    */
   async #settle(): Promise<Violation | undefined> {

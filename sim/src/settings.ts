@@ -1,7 +1,7 @@
 import type { Random } from '@kubelab/world';
 
 /**
- * Configuration of the members and density of the faults, drawn for each seed, because no
+ * Configuration of the members and frequency of the faults, drawn for each seed, because no
  * single setting reaches all states.
  */
 export interface Settings {
@@ -12,7 +12,7 @@ export interface Settings {
   readonly snapshotEntries: number;
   readonly snapshotKeepEntries: number;
   /**
-   * Longest time between two faults. With short times the group is often interrupted; with
+   * Longest time between two faults. With short times the Raft group is often interrupted; with
    * long ones it makes more progress.
    */
   readonly faultEveryMsMax: number;

@@ -4,7 +4,8 @@ import { runSeed } from '../src/run.js';
 
 /**
  * For each bug, a seed that exposes it, and the violated property. Changes of messages or random numbers may
- * move the seed; the test then tries the next ones, and `npm run sim -- --planted all` prints new values.
+ * change which seed exposes a bug; the test then tries the next ones, and `npm run sim -- --planted all`
+ * prints new values.
  */
 const caught: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
   ackBeforeFsync: { seed: 13, property: 'leader completeness' },

@@ -24,24 +24,29 @@ interface Compose {
 const topology = topologyOf({ nodes: 2, containers: true });
 const { services }: Compose = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), { merge: true });
 
-t.test('only set-up and the supervisor see all private keys; each component gets its own', async (t) => {
-  const identities = identityFiles(topology);
-  const handedOut = (services['set-up']?.volumes ?? []).filter((volume) => volume.includes(':/identities/'));
-  t.same(handedOut.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
-  for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
-    if (service === 'set-up' || service === 'supervisor') continue;
-    const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
-    const keys = volumes.filter((volume) => volume.startsWith('pki'));
-    if (!identities.has(owner)) t.same(keys, [], service);
-    else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
-    const requested = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
-    t.same(
-      requested.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),
-      [],
-      `${service} has its files`,
+t.test(
+  'only the `set-up` container and the supervisor see all private keys; each component gets its own',
+  async (t) => {
+    const identities = identityFiles(topology);
+    const handedOut = (services['set-up']?.volumes ?? []).filter((volume) =>
+      volume.includes(':/identities/'),
     );
-  }
-});
+    t.same(handedOut.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
+    for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
+      if (service === 'set-up' || service === 'supervisor') continue;
+      const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
+      const keys = volumes.filter((volume) => volume.startsWith('pki'));
+      if (!identities.has(owner)) t.same(keys, [], service);
+      else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
+      const requested = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
+      t.same(
+        requested.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),
+        [],
+        `${service} has its files`,
+      );
+    }
+  },
+);
 
 t.test('private keys of certificate authorities are only where they are used', async (t) => {
   const holders = (file: string) =>

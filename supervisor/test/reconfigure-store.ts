@@ -18,7 +18,9 @@ function tlsOf(commonName: string, group: string): TlsMaterial {
 
 const operator = tlsOf('kubernetes-admin', 'kubelab:operators');
 
-/** Real members and a real Reconfigurer in simulated time. Its Machinery mimics a cluster of processes. */
+/**
+ * Real members and a real Reconfigurer in simulated time. Its instance driver mimics a cluster of processes.
+ */
 export class SimulatedStore {
   readonly simulation;
   /** The content of cluster.json. */
@@ -62,6 +64,7 @@ export class SimulatedStore {
       );
   }
 
+  /** Advances virtual time. */
   async pass(ms: number): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + ms });
   }
@@ -133,7 +136,7 @@ export class SimulatedStore {
     this.simulation.crash(name);
   }
 
-  /** Returns the store's own list, with `?` after learners. */
+  /** Returns etcd's member list, with `?` after learners. */
   async members(): Promise<string[]> {
     const known = this.names.map((name) => ({ name, listen: addressOf(name) }));
     const client = connectMembers(this.#contextOf('reader'), operator, known);

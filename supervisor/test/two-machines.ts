@@ -33,7 +33,7 @@ export async function twoMachines(t: Test) {
       ip route add default via 192.0.2.254`);
   }
   const counted = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
-  /** Sends a datagram to each address, and returns how many have left. */
+  /** Sends a datagram to each address, and returns how many leaked to the router's external interface. */
   const leavingFrom = ({ run }: typeof first, addresses: readonly string[]) => {
     const before = counted();
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));

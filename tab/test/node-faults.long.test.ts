@@ -76,7 +76,7 @@ t.test('a Fault object records its pods, and does not follow the label', async (
   t.match(await get(podIp), 'Welcome to nginx');
 });
 
-t.test('zones are targets, and a fault says what it cannot do', async (t) => {
+t.test('a fault can target a zone, and reports flags that do not apply', async (t) => {
   t.match(await sh('kubelab chaos inject power-off zone=a'), 'no node has the label');
   await sh('kubectl label node node-1 node-3 topology.kubernetes.io/zone=a');
   t.strictSame(JSON.parse(await sh('kubelab chaos inject partition zone=a / apiserver -o json')).nodes, [

@@ -24,33 +24,36 @@ async function reportsIn(namespace: string): Promise<string> {
   return text.replace(/\s+/g, ' ');
 }
 
-t.test('why and the incident name the same change, and orderly work is no incident', async (t) => {
-  for (const [name, { needsClient }] of cases) {
-    await sh(`kubectl create namespace ${name}; sleep 0.1; ${application}`, name);
-    if (needsClient)
-      await sh(
-        `K run client --image=busybox -- sh -c 'sleep 1; while true; do wget -qO /dev/null web; sleep 1; done'`,
-        name,
+t.test(
+  '`kubelab why` and the incident report name the same change, and routine changes open no incident',
+  async (t) => {
+    for (const [name, { needsClient }] of cases) {
+      await sh(`kubectl create namespace ${name}; sleep 0.1; ${application}`, name);
+      if (needsClient)
+        await sh(
+          `K run client --image=busybox -- sh -c 'sleep 1; while true; do wget -qO /dev/null web; sleep 1; done'`,
+          name,
+        );
+    }
+    await pass(run, 3_000);
+    for (const [name, { change }] of cases) await sh(change, name);
+    await pass(run, cases.length > sample.length ? 18_000 : 7_000);
+    for (const [name, { tells, ask = 'service/web' }] of cases) {
+      const why = await sh(`kubelab why ${ask} -n ${name}`);
+      const report = await reportsIn(name);
+      if (name !== 'two')
+        t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
+      for (const text of tells) for (const told of [why, report]) t.match(told, text, `${name}: ${text}`);
+      t.notMatch(
+        why + report,
+        /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
+        `${name}: no secret, no other change`,
       );
-  }
-  await pass(run, 3_000);
-  for (const [name, { change }] of cases) await sh(change, name);
-  await pass(run, cases.length > sample.length ? 18_000 : 7_000);
-  for (const [name, { tells, ask = 'service/web' }] of cases) {
-    const why = await sh(`kubelab why ${ask} -n ${name}`);
-    const report = await reportsIn(name);
-    if (name !== 'two')
-      t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
-    for (const text of tells) for (const told of [why, report]) t.match(told, text, `${name}: ${text}`);
-    t.notMatch(
-      why + report,
-      /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
-      `${name}: no secret, no other change`,
-    );
-  }
-});
+    }
+  },
+);
 
-t.test('the other forms of why lead to the cause, in the namespace of the context', async (t) => {
+t.test('the other forms of `kubelab why` lead to the cause, in the namespace of the context', async (t) => {
   await sh('kubectl config set-context --current --namespace=image');
   const pod = await sh('kubectl get pods -o jsonpath={.items[0].metadata.name}');
   t.match(await sh(`kubelab why ${pod}`), /was scheduled.*cannot pull the image.*kubernetes-admin changed/s);
@@ -91,12 +94,12 @@ t.test('an outage ends with its repair, also after a restart of history-0', asyn
   t.match(await reportsIn('selector'), '{"app":"wbe"} -> {"app":"web"}');
 });
 
-t.test('logs looks for a pod in the namespace of the context', async (t) => {
+t.test('`kubelab logs` looks for a pod in the namespace of the context', async (t) => {
   await sh('K run greeter --image=busybox --restart=Never -- echo hello; sleep 3', 'image');
   t.equal(await sh('kubelab logs greeter -o raw'), 'hello\n');
 });
 
-t.test('why explains StatefulSets, DaemonSets, CronJobs and unbound PVCs', async (t) => {
+t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PVCs', async (t) => {
   await sh(otherKinds);
   for (const [object, answer] of Object.entries({
     'sts/undone': /-> "missing:2".*has changed since.*kubectl delete pod\/undone-0/s,
@@ -110,7 +113,7 @@ t.test('why explains StatefulSets, DaemonSets, CronJobs and unbound PVCs', async
     t.match(await sh(`kubelab why ${object} -n default`), answer, object);
 });
 
-t.test('the incident of a real exercise has its symptom, and no cause', async (t) => {
+t.test('the incident of a real exercise shows the symptom but hides the cause', async (t) => {
   await sh('kubelab exercise start lost-greeting; sleep 8');
   const report = await reportsIn('exercise');
   t.match(report, 'is stuck in its rollout');
@@ -130,7 +133,7 @@ t.test('in an exercise, only `why` reveals the cause', async (t) => {
   t.match(await sh('kubelab why service/web -n good'), /wbe/);
 });
 
-t.test('status shows Services without endpoints, and whether the API serves', async (t) => {
+t.test('`kubelab status` shows Services without endpoints, and whether the API serves', async (t) => {
   t.match(await shell(run, 'kubelab status'), {
     code: 0,
     output: /Service image\/web has no ready endpoint/,

@@ -154,20 +154,23 @@ t.test('the images of tutorials respond, and report their usage', async (t) => {
   t.equal(await sh('k exec text -- curl localhost:5678'), 'blue\n');
 });
 
-t.test('a connection from a pod is one line, with its DNS query and the verdict of a policy', async (t) => {
-  await sh('kubectl run target --image=nginx --port=80; kubectl expose pod target');
-  await pod('caller', script('while true; do wget -qO- target; sleep 1; done'));
-  const next = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
-  t.match(
-    await next(),
-    /caller > kube-proxy-\d > target {2}tcp service\/target {2}ok .*dns-\d resolved target\.default/,
-  );
-  const spec = { podSelector: { matchLabels: { run: 'target' } } };
-  await apply({
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { name: 'shut' },
-    spec,
-  });
-  t.match(await next(), /denied .*no ingress rule of NetworkPolicy .*default\/shut/);
-});
+t.test(
+  '`kubelab trace` shows a connection from a pod on one line, with its DNS query and the verdict of a policy',
+  async (t) => {
+    await sh('kubectl run target --image=nginx --port=80; kubectl expose pod target');
+    await pod('caller', script('while true; do wget -qO- target; sleep 1; done'));
+    const next = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
+    t.match(
+      await next(),
+      /caller > kube-proxy-\d > target {2}tcp service\/target {2}ok .*dns-\d resolved target\.default/,
+    );
+    const spec = { podSelector: { matchLabels: { run: 'target' } } };
+    await apply({
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'shut' },
+      spec,
+    });
+    t.match(await next(), /denied .*no ingress rule of NetworkPolicy .*default\/shut/);
+  },
+);

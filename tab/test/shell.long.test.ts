@@ -4,7 +4,7 @@ import { pass, settle, shell, startRun } from './support.js';
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
 
-/** Each function of `edits` stands for one visit of the editor. */
+/** Each function of `edits` stands for one editor session. */
 function start(line: string, edits: ((text: string) => string)[] = []) {
   const interrupt = new AbortController();
   const pieces: string[] = [];
@@ -25,7 +25,7 @@ t.test('a Deployment responds through its Service', async (t) => {
   t.same(await shell(run, 'curl nope'), { code: 6, output: 'curl: (6) Could not resolve host: nope\n' });
 });
 
-t.test('exec passes input and the exit code, and needs permission', async (t) => {
+t.test('`kubectl exec` passes input and the exit code, and needs permission', async (t) => {
   t.match(await shell(run, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
     code: 3,
     output: /^grün\n/,

@@ -164,31 +164,41 @@ t.test('traces are named after their requests, and can be searched', async (t) =
   t.same(await names({ search: 'jane' }), ['delete Pod default/user jane 403']);
 });
 
-t.test('status does not mistake a slow API for an outage', async (t) => {
+t.test('`kubelab status` does not mistake a slow API for an outage', async (t) => {
   await sh('kubelab stop dns-0; kubelab chaos inject link apiserver etcd-raft --delay 450ms');
   t.match(await sh('kubelab status'), 'is degraded but serving');
   await sh('kubelab chaos heal; sleep 1');
 });
 
-t.test('elections and last messages outlive their senders and their receivers', async (t) => {
-  const linesOf = async (flags: string) =>
-    (await sh(`kubelab trace ${flags} 2>/dev/null`)).trim().split('\n');
-  const leader = (await sh('kubelab which leader')).trim();
-  const firstElection = await linesOf('--kind RequestVote');
-  await sh(`kubectl create configmap last; kubelab stop ${leader}`);
-  await pass(run, 3_000);
-  const elections = await linesOf('--kind RequestVote');
-  t.strictSame(elections.slice(0, firstElection.length), firstElection);
-  t.match(elections[firstElection.length], / RequestVote {2}term/, 'the new election begins with a request');
-  t.match(await sh('kubelab trace --limit 1'), `${leader} is down`);
-  const lastMessage = await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`);
-  t.match(lastMessage[0], `${leader} > etcd-raft`);
-  await sh('kubelab stop etcd-raft apiserver');
-  await pass(run, 1_000);
-  t.strictSame((await linesOf('--kind RequestVote')).slice(0, elections.length), elections);
-  t.strictSame(await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`), lastMessage);
-  t.match(await sh('kubelab trace --from apiserver --kind "watch pods"'), / watch pods MODIFIED {2}Pod\//);
-});
+t.test(
+  'election messages and final messages can be traced after their senders and receivers stop',
+  async (t) => {
+    const linesOf = async (flags: string) =>
+      (await sh(`kubelab trace ${flags} 2>/dev/null`)).trim().split('\n');
+    const leader = (await sh('kubelab which leader')).trim();
+    const firstElection = await linesOf('--kind RequestVote');
+    await sh(`kubectl create configmap last; kubelab stop ${leader}`);
+    await pass(run, 3_000);
+    const elections = await linesOf('--kind RequestVote');
+    t.strictSame(elections.slice(0, firstElection.length), firstElection);
+    t.match(
+      elections[firstElection.length],
+      / RequestVote {2}term/,
+      'the new election begins with a request',
+    );
+    t.match(await sh('kubelab trace --limit 1'), `${leader} is down`);
+    const lastMessage = await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`);
+    t.match(lastMessage[0], `${leader} > etcd-raft`);
+    await sh('kubelab stop etcd-raft apiserver');
+    await pass(run, 1_000);
+    t.strictSame((await linesOf('--kind RequestVote')).slice(0, elections.length), elections);
+    t.strictSame(
+      await linesOf(`--from ${leader} --to etcd-raft --kind AppendEntries --limit 1`),
+      lastMessage,
+    );
+    t.match(await sh('kubelab trace --from apiserver --kind "watch pods"'), / watch pods MODIFIED {2}Pod\//);
+  },
+);
 
 t.test('apiservers without etcd do not make the last known objects look newer', async (t) => {
   await sh('kubelab stop etcd-raft apiserver; kubelab start apiserver; sleep 6');

@@ -72,16 +72,19 @@ t.test("the steps of Kubernetes' basic tutorial work", async (t) => {
   t.match(await shell(run, 'kill %1; curl localhost:8001'), { code: 7 });
 });
 
-t.test('cp, port-forward and debug reach an nginx that reloads its configuration', async (t) => {
-  await sh('k run web --image=nginx --port=80 --expose && k wait pod/web --for=condition=Ready');
-  await sh(
-    'k cp web:/etc/nginx conf && sed -i "/server_name/a location /a { return 200 \\$hostname; }" conf/conf.d/*',
-  );
-  await sh('k cp conf/conf.d web:/etc/nginx && k exec web -- nginx -s reload');
-  await sh('k port-forward svc/web 8080:80 & sleep 0.1');
-  t.equal(await sh('curl localhost:8080/a'), 'web');
-  t.match(await visit('k debug web -it --image=busybox', ['wget -qO- localhost']), /Welcome to nginx/);
-});
+t.test(
+  '`kubectl cp`, `port-forward` and `debug` reach an nginx that reloads its configuration',
+  async (t) => {
+    await sh('k run web --image=nginx --port=80 --expose && k wait pod/web --for=condition=Ready');
+    await sh(
+      'k cp web:/etc/nginx conf && sed -i "/server_name/a location /a { return 200 \\$hostname; }" conf/conf.d/*',
+    );
+    await sh('k cp conf/conf.d web:/etc/nginx && k exec web -- nginx -s reload');
+    await sh('k port-forward svc/web 8080:80 & sleep 0.1');
+    t.equal(await sh('curl localhost:8080/a'), 'web');
+    t.match(await visit('k debug web -it --image=busybox', ['wget -qO- localhost']), /Welcome to nginx/);
+  },
+);
 
 t.test('a context acts as its user, also in port-forward', async (t) => {
   await sh(

@@ -6,8 +6,11 @@ interface WhyCase {
   readonly change?: readonly string[];
   /** The arguments of `why`. Default: service/web. */
   readonly ask?: string;
+  /** The output of `kubelab why` must match this. */
   readonly shows: RegExp;
+  /** The output of `kubelab why` must not match this. */
   readonly hides?: RegExp;
+  /** The incident report must match this. */
   readonly incident?: RegExp;
   /** The exit code is 0, and there is no incident. */
   readonly isHealthy?: true;

@@ -26,7 +26,7 @@ async function reportsIn(namespace: string): Promise<string> {
 }
 
 // These tests come first, because simulated time is cheaper while the cluster has few pods.
-t.test('a paused or isolated dependency is named', async (t) => {
+t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
   await must(['kubectl create namespace chain', 'sleep 0.1', ...callChain, 'sleep 8'].join(' && '), 'chain');
   const db = await must('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
   for (const fault of ['pause', 'isolate']) {
@@ -60,31 +60,34 @@ t.test('a paused component is named, and causes only a short delay', async (t) =
   }
 });
 
-t.test('without the API, every form uses the last known objects, and none reports health', async (t) => {
-  await must('K get deployment db -o yaml > db.yaml', 'chain');
-  for (const [action, undo, targets, header] of [
-    ['stop', 'start', 'etcd-raft-0 etcd-raft-1', /etcd has no quorum.*from apiserver-\d, as of .* ago/s],
-    ['pause', 'resume', 'apiserver', /no apiserver responds.*from history-0, as of .* ago/s],
-  ] as const) {
-    await must(`kubelab ${action} ${targets}; sleep 15`);
-    for (const [question, code, output] of [
-      ['service/web', 1, /unknown state \(last known: it has 1 ready endpoint/],
-      ['deployment/web -o json', 1, /"works": false.*"ageMs": [12]\d{4}\b.*"state": "doubtful"/s],
-      ['client --to service/web:80', 1, /It is unknown whether/],
-      ['client', 0, /was scheduled to.*unknown state/s],
-      ['-f db.yaml', 1, /would be scheduled to \S+ \(last known state/],
+t.test(
+  'without the API, every form of `kubelab why` uses the last known objects, and none reports health',
+  async (t) => {
+    await must('K get deployment db -o yaml > db.yaml', 'chain');
+    for (const [action, undo, targets, header] of [
+      ['stop', 'start', 'etcd-raft-0 etcd-raft-1', /etcd has no quorum.*from apiserver-\d, as of .* ago/s],
+      ['pause', 'resume', 'apiserver', /no apiserver responds.*from history-0, as of .* ago/s],
     ] as const) {
-      const result = await whyWithinSecond(t, question);
-      t.match(result, { code, output }, `${action} ${targets}: ${question}`);
-      t.match(result.output, header);
+      await must(`kubelab ${action} ${targets}; sleep 15`);
+      for (const [question, code, output] of [
+        ['service/web', 1, /unknown state \(last known: it has 1 ready endpoint/],
+        ['deployment/web -o json', 1, /"works": false.*"ageMs": [12]\d{4}\b.*"state": "doubtful"/s],
+        ['client --to service/web:80', 1, /It is unknown whether/],
+        ['client', 0, /was scheduled to.*unknown state/s],
+        ['-f db.yaml', 1, /would be scheduled to \S+ \(last known state/],
+      ] as const) {
+        const result = await whyWithinSecond(t, question);
+        t.match(result, { code, output }, `${action} ${targets}: ${question}`);
+        t.match(result.output, header);
+      }
+      await must(`kubelab ${undo} ${targets}; sleep 20`);
     }
-    await must(`kubelab ${undo} ${targets}; sleep 20`);
-  }
-  t.match(await sh('kubelab why deployment/db -n chain'), { code: 0 }, 'after the outage');
-  await must('kubectl delete namespace chain --wait=false');
-});
+    t.match(await sh('kubelab why deployment/db -n chain'), { code: 0 }, 'after the outage');
+    await must('kubectl delete namespace chain --wait=false');
+  },
+);
 
-t.test('why names the cause, and healthy setups raise no alarm', async (t) => {
+t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async (t) => {
   const cases = Object.entries(whyCases);
   for (const [name, { setUp }] of cases)
     await must([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
@@ -124,7 +127,7 @@ async function checkNoTraffic(t: Test): Promise<void> {
 
 if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', checkNoTraffic);
 
-t.test('faults and failed components are named', async (t) => {
+t.test('`kubelab why` reports faults and failed components', async (t) => {
   await must(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
   for (const [fault, question, expected] of [
     ["pod-partition app=web '*'", 'client --to service/web:80', /cannot connect.*blocked by fault f\d/s],

@@ -6,7 +6,7 @@ interface DefinitionSize {
   /** Number of schema nodes in each version. */
   readonly nodes: number;
   readonly versions?: readonly string[];
-  /** Argo CD's largest definition has no descriptions. */
+  /** Argo CD's largest CRD has no descriptions. */
   readonly isDescribed?: boolean;
 }
 
@@ -19,7 +19,7 @@ export interface Bundle {
   readonly configMapBytes: number;
 }
 
-/** Generated manifests with the numbers, sizes and features of definitions that these projects install. */
+/** Generated manifests with the numbers, sizes and features of the CRDs that these projects install. */
 export const bundles: readonly Bundle[] = [
   {
     name: 'Argo CD',
@@ -70,7 +70,7 @@ export const bundles: readonly Bundle[] = [
   },
 ];
 
-/** The objects of a bundle, definitions first. A different `group` gives another copy of the bundle. */
+/** The objects of a bundle, CRDs first. A different `group` gives another copy of the bundle. */
 export function bundleObjects(bundle: Bundle, group: string): object[] {
   const [first, second] = group.split('.');
   const others = Array.from({ length: bundle.others }, (_, at) =>

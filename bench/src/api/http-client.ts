@@ -15,6 +15,7 @@ export interface HttpResult {
 interface Waiting {
   /** Called with the parts of a body, if they are wanted as they arrive. */
   readonly piece: ((piece: Buffer) => void) | undefined;
+  /** Called when the response headers have arrived. */
   begun(): void;
   done(response: HttpResult): void;
   failed(error: Error): void;

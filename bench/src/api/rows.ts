@@ -249,7 +249,7 @@ function installation(bundle: Bundle, id: string, command: readonly string[]): A
       const startedMs = performance.now();
       await cluster.kubectl(...command, '-f', file);
       const elapsedMs = performance.now() - startedMs;
-      // The apiserver loads the definitions' caches after kubectl exits. Waits, to count that CPU time.
+      // The apiserver loads the CRDs' caches after kubectl exits. Waits, to count that CPU time.
       await sleep(1_000);
       const size = (JSON.stringify(objects).length / 2 ** 20).toFixed(1);
       return measurement([elapsedMs], elapsedMs, `${objects.length} objects, ${size} MiB`);

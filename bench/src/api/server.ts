@@ -121,7 +121,7 @@ export class ApiCluster {
     }
   }
 
-  /** Sends and accepts JSON, unless the `given` headers say otherwise. */
+  /** Sends and accepts JSON, unless the caller overrides these headers. */
   call(
     method: string,
     path: string,
@@ -160,7 +160,7 @@ export class ApiCluster {
     return path;
   }
 
-  /** Process IDs: the store's member, the apiserver, and then the others. */
+  /** Process IDs: the etcd member, the apiserver, and then the others. */
   get pids(): readonly number[] {
     return this.#processes.flatMap(({ pid }) => pid ?? []);
   }

@@ -67,7 +67,7 @@ async function prepare(cluster: ApiCluster): Promise<void> {
     );
 }
 
-/** Assigns both users to the level without limits. */
+/** Assigns both users to the `exempt` priority level. */
 async function exempt(cluster: ApiCluster): Promise<void> {
   const everything = {
     verbs: ['*'],

@@ -15,7 +15,7 @@ export interface FloodMetrics {
   readonly stored: number;
   /** Lines whose number does not follow that of the previous line. */
   readonly outOfOrder: number;
-  /** From the write of another pod's line until a follower has it. */
+  /** Time from when the quiet pod writes a line until a client that follows its log receives it. */
   readonly quietDelayMs: { readonly median: number; readonly max: number };
   /**
    * In percent of a core. The measurement for history-0 includes the responses to the quiet pod's follower.

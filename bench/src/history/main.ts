@@ -41,7 +41,7 @@ interface SearchMetrics {
   readonly peakResidentMiB: number;
 }
 
-/** Measures how history-0 stores a flood of log lines, and how it searches many. */
+/** Measures how history-0 stores a flood of log lines, and how fast it searches millions of lines. */
 export async function benchHistory(options: HistoryBenchOptions): Promise<void> {
   const { root, only, rounds, seconds, json } = options;
   const sizes = only === 'flood' ? [] : options.sizes.toSorted((a, b) => a - b);

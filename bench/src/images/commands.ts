@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** Values by the title of their row. Less is better in all of them. */
+/** Values by the title of their row. Lower is always better. */
 export type Metrics = Map<string, number>;
 
 /** Asynchronous, because this process serves the registry meanwhile. */

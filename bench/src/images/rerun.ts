@@ -6,7 +6,10 @@ import { lightCluster } from './first-use.js';
 
 export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CACHE: join(folder, 'cache') });
 
-/** Times `kubelab test` before and after its only row. The first call for a checkout fills its cache. */
+/**
+ * Times the setup and cleanup of a `kubelab test` run with one test case. The first call for a checkout fills
+ * its cache.
+ */
 export async function measureRerun(checkout: string, image: BenchImage): Promise<Metrics> {
   const metrics: Metrics = new Map();
   const report = join(image.folder, 'report');
@@ -29,7 +32,10 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
   return metrics;
 }
 
-/** The cluster is that of a test with a client. A client would only make the row longer. */
+/**
+ * Uses the same cluster as a test with a client, but omits the client, which would only lengthen the test
+ * case.
+ */
 async function writeScenario({ folder, archive, names }: BenchImage, source: Source): Promise<string> {
   const labels = { app: 'bench' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: names[source] }] } };

@@ -66,7 +66,10 @@ async function timed(cluster: ApiCluster, name: string, work: () => Promise<void
   return elapsedMeasurement(startedMs, name);
 }
 
-/** Waits for the Events and status updates that trail a row, so that they do not slow down the next row. */
+/**
+ * Waits for the Events and status updates left over from one measurement, so that they do not slow down the
+ * next.
+ */
 async function untilIdle(cluster: ApiCluster): Promise<void> {
   const isIdle = async () => {
     const beforeMs = cluster.totalCpuMs();

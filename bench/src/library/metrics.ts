@@ -1,9 +1,12 @@
 /** Output of driver-main.ts. A `cold` round measures only the first two values. */
 export interface LibraryMetrics {
   readonly importMs: number;
+  /** Time from startCluster() to the first response, for the first cluster in a process. */
   readonly coldMs: number;
+  /** The same time for each later cluster. */
   readonly warmMs: readonly number[];
   readonly stopMs: readonly number[];
+  /** Time until ten concurrently started clusters have all responded. */
   readonly sideBySideMs: number;
   /** Heap and buffers per cluster. */
   readonly memoryBytes: number;

@@ -20,6 +20,7 @@ export interface LoadOptions {
   readonly root: string;
   /** How long the machine is overloaded, for each kind of cluster. */
   readonly seconds: number;
+  /** The number of CPU-bound processes that overload the machine. */
   readonly busy: number;
   readonly only: string | undefined;
   readonly json: boolean;

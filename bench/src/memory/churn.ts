@@ -12,7 +12,7 @@ export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${defin
 
 type Api = Pick<ApiCluster, 'call'>;
 
-/** Creates and deletes large definitions again and again, and calls `measure` after each round. */
+/** Creates and deletes large CRDs repeatedly, and calls `measure` after each round. */
 export async function churnDefinitions(cluster: Api, measure: (when: string) => void): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
     await createAndDelete(cluster, largeDefinitions(definitionCount, definitionsBytes));

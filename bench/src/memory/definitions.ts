@@ -1,14 +1,14 @@
 import type { CustomResourceDefinition, Schema } from '@kubelab/api';
 
 const group = 'memory.bench.kubelab.dev';
-/** Number of fields in a section. A definition's `spec` has as many sections as its size requires. */
+/** Number of fields in a section. A CRD's `spec` has as many sections as its size requires. */
 const fieldsOfSection = 12;
 const description =
   'A field of a generated definition; operators of databases and meshes describe each of theirs at about this length.';
 
 /**
- * Creates definitions like those of large operators: nested objects with descriptions, patterns, defaults and
- * a CEL rule. The same arguments always give the same definitions.
+ * Creates CRDs like those of large operators: nested objects with descriptions, patterns, defaults and
+ * a CEL rule. The same arguments always give the same CRDs.
  */
 export function largeDefinitions(count: number, totalBytes: number): CustomResourceDefinition[] {
   return Array.from({ length: count }, (_, index) => definition(index, totalBytes / count));

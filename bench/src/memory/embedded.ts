@@ -6,7 +6,8 @@ import { machine } from '../machine.js';
 import { churnDefinitions, churnTitle } from './churn.js';
 
 /**
- * Outlasts old revisions, which an embedded cluster keeps for up to two compaction intervals of 5 minutes.
+ * Long enough for old revisions to be compacted. An embedded cluster keeps them for up to two compaction
+ * intervals of 5 minutes.
  */
 const minutesAfter = 11;
 const settleMs = 5_000;
@@ -18,7 +19,7 @@ interface Row {
   readonly residentBytes: number;
 }
 
-/** Measures the memory of this process while its embedded cluster gets and loses large definitions. */
+/** Measures the memory of this process while large CRDs are created and deleted in its embedded cluster. */
 export async function benchEmbeddedMemory({ root, json }: { root: string; json: boolean }): Promise<void> {
   setFlagsFromString('--expose-gc');
   const collect: () => void = runInNewContext('gc');

@@ -27,7 +27,7 @@ interface Row {
 }
 
 /**
- * Measures the memory of one store member and one apiserver while 5.8 MB of CustomResourceDefinitions are
+ * Measures the memory of one etcd member and one apiserver while 5.8 MB of CustomResourceDefinitions are
  * created and deleted eight times. History and caches may grow in between. After compaction, both processes
  * should use as much as at the start.
  */

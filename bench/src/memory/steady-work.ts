@@ -40,7 +40,7 @@ export class SteadyWork {
     await podTimes(this.#client, { name: web.name, pods: replicas, probed: false });
   }
 
-  /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the store's leader. */
+  /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the etcd leader. */
   async round(number: number): Promise<void> {
     for (const result of await Promise.allSettled([this.#restart(), this.#runJob(`round-${number}`)]))
       if (result.status === 'rejected') throw result.reason;

@@ -11,11 +11,14 @@ import { SteadyReport } from './steady-report.js';
 import { roundMs, SteadyWork } from './steady-work.js';
 import { diskBytes, meanOf, type Sample, usageSampler } from './usage.js';
 
-/** Time for the garbage of the start to be collected. */
+/** Time for the startup garbage to be collected. */
 const settleMs = 60_000;
 const idleMs = 300_000;
 const reportEveryMs = 300_000;
-/** Memory rises and falls with collections and compactions, so values are means of this part of the run. */
+/**
+ * Memory rises and falls with collections and compactions, so values are averaged over this fraction of the
+ * run.
+ */
 const meanShare = 1 / 12;
 
 interface Options {
@@ -48,7 +51,7 @@ export async function benchSteadyWork(options: Options): Promise<void> {
   }
 }
 
-/** Measures the default cluster when it is new, under hours of small work, and after five idle minutes. */
+/** Measures the default cluster when it is new, under hours of light load, and after five idle minutes. */
 async function measureCluster({ root, seconds }: Options, report: SteadyReport): Promise<void> {
   const cluster = new BenchCluster(root);
   const { processes } = cluster;

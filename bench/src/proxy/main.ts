@@ -34,7 +34,7 @@ interface Sample {
   readonly perCpuSecond: number;
 }
 
-/** The results of both proxies in neighbouring turns. */
+/** The results of both proxies in consecutive runs. */
 interface Turn {
   readonly haproxy: Sample;
   readonly kubeProxy: Sample;
@@ -81,7 +81,7 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
 
 async function measureInTurns([haproxy, kubeProxy]: Proxies, row: Row, count: number): Promise<Turn[]> {
   const turns: Turn[] = [];
-  // During the first turn, Node.js compiles the code. It does not count.
+  // During the first round, Node.js compiles the code. It does not count.
   for (let turn = 0; turn <= count; turn += 1) {
     const isReverse = turn % 2 === 1;
     const early = isReverse ? await measure(kubeProxy, row) : undefined;

@@ -125,6 +125,7 @@ listen service
 interface EndpointOptions {
   readonly root: string;
   readonly directory: string;
+  /** The port of the endpoint component's own server (`--listen`). */
   readonly debug: number;
   readonly from: number;
   readonly to: number;

@@ -3,7 +3,7 @@ import { type TestCluster, until } from '@kubelab/e2e';
 
 export const podsPerService = 10;
 const waitOptions = { timeoutMs: 180_000, everyMs: 1_000 };
-/** history-0 has the last steps of a recovery after this time. */
+/** Time for history-0 to record the last steps of a recovery. */
 const settleMs = 3_000;
 
 /** Returns a Deployment for hollow nodes, and its Service. */
@@ -43,7 +43,10 @@ export class Application {
     this.#names = Array.from({ length: pods / podsPerService }, (_, at) => `app-${at}`);
   }
 
-  /** Also creates a Service without pods in a quiet namespace, whose past `why` has to search. */
+  /**
+   * Also creates a Service without pods in a quiet namespace, so that `kubelab why` has to search the history
+   * for it.
+   */
   async deploy(): Promise<void> {
     await this.#cluster.kubectl()('create', 'service', 'clusterip', 'lost', '--tcp=80', '-n', 'kube-public');
     for (const name of this.#names) {
@@ -60,7 +63,7 @@ export class Application {
     await this.untilReady();
   }
 
-  /** Silences a node until its pods are evicted. */
+  /** Stops a node's heartbeats until its pods are evicted. */
   async loseNode(): Promise<void> {
     const kubectl = this.#cluster.kubectl();
     await kubectl('annotate', 'node', 'hollow-0', 'hollow.kubelab.dev/heartbeat=stop');

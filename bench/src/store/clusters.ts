@@ -61,6 +61,7 @@ export abstract class BenchCluster {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
+  /** Runs the load driver with one task, and returns its report. */
   async job(job: Omit<Job, 'endpoints' | keyof Tls>): Promise<JobReport> {
     const [program = '', ...args] = this.driver();
     const endpoints = members.map((member) => this.endpoint(member));

@@ -1,5 +1,6 @@
 /**
- * The work of a driver, as JSON in its first argument. Both drivers (TypeScript and Go) accept the same jobs.
+ * The work of a driver, as JSON in its first argument. Both drivers (TypeScript and Go) accept the same
+ * tasks.
  */
 export interface Job {
   /** `host:port` of every member. */

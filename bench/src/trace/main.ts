@@ -8,7 +8,10 @@ import { median } from '../median.js';
 
 export interface TraceBenchOptions {
   readonly root: string;
-  /** Number of slices per variant. Slices of the same round are compared with each other. */
+  /**
+   * Number of slices (short batches of requests) per variant. Slices of the same round are compared with each
+   * other.
+   */
   readonly rounds: number;
   readonly json: boolean;
 }

@@ -18,7 +18,7 @@ interface Wanted {
   readonly pods: number;
   /** Whether the pods have a readiness probe. Those of `kubectl create deployment` have none. */
   readonly probed: boolean;
-  /** An image of the server of kubelab/echo. */
+  /** An image that runs the kubelab/echo server. */
   readonly image?: string;
 }
 

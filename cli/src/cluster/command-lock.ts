@@ -13,7 +13,7 @@ import type { CommandHost } from '../host/command-host.js';
 import type { CommandLock, LockAttempt } from './lock-contract.js';
 import { lockAtSupervisor } from './supervisor-lock.js';
 
-/** Lets the commands of a script that runs them side by side take turns. */
+/** Long enough for commands that a script starts concurrently to run one after another. */
 const turnMs = 60_000;
 const pollMs = 200;
 

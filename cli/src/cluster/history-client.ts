@@ -24,7 +24,7 @@ export interface HistoryClient {
 }
 
 /**
- * Connects to history-0 for the time of `work`. Throws NoHistoryError, with the remedy, as soon as a query
+ * Connects to history-0 while `work` runs. Throws NoHistoryError, with the remedy, as soon as a query
  * would give up. Callers that no user is waiting for can pass a longer `timeoutMs`, and those that have no
  * other source can pass `waitWhileBusy`.
  */

@@ -47,7 +47,7 @@ async function kindOf(context: WireContext, cluster: KnownCluster, word: string)
   const known = findResourceByName(word);
   if (known !== undefined) return known;
   return withApiClient(context, cluster, async (client) => {
-    // Definitions can be megabytes long, so only this small request has the timeout of a query.
+    // CRDs can be megabytes long, so only this small request has the timeout of a query.
     const probe = await withQueryTimeout(context.world, (signal) =>
       client.transport.request({ method: 'GET', path: '/version', signal }),
     );

@@ -9,7 +9,7 @@ const responseTimeoutMs = 10_000;
 const retryMs = 200;
 
 /**
- * Takes the lock of command-lock.ts from the supervisor, and again whenever that has restarted.
+ * Takes the lock of command-lock.ts from the supervisor, and again after each supervisor restart.
  *
  * `backup` and `finish` must work without a supervisor, and with one of a version that has no lock. So this
  * also succeeds then, and takes the lock as soon as it can. No change can begin without the supervisor.

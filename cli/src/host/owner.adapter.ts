@@ -15,8 +15,8 @@ export async function giveToOwnerOf(sample: string, paths: readonly string[]): P
 }
 
 /**
- * Notes the owner of a file, or of its directory if the file does not exist. The returned function gives the
- * file to this owner, after a container's root has written it.
+ * Records the owner of a file, or of its directory if the file does not exist. The returned function restores
+ * that owner after root in a container has written the file.
  */
 export function keepOwner(path: string): () => void {
   const sample = [path, dirname(path)].find(existsSync);

@@ -15,9 +15,9 @@ export interface SharedDirectory {
 }
 
 /**
- * Translates a path that the user typed into one of the container. Files of the user's machine get a relative
- * path, which is right on both sides when a message prints it. Throws UsageError for a file that is not
- * mounted.
+ * Translates a path that the user typed into a path in the container. Files of the user's machine get a
+ * relative path, which is right on both sides when a message prints it. Throws UsageError for a file that is
+ * not mounted.
  */
 export function sharedPath({ shared, workingDirectory }: SharedDirectory, given: string): string {
   // The Compose service's entry point passes /state, which must stay even if the user works in /.

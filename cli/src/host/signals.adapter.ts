@@ -10,7 +10,7 @@ import { constants } from 'node:os';
 /** A terminal sends these to all processes of its foreground group. */
 export const keyboardSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
-/** The signals that end a process, except those of crashes and those that Node.js uses. */
+/** The signals that terminate a process, except those of crashes and those that Node.js uses. */
 export const endingSignals: readonly NodeJS.Signals[] = (
   [
     ...keyboardSignals,
@@ -38,7 +38,9 @@ let interruptedAtMs: number | undefined;
 /** Adds a handler. Returns a function that removes it. */
 export const onInterrupt = (handler: Listener): (() => void) => register(handlers, handler);
 
-/** Runs `work`. If the process exits before that has settled, it calls `cleanUp`, which cannot wait. */
+/**
+ * Runs `work`. If the process exits before that has settled, it calls `cleanUp`, which must be synchronous.
+ */
 export async function withCleanUp<T>(cleanUp: Listener, work: () => Promise<T>): Promise<T> {
   const remove = register(cleanUps, cleanUp);
   try {
@@ -111,7 +113,7 @@ function atExit(): void {
   for (const cleanUp of cleanUps) cleanUp(undefined);
 }
 
-/** Ends by the signal itself, so that a shell also stops the script or loop around this command. */
+/** Exits by re-raising the signal, so that a shell also stops the script or loop around this command. */
 function endBy(signal: NodeJS.Signals): never {
   listen('off');
   for (const cleanUp of cleanUps) cleanUp(signal);

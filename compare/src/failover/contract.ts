@@ -1,6 +1,6 @@
 /**
  * One driver injects the faults of the failover suite on Kubernetes and on kubelab, and saves what it
- * observed. Figures and verdicts are computed from the saved runs (docs/design/failover-comparison.md).
+ * observed. Metrics and verdicts are computed from the saved runs (docs/design/failover-comparison.md).
  */
 import type { Pod } from '@kubelab/api';
 
@@ -42,6 +42,7 @@ export interface Side {
   stop(): Promise<void>;
 }
 
+/** One injection of a fault. */
 export interface Round {
   readonly fromMs: number;
   readonly toMs: number;

@@ -7,7 +7,9 @@ import type { ActiveFault, FaultName, Round, Side } from './contract.js';
 
 /** Fixed durations make the error counts comparable for applications that do not recover. */
 const durationsMs = { freeze: 35_000, node: 70_000, api: 60_000 };
-/** Keeps the applications from starting their pods at the same moment, which would measure the CPUs. */
+/**
+ * Keeps the applications from starting their pods at the same moment, which would make the results CPU-bound.
+ */
 const staggerMs = { rollout: 7_300, other: 2_300 };
 /** `kubectl drain` retries at the same interval. */
 const evictionRetryMs = 5_000;

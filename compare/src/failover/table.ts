@@ -1,8 +1,8 @@
-/** Computes figures and verdicts from saved runs, and compares kubelab's with Kubernetes' range. Pure. */
+/** Computes metrics and verdicts from saved runs, and compares kubelab's with Kubernetes' range. Pure. */
 import { ClientLog, judgeOperations, metricsOf, recoveredAfterMs } from '@kubelab/cli/failover-rules';
 import { faultKinds, type Row, type Run, type SideName, sideNames } from './contract.js';
 
-/** A figure may leave Kubernetes' range by this fraction or this amount, whichever is larger. */
+/** A metric may leave Kubernetes' range by this fraction or this amount, whichever is larger. */
 const tolerance = { fraction: 0.25, errors: 3, recovery: 1 };
 
 interface Result extends Row {

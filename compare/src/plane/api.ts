@@ -43,7 +43,7 @@ export class Api {
     return {
       code: response.code,
       warnings: response.headers.warning?.split(/, ?(?=299 - ")/) ?? [],
-      // A watch has several JSON values, and the answer to HEAD has none.
+      // A watch has several JSON values, and the response to HEAD has none.
       body: (isJson ? response.body : undefined) ?? response.text,
     };
   }
@@ -67,6 +67,7 @@ export class Api {
     return this.#find(name, ({ plural, group }) => name === plural || name === `${plural}.${group}`);
   }
 
+  /** Finds the resource for the object's apiVersion and kind. */
   of({ apiVersion, kind }: KubeObject): Promise<ServedResource> {
     return this.#find(kind, (resource) => resource.apiVersion === apiVersion && resource.kind === kind);
   }

@@ -44,7 +44,7 @@ const gatedGroups = [
 
 /** An apiserver with controllers and a scheduler, and without nodes. */
 export interface ControlPlane {
-  /** Both have the rights of the administrator. */
+  /** The connection and the kubeconfig both have administrator permissions. */
   readonly connection: Connection;
   readonly kubeconfig: string;
   readonly auditLog: string;

@@ -50,6 +50,7 @@ export class ScriptedKubelet {
     clearInterval(this.#timer);
   }
 
+  /** Returns the kubelet controls for the scenario in this namespace. */
   in(namespace: string): Kubelet {
     return {
       addNode: (name, patch = {}) => this.#addNode(name, patch),

@@ -33,7 +33,7 @@ export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readon
   return withWebhook(name, respond, lines(['', before, numbered, after].flat()));
 }
 
-/** Changes a definition under two objects: its rules, defaults, storage version and versions. */
+/** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
 export function definitionScript(pick: Pick): ScriptMaker {
   const fields = (name: string) =>
     `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
@@ -72,7 +72,7 @@ export function definitionScript(pick: Pick): ScriptMaker {
       ),
       `POST ${things} {${thing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,
       `POST ${things} {${thing('b')}, spec: {address: b}}`,
-      // Owners in versions that lack a field differ on purpose (docs/reference/differences.md).
+      // Field managers in versions that lack a field differ on purpose (docs/reference/differences.md).
       both((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
     ]),
     step: () =>
@@ -85,7 +85,7 @@ export function definitionScript(pick: Pick): ScriptMaker {
   };
 }
 
-/** Registers, doubles, breaks and removes webhooks. An object's label `answer` selects their response. */
+/** Registers, duplicates, breaks and removes webhooks. An object's label `answer` selects their response. */
 export function webhookScript(pick: Pick): ScriptMaker {
   const patching = (operation: object) => ({
     allowed: true,

@@ -1,6 +1,6 @@
 import { deepEqual, getField, isObject } from '@kubelab/api';
 
-/** The masked answers of one control plane, by unique labels. */
+/** The masked responses of one control plane, by unique labels. */
 export type Transcript = Readonly<Record<string, unknown>>;
 
 /** The label of an error that ended the scenario. */
@@ -45,7 +45,7 @@ function without(items: readonly unknown[], others: readonly unknown[]): unknown
   return rest;
 }
 
-/** A scenario that fails or waits in vain on Kubernetes proves nothing, even if kubelab does the same. */
+/** A scenario that fails or times out on Kubernetes proves nothing, even if kubelab does the same. */
 export function defectOf(transcript: Transcript): string | undefined {
   const defect = Object.entries(transcript).find(
     ([label, value]) => label === failureLabel || value === timedOut,

@@ -37,7 +37,7 @@ export function sortedByContent<T>(values: readonly T[]): T[] {
     .map(({ value }) => value);
 }
 
-/** Replaces the random parts of one scenario's answers by placeholders (docs/design/comparison.md). */
+/** Replaces the random parts of one scenario's responses by placeholders (docs/design/comparison.md). */
 export class Mask {
   /** Hashes and generated suffixes, with their placeholders. */
   readonly #words = new Map<string, string>();

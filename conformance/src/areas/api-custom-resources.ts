@@ -9,7 +9,7 @@ import { condition } from '../verbs.js';
 const check = areaOf('api-machinery');
 const definitions = 'customresourcedefinitions';
 
-/** Puts a schema into the definition's only version. */
+/** Puts a schema into the CRD's only version. */
 function setSchema(lab: Lab, openAPIV3Schema: object): Promise<Thing> {
   const path = '/spec/versions/0/schema/openAPIV3Schema';
   const patch = [{ op: 'replace', path, value: openAPIV3Schema }];

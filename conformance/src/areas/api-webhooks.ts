@@ -284,7 +284,7 @@ function conversion(lab: Lab): object {
     };
     return { apiVersion: 'apiextensions.k8s.io/v1', kind: 'ConversionReview', response };
   });
-  // Keep the webhook up until the definition is gone, because deleting its objects may convert them.
+  // Keep the webhook up until the CRD is gone, because deleting its objects may convert them.
   lab.later(() => lab.gone('customresourcedefinitions', `labs.${groupOf(lab)}`));
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }

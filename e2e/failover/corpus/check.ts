@@ -27,7 +27,7 @@ const workers = ['main', 'main', 'main', 'second', 'second'];
 /** Keeps the first trials from starting all their pods at once. */
 const staggerMs = 4_000;
 
-/** One row of one application. Without a mistake, it must pass. */
+/** One fault (a row of the report) on one application. Without a mistake, it must pass. */
 interface Trial {
   readonly name: string;
   readonly row: string;

@@ -42,7 +42,7 @@ export const mistakes: readonly Mistake[] = readdirSync(join(folder, 'mistakes')
   })),
 );
 
-/** Renders a mistake or a twin. */
+/** Renders an application with a mistake, or a correct base application. */
 export function applicationOf(name: string): Application {
   const mistake = mistakes.find((known) => known.name === name);
   if (mistake !== undefined)

@@ -1,4 +1,4 @@
-// Runs rows of the contract on a cluster. The client is on node-1.
+// Runs rows of the fault contract (table.ts) on a cluster. The client is on node-1.
 import type { Node, Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Test } from 'tap';

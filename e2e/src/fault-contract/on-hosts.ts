@@ -1,4 +1,5 @@
-// Runs a row of the contract without kubelab: a client, a router and a server in three network namespaces.
+// Runs a row of the fault contract (table.ts) without kubelab: a client, a router and a server in three
+// network namespaces.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mustRun } from '../run.js';

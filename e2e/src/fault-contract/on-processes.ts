@@ -1,4 +1,4 @@
-// Runs the contract on a cluster of `kubelab up`.
+// Runs the fault contract (table.ts) on a cluster of `kubelab up`.
 import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
 import { testCluster, unreplicated } from '../cluster.js';

@@ -1,5 +1,5 @@
-// Both ends of the contract's connections. It runs from its source text, so it may import only Node.js
-// modules.
+// The client and the server for the tests of the fault contract (table.ts). It runs from its source text, so
+// it may import only Node.js modules.
 // usage: server [MARKER_FILE] | client HOST... | measure HOST udp|tcp | api
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

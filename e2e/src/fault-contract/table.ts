@@ -18,6 +18,7 @@ export type Outcome = keyof typeof outcomeTexts;
 
 /** What a client observes. `healed` is the busy connection after healing, if it was still open. */
 export interface PeerView {
+  /** A connection that is opened during the fault. */
   readonly fresh: Outcome;
   readonly busy: Outcome;
   readonly idle: Outcome;

@@ -22,7 +22,7 @@ const widgetKind: KindInfo = {
 };
 const kindOf = (name: string) => findResourceByName(name) ?? widgetKind;
 const keyOf = ({ kind, metadata }: KubeObject) => `${kind} ${metadata.namespace ?? ''}/${metadata.name}`;
-/** The kinds that commands create, besides those of the first objects. */
+/** The kinds that commands create, besides those of the initial objects. */
 const createdKinds = [
   'ResourceQuota',
   'HorizontalPodAutoscaler',
@@ -81,6 +81,7 @@ export class Bench {
     return bench;
   }
 
+  /** Applies a manifest with server-side apply, as earlier releases of the built-in kubectl did. */
   async applyAsReleased(text: string): Promise<void> {
     for (const object of parseManifests(text).map(placed))
       await this.#client

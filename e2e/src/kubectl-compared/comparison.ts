@@ -22,7 +22,7 @@ interface Outcome {
 }
 
 const commandMsMax = 60_000;
-/** A watch has printed its first objects when its output rests for this time. */
+/** A watch has printed its first objects when its output is unchanged for this time. */
 const quietMs = 700;
 
 /** Runs cases, one at a time, with kubectl and with the built-in one. */
@@ -39,7 +39,7 @@ export class Comparison {
   async run({ name, steps }: Case): Promise<Outcome> {
     const needsKubelet = /^(logs|exec|attach|top)/.test(name);
     const bench = await this.#bench(name, needsKubelet);
-    // The released apply has another output, and leaves other managers.
+    // In earlier releases, apply had different output and field managers.
     const isUpgrade = steps.some(({ by }) => by === 'released');
     const side = async (taken: readonly Step[]) => {
       const outputs: string[] = [];

@@ -3,13 +3,16 @@ export interface Step {
   readonly line: string;
   readonly input?: string;
   /**
-   * The client on the built-in kubectl's side, if not that one. `released` is the server-side apply
+   * Runs this step with another client in place of the built-in kubectl. `released` is the server-side apply
    * of its earlier releases.
    */
   readonly by?: 'kubectl' | 'released' | undefined;
 }
 
-/** Both sides take the steps from the same objects. Output, exit codes and objects must then be the same. */
+/**
+ * Both kubectls run the steps, starting from the same objects. Output, exit codes and objects must then be
+ * the same.
+ */
 export interface Case {
   readonly name: string;
   readonly steps: readonly Step[];

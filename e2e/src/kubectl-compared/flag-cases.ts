@@ -3,8 +3,8 @@ import { commonFlags, titleOf, verbs } from '@kubelab/kubectl';
 import { type Case, caseOf } from './contract.js';
 
 /**
- * The arguments of each verb. The part in `<>` gives way to `-f`, and its last word to a selector. A flag
- * that a case sets replaces the one here.
+ * The arguments of each verb. The part in `<>` is dropped with `-f`, and its last word is dropped with a
+ * selector. A flag that a case sets replaces the one here.
  */
 const subjects: readonly (readonly [verb: RegExp, line: string])[] = [
   [/^get$/, '<deploy>'],

@@ -30,7 +30,7 @@ const wording: readonly Mask[] = [
   [/ +$/gm, ''],
 ];
 
-/** Commands in which the built-in kubectl deliberately does not copy a fault of kubectl. */
+/** Commands in which the built-in kubectl deliberately does not copy a bug of kubectl. */
 export const knownDifferences: readonly RegExp[] = [
   // kubectl looks for the labels on the table instead of its rows, and so prints nothing.
   /^get (?!.*--output)(?=.*--selector).*--(filename|kustomize)/,

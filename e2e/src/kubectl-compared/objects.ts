@@ -4,7 +4,7 @@ const meta = (name: string, more = '') =>
   `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${more} }`;
 export const object = (type: string, name: string, rest = '', more = '') =>
   `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, more)}, ${rest} }`;
-/** The bench replaces the uid with that of the owner. */
+/** bench.ts replaces the uid with that of the owner. */
 const owner = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
 const containers = (image = 'old') =>

@@ -1,7 +1,7 @@
 import { conditions, containers, inertPod, selector, time } from './parts.js';
 import type { Sample } from './sample.js';
 
-/** A pod with these fields in its spec, of which those in `only` change. */
+/** A pod with these fields in its spec, where only the paths in `only` are mutated. */
 export function pod(spec: string, only: readonly string[], more: Partial<Sample> = {}): Sample {
   const body = `{spec: {${inertPod}, ${spec}}}`;
   return { kind: 'v1 Pod', body, only: only.map((path) => `spec.${path}`), createOnly: true, ...more };

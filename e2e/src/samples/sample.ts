@@ -20,6 +20,7 @@ export interface Sample {
   readonly unordered?: boolean;
 }
 
+/** A sample with its kind and its parsed object. */
 export interface Subject {
   readonly sample: Sample;
   readonly kind: KindInfo;

@@ -31,7 +31,7 @@ function start(args: readonly string[], options: { input?: string; inputIsTermin
 const kubectl = async (line: string, input = '') =>
   (await start(line.split(' '), { input }).printed).join('\n');
 
-t.test('it prints the transcript that the real kubectl prints', async (t) => {
+t.test('the built-in kubectl prints the same transcript as the real kubectl', async (t) => {
   const namespace = 'first-hour';
   await kubectl(`create namespace ${namespace}`);
   const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts/first-hour.txt'), 'utf8');
@@ -172,7 +172,7 @@ t.test('the comparison with kubectl has values for each verb and flag', async (t
   t.ok(flagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')));
 });
 
-t.test('it says what it lacks, and how to get the real kubectl', async (t) => {
+t.test('unsupported commands and flags are reported, with how to get the real kubectl', async (t) => {
   const advice = /install kubectl .*'\.\/kubelab env' prints the KUBECONFIG/;
   t.match(await kubectl('cp a b'), /^error: unknown command "cp" .* get, describe, .*\n.*\n\[1\]$/);
   t.match(await kubectl('create pod x'), /unknown command "create pod" .* create deployment, /);

@@ -10,7 +10,7 @@ import type {
 import { type ObjectMeta, quantityValue, type SeccompProfile } from '@kubelab/api';
 import { indented, type Lines, none, optional, pairs, section, timeText } from './layout.js';
 
-/** A container of a template has neither a status nor a pod. */
+/** `status` and `pod` are undefined for a container in a pod template. */
 export function containerLines(
   container: Container,
   status: ContainerStatus | undefined,
@@ -59,7 +59,7 @@ export function containerLines(
   return section(name, details);
 }
 
-/** A space keeps an empty line. */
+/** Empty lines become a space, because the layout drops empty strings. */
 const wordLines = (words: readonly string[]) =>
   words.flatMap((word) => word.split('\n')).map((line) => line || ' ');
 

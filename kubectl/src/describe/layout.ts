@@ -70,7 +70,7 @@ export function labelLines(metadata: ObjectMeta): Lines {
   return [listed('Labels', pairs(metadata.labels)), annotationLines(metadata)];
 }
 
-/** A long value, or one of several lines, stands below its key and is cut. */
+/** A long value, or one of several lines, is printed below its key and truncated. */
 export function annotationLines({ annotations = {} }: ObjectMeta): Lines {
   const keys = Object.keys(annotations).filter((key) => key !== lastApplied);
   const linesOf = (key: string) => {

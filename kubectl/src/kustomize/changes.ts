@@ -17,7 +17,7 @@ const plainKinds = [
   ...'Pod Job CronJob Service ConfigMap Secret ServiceAccount PersistentVolumeClaim Namespace'.split(' '),
   ...'Ingress HorizontalPodAutoscaler PodDisruptionBudget ResourceQuota LimitRange'.split(' '),
 ];
-/** By kind, the ends of the paths that hold its name. */
+/** For each kind, matches the field paths that refer to such an object by name. */
 const references: Readonly<Record<string, RegExp>> = {
   ConfigMap: /\.configMap(Ref|KeyRef)?\.name$/,
   Secret: /\.((secret(Ref|KeyRef)?|imagePullSecrets)\.name|secretName)$/,

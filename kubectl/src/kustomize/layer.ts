@@ -21,7 +21,7 @@ import {
   templatesOf,
 } from './changes.js';
 
-/** A build needs no cluster. */
+/** The part of a session that a kustomize build uses. It needs no cluster. */
 export interface BuildSession {
   readonly context: FileContext;
   warn(line: string): void;

@@ -9,7 +9,7 @@ import { requireName } from '../targets.js';
 import { threeWayPatch } from '../three-way.js';
 import { unifiedHunks } from '../unified-diff.js';
 
-/** The exit code 1 means that objects differ. */
+/** The exit code for errors. Exit code 1 means that objects differ. */
 const failureCode = 2;
 
 export const diff: Verb = {

@@ -80,7 +80,8 @@ async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[
     ({ metadata }) => metadata.annotations?.['kubernetes.io/config.mirror'] === undefined,
   );
   const [refusals, warnings]: [string[], string[]] = [[], []];
-  // A pod is named once: for the first obstacle that stands, or else for the last one.
+  // Each pod is reported once: under the first flag that it needs and lacks, or else under the last flag that
+  // it needs.
   const flagOf = (pod: Pod) => {
     const flags = obstacles.filter(({ fits }) => !isFinished(pod) && fits(pod)).map(({ flag }) => flag);
     return flags.find((flag) => !session.args.has(flag)) ?? flags.at(-1);

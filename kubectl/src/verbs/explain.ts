@@ -48,7 +48,7 @@ export const explain: Verb = {
   },
 };
 
-/** With `parents`, it lists the fields of all levels, without their texts. */
+/** With `parents`, it lists the fields of all levels, without their descriptions. */
 function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] | undefined): string[] {
   const element = elementOf(schemas, field);
   if (parents?.includes(element)) return [];
@@ -68,7 +68,7 @@ function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] 
 
 const enumOf = (schema: Schema) => (schema.enum ?? []).map((value) => (value === '' ? '""' : value));
 
-/** The text of a field, followed by that of its type. */
+/** The description of a field, followed by that of its type. */
 function descriptionOf(schemas: Schemas, given: Schema): string {
   const { description, allOf = [], items, additionalProperties } = schemas.get(given.$ref ?? '') ?? given;
   const inner = [...allOf, items, additionalProperties].map((schema) =>

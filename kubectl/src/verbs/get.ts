@@ -91,7 +91,7 @@ async function readTable(session: Session, target: Target): Promise<Table> {
 
 async function printTables(session: Session, targets: readonly Target[]): Promise<void> {
   const { args } = session;
-  // Neighbours of the same kind share a table.
+  // Consecutive targets of the same kind share a table.
   const tables: { kind: KindInfo; table: Table }[] = [];
   await session.each(targets, async (target) => {
     const table = await readTable(session, target).catch(

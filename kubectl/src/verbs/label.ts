@@ -44,7 +44,7 @@ export const label: Verb = {
       const labels = Object.fromEntries(
         pairs.flatMap(([key, value]) => (value === null ? [] : [[key, value]])),
       );
-      // kubectl prints its own copy, and chooses the word by the length of that.
+      // kubectl prints its local copy, and reports `unlabeled` if the JSON got shorter.
       const object = { ...found.object, metadata: { ...found.object.metadata, labels } };
       const shrinks =
         !session.args.has('overwrite') && jsonText(object).length < jsonText(found.object).length;

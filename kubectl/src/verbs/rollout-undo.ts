@@ -24,7 +24,7 @@ export const rolloutUndo: Verb = {
   },
 };
 
-/** Returns the outcome. */
+/** Returns the message to print after the object's name. */
 async function undo(session: Session, found: Found): Promise<string> {
   requireRollouts(found, 'rollbacker');
   const { kind, metadata, spec }: Deployment = found.object;

@@ -106,7 +106,7 @@ export interface CustomKind {
   /** The apiVersion of stored objects. */
   readonly storedApiVersion: string;
   /**
-   * Converts objects of other versions to `apiVersion`, with the definition's webhook. Rejects with an
+   * Converts objects of other versions to `apiVersion`, with the CRD's conversion webhook. Rejects with an
    * ApiError. Undefined for the strategy None, which only changes the apiVersion.
    */
   readonly convert?: (objects: readonly KubeObject[], apiVersion: string) => Promise<KubeObject[]>;

@@ -29,7 +29,7 @@ export function fromStored(kind: KindInfo, object: KubeObject): KubeObject {
 /**
  * The conversion strategy None only changes the apiVersion. An object is pruned and gets defaults by the
  * current schema of the version in which it is stored, and is then pruned by that of `kind`. Throws ApiError
- * 500 if its version was removed from the definition, and it cannot be read without a loss.
+ * 500 if its version was removed from the CRD, and it cannot be read without a loss.
  */
 function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject): KubeObject {
   const seen: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };

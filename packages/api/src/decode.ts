@@ -80,8 +80,8 @@ function otherKindText(kind: KindInfo, apiVersion: string, name: string): string
 }
 
 /**
- * Decodes a custom resource. The metadata has the common type, and the definition's
- * schema determines all other fields.
+ * Decodes a custom resource. The metadata has the common type, and the CRD's schema determines all other
+ * fields.
  */
 function decodeCustom(
   custom: CustomKind,

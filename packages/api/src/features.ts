@@ -4,9 +4,12 @@ import { minorOf, type Versioned } from './version.js';
 export interface Feature {
   /** The first minor version of Kubernetes in which it is on by default. */
   readonly since?: number;
-  /** The last one. */
+  /** The last minor version in which it is on by default. */
   readonly until?: number;
-  /** kubelab has it in earlier versions too, because its releases had it before they had versions. */
+  /**
+   * It is on in earlier Kubernetes versions too, because kubelab shipped it before the version was
+   * selectable.
+   */
   readonly isEarly?: true;
   /** Its kinds and fields are stored with a warning, because no component of kubelab acts on them. */
   readonly isInert?: true;

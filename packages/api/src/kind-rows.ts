@@ -41,7 +41,7 @@ function withRbacVerbs(subresource: SubresourceInfo): SubresourceInfo {
   return { ...subresource, verbs };
 }
 
-/** Combines the facts of `built-in/` with the imported ones. */
+/** Combines the KindFacts of `built-in/` with the data imported from Kubernetes' OpenAPI documents. */
 export function kindRows(): (KindRow & Partial<KindInfo>)[] {
   const lines = new Map(resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]));
   return kindFacts.flatMap(({ apiVersion, ...facts }) => {

@@ -183,7 +183,7 @@ const cases: readonly (readonly [kind: string, body: object, filled: object])[] 
   ['events', {}, { involvedObject: {} }],
 ];
 
-t.test('defaults of Kubernetes', async (t) => {
+t.test('each kind gets the same defaults as in Kubernetes', async (t) => {
   for (const [name, body, filled] of cases) {
     const object = of(name, body);
     t.match(object, filled, `${name} ${JSON.stringify(body).slice(0, 80)}`);

@@ -23,9 +23,12 @@ t.test("templates have Kubernetes' slices, unions, ranges and errors", async (t)
   t.throws(() => find('{.a[?(@.n==1)]}'), /incompatible types/);
 });
 
-t.test('the dialect of scenarios takes quoted keys literally, and skips values of other types', async (t) => {
-  const found = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
-    parseJsonPath(path)?.(value),
-  );
-  t.same(found, [['<'], ['x'], [3], []]);
-});
+t.test(
+  'the JSONPath dialect of scenario files takes quoted keys literally, and skips values of other types',
+  async (t) => {
+    const found = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
+      parseJsonPath(path)?.(value),
+    );
+    t.same(found, [['<'], ['x'], [3], []]);
+  },
+);

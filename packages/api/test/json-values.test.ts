@@ -16,7 +16,7 @@ const { text } = fc.letrec<{ text: string }>((tie) => ({
   ),
 }));
 
-t.test('counting keys misses no repeated key', async (t) => {
+t.test('`parseTextStrictly` finds every duplicate key', async (t) => {
   let withRepeats = 0;
   const findsAll = (given: string) => {
     const wanted = duplicateFields(given);
@@ -27,7 +27,7 @@ t.test('counting keys misses no repeated key', async (t) => {
   t.ok(withRepeats > 10);
 });
 
-t.test('a copy has the same JSON, also with a field __proto__', async (t) => {
+t.test('`deepClone` preserves the JSON, even with a `__proto__` field', async (t) => {
   const isCopied = (given: string) => {
     const value: unknown = JSON.parse(given);
     return JSON.stringify(deepClone(value)) === JSON.stringify(value);

@@ -29,7 +29,7 @@ const connects = (subresource: string) =>
   subresource === 'proxy' ? ['create', 'delete', 'get', 'patch', 'update'] : ['create', 'get'];
 
 t.test(
-  'every stable resource of the document is a kind, with its scope, verbs and subresources',
+  'every stable resource of the OpenAPI document is a kind, with its scope, verbs and subresources',
   async (t) => {
     for (const line of resources) {
       const published = parseResource(line);
@@ -63,7 +63,7 @@ t.test('the generated tables are current; `npm run generate` writes them', async
     t.equal(readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8'), text, path);
 });
 
-t.test('names identify one kind, also short names', async (t) => {
+t.test('each name and short name identifies one kind', async (t) => {
   t.equal(findResourceByName('hpa')?.version, 'v2');
   t.equal(findResourceByName('events')?.group, '');
   t.equal(findResourceByName('events.events.k8s.io')?.group, 'events.k8s.io');
@@ -91,7 +91,7 @@ t.test('rules exist only for existing types and fields', async (t) => {
   }
 });
 
-t.test('JSON and protobuf forms of an object are equivalent, and nothing gets lost', async (t) => {
+t.test('HPAs and Events convert between API versions without loss', async (t) => {
   const form = (group: string, version: string, kind: string) => {
     const found = findKind({ group, version, kind });
     if (found === undefined) throw new Error('no such kind');

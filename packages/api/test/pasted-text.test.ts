@@ -3,7 +3,7 @@ import { parseFirstDocument, parseManifests, yamlNodes } from '../src/index.js';
 
 const head = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n';
 
-t.test('the mistakes of pasted text are named with their line', async (t) => {
+t.test('copy-and-paste mistakes in YAML are reported with their line number', async (t) => {
   const cases = [
     [`${head}data:\n\u00a0\u00a0a: b\n`, 6, /indented with a no-break space/],
     [`${head}data:\u00a0{}\nimmutable: true\n`, 5, /no-break space/],
@@ -16,8 +16,11 @@ t.test('the mistakes of pasted text are named with their line', async (t) => {
       t.throws(() => parse(text), new RegExp(`^line ${line}: .*${reason.source}`));
 });
 
-t.test('values may hold such text, and joined files their byte order marks', async (t) => {
-  const [object] = parseManifests(`${head}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
-  t.same(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
-  t.equal(parseManifests(`${head}---\n\ufeff${head}\ufeff---\n${head}`).length, 3);
-});
+t.test(
+  'block scalars may contain any pasted text, and each document may have a byte order mark',
+  async (t) => {
+    const [object] = parseManifests(`${head}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
+    t.same(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
+    t.equal(parseManifests(`${head}---\n\ufeff${head}\ufeff---\n${head}`).length, 3);
+  },
+);

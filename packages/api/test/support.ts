@@ -23,7 +23,7 @@ export function findings(kind: KindInfo, body: object, old?: object, subresource
   return texts(validate(kind, accepted(kind, body), before, subresource));
 }
 
-/** Leaves out the difference that follows some messages. */
+/** Formats errors as `field: message`, without the diff that follows some messages. */
 export function texts(errors: readonly FieldError[]): string[] {
   return errors.map((error) => `${error.field}: ${error.message.split('\n@@')[0]}`);
 }

@@ -21,7 +21,7 @@ const read = (path: string) =>
   readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
 const cluster = (text: string) => ({ kubernetesVersion: parseVersion(text) });
 
-t.test('the imported tables follow from the pinned inputs, and nobody has edited them', async (t) => {
+t.test('the imported tables match the pinned inputs, and nobody has edited them', async (t) => {
   const inputs = JSON.stringify(JSON.parse(read('scripts/import/inputs.json')));
   const names = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
   const paths = names.map((name) => `packages/api/src/generated/${name}.ts`);
@@ -34,7 +34,7 @@ t.test('the imported tables follow from the pinned inputs, and nobody has edited
   }
 });
 
-t.test('the table names only kinds and fields that exist in time', async (t) => {
+t.test('each feature names only kinds and fields that exist in its first Kubernetes version', async (t) => {
   const added = new Map(kinds.map(({ kind }) => [kind, 0]));
   for (const type of Object.keys(schema))
     for (const { name, since = 0 } of objectType(type).values())
@@ -45,7 +45,7 @@ t.test('the table names only kinds and fields that exist in time', async (t) => 
   t.same(wrong, []);
 });
 
-t.test('each new kind has a row, without which all versions would serve it', async (t) => {
+t.test('each new kind belongs to a feature, so that older versions do not serve it', async (t) => {
   t.same(
     lateKinds.filter((kind) => featureOf(kind) === undefined),
     [],
@@ -59,7 +59,7 @@ t.test('versions are read as other tools write them', async (t) => {
     t.equal(parseVersion(text), undefined, text);
 });
 
-t.test('features begin and end, and refuse only in a named version', async (t) => {
+t.test('features depend on the version, and are not enforced in a lenient version', async (t) => {
   const clusters = [{}, cluster('1.35'), cluster('1.36'), cluster('1.36-lenient')];
   t.same(
     clusters.map((each) => hasFeature(each, 'ImageVolume')),

@@ -90,11 +90,11 @@ export const apiFaultExemptions: { readonly users: readonly string[]; readonly a
 export interface DesiredFault<F> {
   readonly id: string;
   readonly fault: F;
-  /** For a fault between pods whose ends were resolved at the injection. */
+  /** For a fault between pods whose `from` and `to` were resolved at injection time. */
   readonly ends?: PinnedEnds | undefined;
 }
 
-/** A fault that a component has. */
+/** The activity of a fault that a component is applying. */
 export interface FaultActivity {
   readonly id: string;
   /** Hits in this component since it got the fault. The sum over all components is the fault's total. */

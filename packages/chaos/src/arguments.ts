@@ -1,9 +1,9 @@
 /** The options as the user typed them, by their names in camel case. */
 export type FaultOptions = Readonly<Record<string, unknown>>;
 
-/** A type's part of `kubelab chaos inject`. */
+/** The arguments of `kubelab chaos inject` for one fault type. */
 export interface FaultArguments {
-  /** Default: the kind, with hyphens. */
+  /** The fault's name on the command line. Default: the kind, with hyphens. */
   readonly word?: string;
   /**
    * The type's options, without those that an earlier type declares. A value is a text, a list with commas or

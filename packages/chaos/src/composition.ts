@@ -35,7 +35,7 @@ export interface ProcessHold {
   readonly pods: PodsState;
   /** The process gets no time to shut down. */
   readonly killed: boolean;
-  /** See Effect. */
+  /** In a power-off: the kubelet that must cut the network before the process is killed. */
   readonly silencedBy: string | undefined;
 }
 

@@ -6,7 +6,7 @@ export type FaultOrigin = 'command' | 'page' | 'object' | 'scenario';
 export type FaultState = 'injecting' | 'active' | 'healed' | 'failed';
 
 /**
- * The effects of a fault on clients, as measured by the verdict's clients. A figure is 0 if
+ * The effects of a fault on clients, as measured by the consistency checker's clients. A figure is 0 if
  * there was no effect, and null if it is unknown: nothing measured it, it could not be judged
  * in time, or it was not over yet.
  */
@@ -95,7 +95,10 @@ export const liveMethods = {
   run: 'scenario.run',
   /** { id } -> TemporaryGrant, or {} if the scenario does not wait for this one. Use grantTemporarily(). */
   loan: 'lab.loan.get',
-  /** {} -> {}: continues the scenario that waits at a lesson. With { id, error? }: after a loan. */
+  /**
+   * {} -> {}: continues the scenario that waits at a lesson. With { id, error? }: after a temporary RBAC
+   * grant.
+   */
   proceed: 'scenario.proceed',
   /** { observations: Observation[] } -> {}: passes what a failover test's client saw on to history-0. */
   observe: 'scenario.observe',
@@ -112,6 +115,7 @@ export interface HealResponse {
 export interface Counterexample {
   readonly property: string;
   readonly message: string;
+  /** The counterexample as lines of text. */
   readonly story: readonly string[];
   readonly html?: string;
 }
@@ -124,6 +128,7 @@ export interface VerdictReport {
   readonly sinceMs: number;
   readonly store: {
     readonly operations: number;
+    /** The number of operations whose outcome is unknown. */
     readonly unknown: number;
     readonly checkedTo: number;
     readonly linearizable: boolean | null;

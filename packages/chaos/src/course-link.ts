@@ -1,6 +1,9 @@
-/** The meaning of a link in docs/course, for the page. In the repository, the same link leads to a file. */
+/**
+ * The target of a link in docs/course, as the dashboard shows it. In the repository, the same link leads to a
+ * file.
+ */
 export type CourseLink =
-  /** `name` is that of the file without `.md`. It is empty for a heading of the same page. */
+  /** `name` is that of the file without `.md`. It is empty for a heading in the same chapter. */
   | { readonly to: 'chapter'; readonly name: string; readonly heading: string | undefined }
   | { readonly to: 'lab' | 'exercise'; readonly name: string }
   /** Another file of the repository, which the page does not have. */

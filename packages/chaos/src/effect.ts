@@ -8,6 +8,7 @@ import type { PinnedEnds } from './pod-fault.js';
 export type Effect =
   | {
       readonly kind: 'link';
+      /** The name of the component instance that applies the effect. */
       readonly at: string;
       readonly to: string;
       readonly fault: LinkDisturbance & { readonly kinds?: readonly string[] };
@@ -82,7 +83,7 @@ export interface Site {
   pods(target: string): readonly FaultPod[];
   /** The nodes of `zone=` or `node-of/`. Never empty. */
   nodes(target: string): readonly string[];
-  /** A text says why the node could not be asked. */
+  /** Returns an error message if the node could not be queried. */
   facts(node: string): NodeFacts | string;
   /** The addresses of the Service and its endpoints. Empty if they could not be read. */
   peers(service: ClusterService): readonly Peer[];

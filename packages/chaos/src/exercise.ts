@@ -94,11 +94,11 @@ export type SetUpEvent =
   | { readonly is: 'task'; readonly id: string; readonly task: CallerTask }
   | { readonly is: 'open'; readonly exercise: OpenExercise };
 
-/** The parts of the page or the command line that start an exercise. */
+/** What the dashboard or the CLI provides to start an exercise. */
 export interface ExerciseCaller {
   /** Calls a unary method of chaos-0. */
   call(method: string, head: object): Promise<unknown>;
-  /** The heads of a stream of chaos-0. The iteration throws if the stream fails. */
+  /** Calls a streaming method of chaos-0. The iteration throws if the stream fails. */
   stream(method: string, head: object): AsyncIterable<SetUpEvent>;
   /** Sends a PATCH to the API as the user. Rejects with the server's message unless the status is 2xx. */
   patch(request: {
@@ -107,7 +107,7 @@ export interface ExerciseCaller {
     readonly contentType: string;
     readonly body: string;
   }): Promise<unknown>;
-  /** Saves the cluster to a file. Absent on the page. */
+  /** Saves the cluster to a file. Absent in the dashboard. */
   readonly backup?: ((file: string) => Promise<unknown>) | undefined;
   onStep(step: number, steps: number): void;
 }

@@ -1,5 +1,5 @@
 /*
- * Faults as data. The command line, the page, scenarios and the spec of API objects use the same fields,
+ * Faults as data. The command line, the dashboard, scenarios and the spec of API objects use the same fields,
  * whose JSON names are those below. A target names an instance (`etcd-raft-1`, `node-2`), a kind (`apiserver`
  * means all instances), `leader` (the Raft leader) or `active KIND` (`active scheduler`), which is resolved
  * at the moment of the injection.

@@ -44,6 +44,7 @@ export class Fields {
     return `${this.#at}.${field}`;
   }
 
+  /** Returns a field's raw value, and marks the field as known. */
   take(field: string): unknown {
     this.#known.add(field);
     return this.#value[field] ?? undefined;
@@ -79,6 +80,7 @@ export class Fields {
     return read;
   }
 
+  /** Reads an optional integer from `least` to `most`. */
   whole<F extends string>(
     field: F,
     { least, most }: { readonly least: number; readonly most: number },

@@ -1,4 +1,4 @@
-/** A field of the page's form. Its value is the text that the user typed. */
+/** A field of the dashboard's fault form. Its value is the text that the user typed. */
 export interface FaultField {
   readonly name: string;
   readonly label: string;

@@ -1,4 +1,5 @@
-// Targets that follow the application: pods, the nodes that run them, and zones.
+// Fault targets that depend on placement, instead of naming a component: pods, the nodes that run them, and
+// zones.
 import { isTarget, kindOf, targetForms } from './components.js';
 import { FaultError, faultLimits, show } from './fields.js';
 import type { PodSet } from './pod-fault.js';
@@ -30,7 +31,7 @@ export function selectsNodes(target: string): boolean {
 
 type Accepted = 'components' | 'nodes' | 'pods';
 
-/** Throws FaultError unless the value is a target of an accepted sort. */
+/** Throws FaultError unless the value is a target of an accepted category. */
 export function requirePlace(value: unknown, path: string, accepted: readonly Accepted[]): string {
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };

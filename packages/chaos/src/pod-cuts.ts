@@ -8,7 +8,7 @@ export interface PodCut {
   readonly text: string;
   /** The state of the targets, such as `powered off`. */
   readonly state: string;
-  /** The pods that are cut off. Of a partition, they are the smaller side. */
+  /** The pods that are cut off. In a partition, they are the smaller side. */
   readonly targets: ReadonlySet<string>;
   /** Whether the fault blocks a connection that `client` has opened to `server`. */
   blocks(ends: { readonly client: string; readonly server: string }): boolean;

@@ -78,7 +78,7 @@ export function podsByNode(
   return [...byNode];
 }
 
-/** Names the pods whose packets cannot be told from those of the machine. */
+/** Warns about pods that use the host's network, whose packets cannot be filtered separately. */
 export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
   const facts = siteOf(cluster).facts(node);
   if (typeof facts === 'string' || !facts.sharesNetwork) return [];

@@ -1,13 +1,13 @@
-/** The picture beside one page of a chapter or a lab. Only the web page uses it. */
+/** The picture beside one page of a chapter or a lab. Only the dashboard uses it. */
 export interface Stage {
-  /** The parts of the drawing. Without this list, it has all of them. */
+  /** The parts of the cluster diagram to show. Default: all. */
   readonly show?: readonly string[];
   readonly highlight?: readonly string[];
-  /** The path of a view, such as `/raft`. The default is the drawing. */
+  /** The path of a view, such as `/raft`. The default is the cluster diagram. */
   readonly view?: string;
 }
 
-/** A command that is still running has no code. */
+/** A command that is still running has no exit code. */
 export interface CommandResult {
   readonly code?: number | undefined;
   readonly output: string;
@@ -23,8 +23,9 @@ export function splitComment(text: string): { readonly line: string; readonly co
 }
 
 /**
- * Judges a guide's command by its comment. The command must fail if the comment begins with `fails`, and
- * otherwise succeed. It must print each text that the comment has in double quotes.
+ * Checks the result of a command in a guide against the command's shell comment. The command must fail if the
+ * comment begins with `fails`, and otherwise succeed. It must print each text that the comment has in double
+ * quotes.
  */
 export function hasPromisedResult(comment: string, { code, output }: CommandResult): boolean {
   const quotes = [...comment.matchAll(/"(.*?)"/g)].map(([, quote = '']) => quote);

@@ -2,10 +2,16 @@ import { isRecord, messageOf } from '@kubelab/world/helpers';
 import { liveMethods } from './contract.js';
 import type { ExerciseCaller } from './exercise.js';
 
-/** The name of the roles and bindings of a loan. chaos-0 may always delete them, and never create them. */
+/**
+ * The name of the roles and bindings of a temporary grant. chaos-0 may always delete them, and never create
+ * them.
+ */
 export const temporaryGrantName = 'kubelab:scenario-loan';
 
-/** The objects of a scenario that chaos-0 may not write by itself. A loan replaces the last of its scope. */
+/**
+ * The objects of a scenario that chaos-0 may not write by itself. A grant replaces the previous grant of the
+ * same scope.
+ */
 export interface TemporaryGrant {
   /** Absent for cluster-wide objects. */
   readonly namespace?: string | undefined;
@@ -15,8 +21,9 @@ export interface TemporaryGrant {
 export type Grantor = Pick<ExerciseCaller, 'call' | 'patch'>;
 
 /**
- * Answers a ScenarioEvent with `grant`: gives chaos-0 the rights for these objects alone. The user writes the
- * role, so the API refuses rights that the user lacks. Does nothing if the scenario no longer waits for it.
+ * Handles a ScenarioEvent that has a `loan` id: gives chaos-0 permissions for the requested objects only. The
+ * user writes the role, so the API refuses permissions that the user lacks. Does nothing if the scenario no
+ * longer waits for it.
  */
 export async function grantTemporarily(grantor: Grantor, id: string): Promise<void> {
   const grant = await grantor.call(liveMethods.loan, { id });

@@ -20,7 +20,7 @@ async function performed(task: CallerTask) {
   return { patched, answers, failure };
 }
 
-t.test("a caller lends its permissions only for objects in the exercise's namespaces", async (t) => {
+t.test("a caller uses its permissions only for objects in the exercise's namespaces", async (t) => {
   for (const path of [
     '/api/v1/namespaces/exercise/secrets/a.b',
     '/apis/rbac.authorization.k8s.io/v1/namespaces/exercise-data/roles/shop%3Areader',
@@ -40,7 +40,7 @@ t.test("a caller lends its permissions only for objects in the exercise's namesp
   }
 });
 
-t.test('the page cannot write a backup, and a stream without a result is an error', async (t) => {
+t.test('the dashboard cannot write a backup, and a stream without a result is an error', async (t) => {
   t.match(await performed({ do: 'backup' }), {
     answers: [{ error: /your own machine/ }],
     failure: { message: /went down before/ },

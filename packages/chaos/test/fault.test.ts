@@ -199,7 +199,7 @@ t.test('for an invalid fault, the error has the field and its expected value', a
   }
 });
 
-t.test('times are parsed as they were written', async (t) => {
+t.test('durations are parsed and formatted consistently', async (t) => {
   const times: readonly (readonly [string, number])[] = [
     ['0s', 0],
     ['500ms', 500],

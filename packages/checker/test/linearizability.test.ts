@@ -299,7 +299,7 @@ t.test(
   },
 );
 
-t.test('an interrupted search says so', async (t) => {
+t.test('a search that reaches its limit is undecided', async (t) => {
   const writes = Array.from({ length: 14 }, (_, number) => at(0, 100, write(`v${number}`)));
   const reads = [at(200, 201, read('v1')), at(202, 203, read('v2'))];
   const result = checkLinearizable(registerModel, [...writes, ...reads], { configurationsMax: 1_000 });

@@ -28,7 +28,7 @@ function kindsOf({ spec }: CustomResourceDefinition): KindInfo[] {
       shortNames: shortNames ?? [],
       categories: categories ?? [],
       namespaced: scope === 'Namespaced',
-      // Clients do not need these fields. The apiserver derives them from the definition.
+      // Clients do not need these fields. The apiserver derives them from the CRD.
       verbs: [],
       subresources: [],
       schema: '',

@@ -6,12 +6,12 @@ const resources: ReadonlyMap<string, string> = new Map(
   [...kinds, ...viewKinds].map(({ kind, resource }) => [kind, resource]),
 );
 const eventStart = /^\{"type":"(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)","object":\{/;
-/** The name is nearly always within the first size. Long annotations can precede it. */
+/** How many bytes each attempt scans for the object's name. The second attempt covers long annotations. */
 const searchedBytes = [1_024, 32 * 1_024];
 
 type Label = { readonly kind: string; readonly key: string } | undefined;
 
-/** All watchers get the same bytes, one after the other. */
+/** Caches the last label, because all watchers receive the same payload in turn. */
 let latest: { readonly payload: Uint8Array; readonly label: Label } | undefined;
 
 /** Labels a message for traces. Both ends use it, so a client's record can replace that of a dead server. */

@@ -1,7 +1,7 @@
 import type { Endpoint, KubeObject } from '@kubelab/api';
 import type { Subject } from '@kubelab/telemetry';
 
-/** The subject of steps about a pod. */
+/** The subject that identifies a pod in the steps of an incident report. */
 export function podSubject({ metadata }: Pick<KubeObject, 'metadata'>): Subject<'pod'> {
   return `pod/${metadata.namespace}/${metadata.name}`;
 }

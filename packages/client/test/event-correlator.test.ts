@@ -68,7 +68,7 @@ t.test(
   },
 );
 
-t.test('of 4,096 remembered events, the one that was unused longest is forgotten', async (t) => {
+t.test('the cache holds 4,096 events, and evicts the least recently used one', async (t) => {
   const correlator = new EventCorrelator();
   const countOf = (subject: number) =>
     correlator.correlate({ subject: String(subject), reason: '', message: '' }, 0, () => 'name').known.count;

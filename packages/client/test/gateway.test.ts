@@ -1,4 +1,4 @@
-// The HTTPS client of a kubeconfig, and the gateway of hosted programs as its server.
+// Tests the kubeconfig HTTPS client against the gateway that serves the API to hosted programs.
 import { statusErrors } from '@kubelab/api';
 import { aborted } from '@kubelab/world';
 import t, { type Test } from 'tap';

@@ -108,7 +108,7 @@ t.test('a write continues the trace of the object that it names, for a while', a
   t.equal(traceId('POST', 'pods/web/binding'), undefined);
 });
 
-t.test('the output and the end of a program are reported', async (t) => {
+t.test('the output and the exit of a program are reported', async (t) => {
   const lines: string[] = [];
   const options = { directory: '/', env: { WORD: 'last' }, output: (line: string) => void lines.push(line) };
   const child = await startChild({
@@ -189,7 +189,7 @@ t.test('a program gets JSON if it accepts that, except for ControllerRevisions',
   t.equal(hosted.program.failure(), '/bin/sh ended by SIGTERM');
 });
 
-t.test("a program's failure has its last eight lines, without the frames of a stack", async (t) => {
+t.test("a program's failure has its last eight lines, without stack frames", async (t) => {
   const script = 'printf "%s\\n" 1 2 3 4 5 6 7 "W0102 odd" "E0102 bad" "  at main"; exit 3';
   const { hosted, finish, pass, simulation, logged } = await hostScript(t, script);
   while (hosted.program.failure() === undefined) await sleep(5);

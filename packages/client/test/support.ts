@@ -44,7 +44,10 @@ export class ScriptedTransport implements ApiTransport {
   async close(): Promise<void> {}
 }
 
-/** A host in virtual time that keeps its steps, warnings and errors. */
+/**
+ * A host in virtual time that records its incident steps, warnings and errors. `pass` advances the time, and
+ * `finish` runs the simulation until a promise settles.
+ */
 export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
   simulation.makeDiskInstant(name);
   const world = simulation.world(name);

@@ -1,11 +1,11 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
-/** Starts and failovers have warnings. They only matter if a start has not succeeded in this time. */
+/** Warnings are normal during startup, so they are printed only if it takes longer than this. */
 const startMs = 120_000;
 /** A message is not repeated within this time. */
 const repeatMs = 60_000;
-/** Beyond this number of different messages, all of them count as new. */
+/** The cache of printed messages is cleared when it reaches this size. */
 const messagesMax = 256;
 
 /**

@@ -43,8 +43,8 @@ export interface RunningComponent {
   /** Time limit for stop(). Default 5 s. */
   readonly stopGraceMs?: number;
   /**
-   * Resolves if the component cannot continue, for example because its disk failed. The
-   * process then ends, to be restarted.
+   * Resolves if the component cannot continue, for example because its disk failed. The process then exits,
+   * to be restarted.
    */
   readonly failed?: Promise<Error>;
   /** Stops gracefully. Idempotent. */
@@ -86,7 +86,7 @@ export interface ComponentFaults {
  * - unary `debug.disk.set` DiskFault -> {} ({} means no fault); `debug.clock.set` { skewMs } -> {};
  *   `debug.faults` {} -> ComponentFaults
  *
- * Pages over HTTPS on the same port: `/healthz` (the component runs) and `/readyz` (503 until it is ready)
+ * HTTPS endpoints on the same port: `/healthz` (the component runs) and `/readyz` (503 until it is ready)
  * for every certificate of the cluster; `/metrics` also for `kubelab:monitoring`.
  */
 export const operatorsGroup = 'kubelab:operators';

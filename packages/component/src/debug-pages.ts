@@ -12,7 +12,7 @@ interface PagesOptions {
   readonly running: () => Pick<RunningComponent, 'role' | 'ready'> | undefined;
 }
 
-/** The pages for health checks and Prometheus. */
+/** The HTTP endpoints for health checks and Prometheus. */
 export function debugPages(options: PagesOptions): WireService['pages'] {
   const { metrics } = options.telemetry;
   const ready = metrics.gauge(
@@ -36,7 +36,7 @@ export function debugPages(options: PagesOptions): WireService['pages'] {
   };
 }
 
-/** Pages and methods that callers outside the operators group may use. */
+/** Whether a caller outside the operators group may use this HTTP path or method. */
 export function mayRead({ organizations }: Identity, path: string): boolean {
   if (path === '/healthz' || path === '/readyz' || path === 'debug.ready') return true;
   return path === '/metrics' && organizations.includes(monitoringGroup);

@@ -12,7 +12,7 @@ export interface Feed<T> {
   readonly recent: readonly T[];
   /** Calls `listener` for each new record until the returned function is called. */
   readonly follow: (listener: (record: T) => void) => () => void;
-  /** Converts a record for a head; undefined omits it. */
+  /** Converts a record to the plain object that is sent; undefined omits it. */
   readonly plain: (record: T) => Readonly<Record<string, unknown>> | undefined;
   /** Called whenever no record is waiting any more. */
   readonly drained?: () => void;

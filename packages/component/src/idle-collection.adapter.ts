@@ -15,7 +15,10 @@ const growthFactorMin = 1.1;
 const bufferGrowthBytesMax = 8 * 2 ** 20;
 /** Checks between two collections while memory grows: about a minute. */
 const checksMin = 4;
-/** The same without growth. Memory becomes free then too, as when the store compacts its history. */
+/**
+ * Checks between two collections while memory does not grow. Memory becomes free then too, as when the store
+ * compacts its history.
+ */
 const checksMax = 16;
 /** Only heaps up to this size are shrunk: small heaps gain the most, and large ones take too long. */
 const shrunkHeapMax = 48 * 2 ** 20;

@@ -31,7 +31,7 @@ export function watchingMachines(network: Network, directory: string): Network {
   };
 }
 
-/** Returns a stream that closes when the machine ends. Throws MachineDownError if it does not run. */
+/** Returns a stream that closes when the machine goes down. Throws MachineDownError if it does not run. */
 function openLife(path: string): Socket {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {

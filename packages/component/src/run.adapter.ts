@@ -152,7 +152,7 @@ function versionOf(text: string): KubernetesVersion {
   return version;
 }
 
-/** With docker compose, an upgrade changes only the file of peers. Docker starts the component again. */
+/** With docker compose, an upgrade changes only the peers file. Docker starts the component again. */
 function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, wanted: KubernetesVersion): void {
   if (versionText(current) === versionText(wanted)) return;
   log.info({ version: versionText(wanted) }, 'the version of Kubernetes has changed');

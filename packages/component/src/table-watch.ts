@@ -24,8 +24,9 @@ export interface TableWatchOptions {
 }
 
 /**
- * Notices when another program removes tables, as `nft flush ruleset` and the restart of a firewall do. The
- * kernel reports it (netlink), so that nothing is polled. `nft monitor` runs only while there are tables.
+ * Notices when another program removes nftables tables, as `nft flush ruleset` and the restart of a firewall
+ * do. The kernel reports it (netlink), so that nothing is polled. `nft monitor` runs only while there are
+ * tables.
  */
 export class TableWatch {
   readonly #options: TableWatchOptions;

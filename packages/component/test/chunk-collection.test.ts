@@ -18,7 +18,7 @@ t.test('each MiB of large received messages leads to a collection', async (t) =>
   t.equal(collections, 4);
 });
 
-t.test('a collection frees garbage, and leaves no flag of V8 set', async (t) => {
+t.test('a collection frees garbage, and leaves no V8 flag set', async (t) => {
   const garbage = new WeakRef({});
   await new Promise((resolve) => setImmediate(resolve));
   collectGarbage('minor');

@@ -24,7 +24,7 @@ t.test('the file replaces the command line, and a flag that it leaves out has it
   t.throws(() => parseFlags(specs, [], {}), /--apiserver is required/);
 });
 
-t.test('a file that cannot be used is named, with the reason', async (t) => {
+t.test('the error for an invalid peers file has its path and the reason', async (t) => {
   const files = {
     cut: ['{"flags":', /JSON/],
     list: ['{"flags":[]}', /"flags" must be an object/],
@@ -38,7 +38,7 @@ t.test('a file that cannot be used is named, with the reason', async (t) => {
   t.throws(() => readPeersFile(`${folder}/none`, known), /--peers-file .*none cannot be used/);
 });
 
-t.test('a replaced file is reloaded; if it is damaged, keeping the previous values', async (t) => {
+t.test('a replaced file is reloaded; if it is invalid, the previous values stay', async (t) => {
   const path = `${t.testdir()}/peers.json`;
   const replace = (apiserver: string) => {
     writeFileSync(`${path}.new`, JSON.stringify({ format: 1, flags: { apiserver } }));

@@ -3,7 +3,7 @@ import t from 'tap';
 import { FlagError } from '../src/flags.js';
 import { announceReady } from '../src/ready-notice.adapter.js';
 
-t.test('standard output stays open after the notice', async (t) => {
+t.test('standard output stays open after the readiness notification', async (t) => {
   const notice = new URL('../src/ready-notice.adapter.js', import.meta.url);
   const script = `import { announceReady } from '${notice}';
     announceReady(1, { role: () => 'leader', ready: () => true });

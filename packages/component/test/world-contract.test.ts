@@ -1,4 +1,4 @@
-// The promises of packages/world/src/world.ts, checked in each world with the same code.
+// The guarantees of packages/world/src/world.ts, checked in each world with the same code.
 import { ensurePki, loadTls } from '@kubelab/pki';
 import {
   type Connection,

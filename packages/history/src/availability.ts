@@ -107,7 +107,10 @@ export interface ServiceEffect {
   readonly failing: readonly Interval[];
   /** The time between the last successful readiness probe and an outage, which may have begun in it. */
   readonly possiblyDown?: readonly Interval[] | undefined;
-  /** The connections that were counted in these intervals. The kernel handles others, so 0 is not none. */
+  /**
+   * The connections that were counted in these intervals. The kernel handles others, so 0 does not mean that
+   * none failed.
+   */
   readonly failed: number;
   readonly succeeded: number;
   /** A success was observed after the outage. Absent in incidents of earlier versions. */
@@ -129,7 +132,7 @@ export interface Effect extends ApiAvailability {
   readonly noticed: string;
   /** Writes stalled at one apiserver, while another one served. */
   readonly servers: readonly (Interval & { readonly server: string })[];
-  /** Only those that were affected. */
+  /** The affected Services. */
   readonly services: readonly ServiceEffect[];
   /** The states during the incident, whatever caused them. Absent in incidents of earlier versions. */
   readonly timelines?: readonly Timeline[] | undefined;

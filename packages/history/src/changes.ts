@@ -123,7 +123,10 @@ export interface Rollout {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
-  /** The store's revision, as in Time travel. It is not the number in `kubectl rollout history`. */
+  /**
+   * The store's revision, as in the dashboard's "Time travel" view. It is not the number in `kubectl rollout
+   * history`.
+   */
   readonly revision: number;
 }
 

@@ -16,7 +16,7 @@ export function incidentFile(recorded: Incident, options: { readonly all: boolea
   return htmlFile({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
 }
 
-/** Titles, remedies and the steps that earlier releases recorded have not passed the tracer's filter. */
+/** Redacts every string. The tracer does not redact titles, remedies or steps from earlier releases. */
 export function redactIncident(recorded: Incident): Incident {
   return JSON.parse(JSON.stringify(recorded), (_key, value: unknown) =>
     typeof value === 'string' ? redactText(value) : value,

@@ -32,6 +32,7 @@ export interface Handover {
   readonly fromMs: number;
   /** The step in which a successor took over. The step's `instance` is that successor. */
   readonly succession: IncidentStep | undefined;
+  /** The step in which the component became ready again. */
   readonly back: IncidentStep | undefined;
 }
 

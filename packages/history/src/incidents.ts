@@ -33,7 +33,7 @@ export interface IncidentSummary {
   readonly effect?: Effect | undefined;
   /** Tasks for a person, each as a sentence with its command. Empty if nothing waits for a person. */
   readonly remedies?: readonly string[] | undefined;
-  /** Sentences about reasons that are no timers: a lost majority, a wait for a person, a busy machine. */
+  /** Sentences about delays that no timer explains: a lost majority, a wait for a person, a busy machine. */
   readonly notes?: readonly string[] | undefined;
   /** history-0 cannot store new steps, so whatever is listed as open may have been repaired. */
   readonly isStale?: true | undefined;

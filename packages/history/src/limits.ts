@@ -1,5 +1,6 @@
 /** A limit that users choose: its default, and the range of its values. */
 export interface Limit {
+  /** The default value. */
   readonly usual: number;
   readonly min: number;
   readonly max: number;

@@ -90,7 +90,10 @@ function overlapLines({ overlapping = [] }: Incident, scale: TimeScale): Markup[
 const placed = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
   between(scale.at(fromMs), toMs === undefined ? 1 : scale.at(toMs));
 
-/** Draws a band for the API's writes, its reads, and each affected Service. Outages of others are grey. */
+/**
+ * Draws a band for the API's writes, its reads, and each affected Service. Outages of other incidents are
+ * grey.
+ */
 function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   if (effect === undefined) return [];
   const gaps = (intervals: readonly Interval[], what: string, tone: string) =>

@@ -38,7 +38,7 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
     for (const cause of causesOf(step, byNumber)) if (hidden.has(cause)) show(cause);
   };
   for (const step of steps) if (step.isMain || !hidden.has(step)) show(step);
-  // Goes backwards: showing a step also shows its causes, which may already give earlier waves a row.
+  // Goes backwards: showing a step also shows its causes, which may already give earlier groups a row.
   for (const wave of waves.toReversed()) if (wave.every((step) => hidden.has(step))) show(wave[0]);
   const foldedInto = new Map(
     waves.map((wave) => [wave.find((step) => !hidden.has(step)), wave.filter((step) => hidden.has(step))]),
@@ -57,7 +57,7 @@ export function withoutRuleNames(step: IncidentStep): IncidentStep {
   return { ...step, causes: step.causes.map(({ rule: _rule, ...cause }) => cause) };
 }
 
-/** Returns the failures and the main chain, less its middle if it is long. A timer is explained once. */
+/** Returns the failures and the main chain, without its middle if it is long. A timer is explained once. */
 export function mainRows(incident: Incident): TimelineRow[] {
   const rows = timelineRows(incident, { all: false }).filter(({ step }) => step.isMain || isFailure(step));
   const fewer = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;
@@ -108,7 +108,7 @@ function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>)
 const timerSlack = { factor: 1.25, ms: 1_000 };
 
 /**
- * Compares a wait with its setting, such as `5 s`, `1 s to 2 s` or `3 times 10 s`. A setting that is no
+ * Compares a wait with its setting, such as `5 s`, `1 s to 2 s` or `3 times 10 s`. A setting that is not a
  * duration is a `switch`.
  */
 export function fitOf({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fits' | 'longer' {

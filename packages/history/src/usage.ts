@@ -64,7 +64,7 @@ export function isMetric(name: string): name is MetricName {
 
 export const metricNames: readonly MetricName[] = Object.keys(usageMetrics).filter(isMetric);
 
-/** A figure that was not measured is undefined. */
+/** A metric that was not measured is undefined. */
 export type UsageValues = { [Name in MetricName]?: number | undefined };
 
 export const podGroupings = ['pod', 'workload', 'namespace'] as const;
@@ -89,7 +89,7 @@ export interface UsageQuery {
   readonly node?: string | undefined;
   /** Groups the pods. Each series is the sum over one group. Default: `pod`. */
   readonly by?: PodGrouping | undefined;
-  /** Default: 10. If there are more series, those with the largest total of the figure `top` are returned. */
+  /** Default: 10. If there are more series, those with the largest total of the metric `top` are returned. */
   readonly limit?: number | undefined;
   /** Default: `cpu`. */
   readonly top?: MetricName | undefined;
@@ -124,11 +124,12 @@ export interface UsageSample {
   readonly timeMs: number;
   /** The node of the pods; empty in other scopes. */
   readonly node: string;
+  /** The names of the metrics in each row. */
   readonly figures: readonly string[];
   readonly rows: readonly SampleRow[];
 }
 
-/** The values are in the order of the sample's `usageMetrics`. */
+/** The values are in the order of the sample's `figures`. */
 export type SampleRow = readonly [
   name: string,
   namespace: string,

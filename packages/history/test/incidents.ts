@@ -5,7 +5,7 @@ export const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 type Written = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
   Partial<Pick<IncidentStep, 'isMain' | 'inferred' | 'wait' | 'traceId'>> & {
     readonly atMs: number;
-    /** Steps that were added before. */
+    /** The steps that caused this one. */
     readonly after?: readonly Written[];
   };
 
@@ -25,7 +25,7 @@ export function incidentOf(written: readonly Written[], fields: Partial<Incident
   return { ...summary, state: 'resolved', stepCount: steps.length, steps, omitted: 0, gaps: [], ...fields };
 }
 
-/** A node with pods is lost. The cluster works again after 10.4 s, and the node returns after an hour. */
+/** A node with pods is lost. The cluster recovers after 10.4 s, and the node returns after an hour. */
 export function lostNode(pods: number): Incident {
   const steps: Written[] = [];
   const add = (step: Written) => steps[steps.push(step) - 1] ?? step;

@@ -36,6 +36,7 @@ export interface CompiledPolicy {
   /** `namespace/name` */
   readonly key: string;
   readonly namespace: string;
+  /** The requirements of the policy's podSelector. */
   readonly selects: readonly Requirement[];
   /** Undefined: the policy does not isolate pods in this direction. */
   readonly rules: Readonly<Record<Direction, readonly Rule[] | undefined>>;

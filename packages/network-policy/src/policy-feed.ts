@@ -32,7 +32,9 @@ export interface ObjectCopy<T> {
 export interface PolicyFeedOptions {
   /** Creates a copy that has not been started. */
   readonly copy: <T extends KubeObject>(kind: KindInfo) => ObjectCopy<T>;
-  /** The endpoints of the cluster's components (PolicyWorld). Their owner starts and stops the copy. */
+  /**
+   * The endpoints of the cluster's components (see `PolicyInputs`). Their owner starts and stops the copy.
+   */
   readonly slices: ObjectCopy<EndpointSlice>;
   /** Whether nodes() is needed. */
   readonly followsNodes: boolean;

@@ -1,4 +1,4 @@
-// Writes the certificates that kubelab issues to itself (RFC 5280). The library that reads the requests of
+// Writes the certificates that kubelab issues to itself (RFC 5280). The X.509 library that parses CSRs from
 // users would take half a second for those of a new cluster, while all components wait.
 import { createHash, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { elements, encode, tags } from './der.js';

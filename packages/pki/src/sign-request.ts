@@ -75,7 +75,10 @@ async function parse(pem: string): Promise<Pkcs10CertificateRequest | undefined>
   }
 }
 
-/** As in Kubernetes, a certificate is valid from five minutes ago. Only a short one gets that time on top. */
+/**
+ * As in Kubernetes, a certificate is valid from five minutes ago. Only short-lived certificates get those
+ * minutes in addition to their duration.
+ */
 const backdateMs = 300_000;
 const shortLifeMs = 8 * 3_600_000;
 

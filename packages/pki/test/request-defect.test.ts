@@ -21,7 +21,7 @@ t.test('a request with a curve that WebCrypto lacks is valid, but is not read fo
   t.equal(await readRequest(p224), undefined);
 });
 
-t.test('a signature that is not DER is a defect', async (t) => {
+t.test('a CSR whose signature is not DER is invalid', async (t) => {
   t.equal(await requestDefect(p256), undefined);
   const der = Buffer.from(p256.replace(/-----[^-]+-----/g, ''), 'base64');
   // The signature follows the identifier of ecdsa-with-SHA256 and the head of a bit string.

@@ -33,7 +33,7 @@ function explain(error: unknown, url: URL, host: RegistryHost): string {
   if (code === 'ECONNREFUSED') return 'connection refused';
   if (isWithoutTls(error))
     return `server gave HTTP response to HTTPS client; to use it without TLS, ${plainAdvice(host)}`;
-  // No authority helps against a wrong name or date.
+  // Adding a CA would not fix a wrong hostname or an expired certificate.
   if (!/SIGNATURE|SELF_SIGNED|ISSUER|UNTRUSTED/.test(code)) return message;
   const { directory, section } = host;
   const place = section === undefined ? 'at the top of' : `below ${section} in`;

@@ -43,7 +43,7 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
 
 /** A failure of the proxy instead of the server. The message has the remedy, and no password. */
 export class ProxyError extends Error {
-  /** That of the cause, so that a broken connection is still retried. */
+  /** The cause's error code, so that a broken connection is still retried. */
   readonly code = codeOf(this.cause);
 }
 

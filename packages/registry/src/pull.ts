@@ -26,7 +26,7 @@ export interface PullOptions extends RegistryFolders {
   readonly http: Http;
   /** As in Go: `amd64`. */
   readonly architecture: string;
-  /** Undefined: those of sharedCredentials(), or none. */
+  /** If undefined, the pull uses `sharedCredentials`, or is anonymous. */
   readonly credentials: Credentials | undefined;
   readonly signal?: AbortSignal | undefined;
   /**

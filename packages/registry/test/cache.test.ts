@@ -60,7 +60,7 @@ t.test('a damaged blob is reported and replaced', async (t) => {
   t.strictSame([(await run()).warning, downloads()], [undefined, 2]);
 });
 
-t.test('concurrent runs share entries, and emptying the cache takes nothing from them', async (t) => {
+t.test('concurrent runs share entries, and emptying the cache does not affect their stores', async (t) => {
   const { directory, root, layer, run, open } = await setUpCache(t);
   const runs = await Promise.all([run(), run(), run()]);
   t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });

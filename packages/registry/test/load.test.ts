@@ -49,7 +49,7 @@ function writeLayout(write: (path: string, data: Buffer | object) => void, folde
   return { layer, index, amd64: manifests[1]?.digest };
 }
 
-t.test('an OCI image layout, as folder and as archive', async (t) => {
+t.test('an OCI image layout loads from a folder or an archive', async (t) => {
   const { store, load, write, pack, directory } = setUp(t);
   const { layer, index, amd64 } = writeLayout(write, 'web', 'v1');
   const [image] = await load('web');
@@ -67,7 +67,7 @@ t.test('an OCI image layout, as folder and as archive', async (t) => {
   await t.rejects(load('web'), /lacks the blob/);
 });
 
-t.test('archives of docker save: with links in old versions, with blobs in new ones', async (t) => {
+t.test('`docker save` archives load in the old format (symlinks) and the new one (blobs)', async (t) => {
   const { store, load, write, pack, directory } = setUp(t);
   const [small, large] = [randomBytes(1000), randomBytes(1_500_000)];
   const config = Buffer.from(JSON.stringify({ config: { Cmd: ['x'] } }));
@@ -102,7 +102,7 @@ t.test('archives of docker save: with links in old versions, with blobs in new o
   t.match(await load('new.tar'), [{ name: 'docker.io/library/new:1' }]);
 });
 
-t.test('files that are not images', async (t) => {
+t.test('files that are not images are rejected', async (t) => {
   const { load, write, pack } = setUp(t);
   write('text', 'plain text, and more of it than a header has. '.repeat(30));
   await t.rejects(load('text'), { code: 'invalid', message: /is not an image, or is damaged/ });

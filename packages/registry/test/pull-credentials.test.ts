@@ -3,7 +3,7 @@ import t from 'tap';
 import { digestOf, MockRegistry } from './mock-registry.js';
 import { setUp } from './pull-support.js';
 
-t.test('tokens and passwords', async (t) => {
+t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   const { registry, pull, host, store } = await setUp(t);
   registry.addImage('private/app', 'latest', [randomBytes(10)]);
   const users = ['wrong:old', 'me:se:cret'];

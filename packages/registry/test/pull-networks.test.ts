@@ -106,7 +106,7 @@ t.test('the advice for a registry without TLS works, and leaves _default alone',
   await t.resolves(pull(`${host}/app`));
 });
 
-t.test('a proxy that cannot be used is named, without its password, and NO_PROXY helps', async (t) => {
+t.test('the error for an unusable proxy omits its password, and its NO_PROXY advice works', async (t) => {
   const { registry, pull, hosts, host } = await setUp(t);
   resolveLocally(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);

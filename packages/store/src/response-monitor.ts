@@ -4,6 +4,7 @@ export class ResponseMonitor {
   readonly #underWay = new Set<{ readonly sinceMs: number }>();
   #respondedAtMs = 0;
 
+  /** The number of pending requests. */
   get underWay(): number {
     return this.#underWay.size;
   }

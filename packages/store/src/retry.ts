@@ -1,7 +1,7 @@
 import type { StoreError } from './contract.js';
 import { storeError } from './errors.js';
 
-/** How the clients of both stores retry. */
+/** Retry settings shared by the etcd-raft client and the etcd client. */
 export const retryDelayMinMs = 5;
 export const retryDelayMaxMs = 250;
 export const deadlineMsDefault = 10_000;

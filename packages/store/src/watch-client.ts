@@ -15,6 +15,7 @@ export interface WatchSource {
   open(message: Message): Promise<WireStream>;
   /** The stream failed: another member is to be used. */
   failed(error: WireError): void;
+  /** Called when the watch closes. */
   over(): void;
   readonly signal: AbortSignal | undefined;
 }

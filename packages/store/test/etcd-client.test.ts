@@ -143,7 +143,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const responses = watch[Symbol.asyncIterator]();
   t.same(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
   const live = watchPrefix('/w/')[Symbol.asyncIterator]();
-  t.equal((await next(live)).header.revision, header.revision, 'where "now" is');
+  t.equal((await next(live)).header.revision, header.revision, 'the first response has the current revision');
   await store.txn({
     compare: [],
     success: [
@@ -234,7 +234,7 @@ t.test('a large range is complete and of one revision while others write', async
   t.ok(kvs.every((kv) => kv.value.byteLength === (kv.version === 1 ? 1_000 : 4)));
 });
 
-t.test('progress arrives after its events, also at a slow reader', async (t) => {
+t.test('progress arrives after its events, even with a slow reader', async (t) => {
   const watch = watchPrefix('/p/');
   const responses = watch[Symbol.asyncIterator]();
   const { header } = await next(responses);

@@ -181,7 +181,7 @@ async function untilMemberFollows(): Promise<void> {
   }
 }
 
-t.test('a client leaves a member that hangs, and its watches continue elsewhere', async (t) => {
+t.test('a client fails over from a member that hangs, and its watches continue elsewhere', async (t) => {
   const watch = store.watch({ key: bytes('/h/'), rangeEnd: prefixEnd(bytes('/h/')) });
   const responses = watch[Symbol.asyncIterator]();
   await responses.next();

@@ -245,7 +245,7 @@ t.test('versions of etcd that send progress in order', async (t) => {
     t.notOk(reportsProgressInOrder(version), version);
 });
 
-t.test('reasons for the end of a watch, and interruptions that it survives', async (t) => {
+t.test('compaction and denied permission end a watch, but a lost leader does not', async (t) => {
   const canceled = (fields: Partial<EtcdResponse>) => [
     { answers: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
     { answers: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },

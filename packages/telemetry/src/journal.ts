@@ -1,6 +1,6 @@
 import type { Clock } from '@kubelab/world';
 
-/** In order of priority, highest first. */
+/** The journal's lanes: a separate queue for each kind of record, highest priority first. */
 export const lanes = [
   'steps',
   'elections',
@@ -60,7 +60,7 @@ export interface Journal {
   read(lane: Lane, after: number, bytesMax: number): JournalBatch | undefined;
   /** Forgets the lines up to this number, which have been stored. */
   acknowledge(lane: Lane, last: number): void;
-  /** Tells readers to send what they have, because the process is about to end. */
+  /** Tells readers to send what they have, because the process is about to exit. */
   flush(): void;
   /** Calls `reader` after each add() and flush() until the returned function is called. */
   follow(reader: (event: Lane | 'flush') => void): () => void;

@@ -16,7 +16,7 @@ interface Collected {
   text(): string;
 }
 
-/** The observations of a histogram. `counts` has those of each bucket alone, without the lower ones. */
+/** The observations of a histogram. `counts` is per bucket, not cumulative. */
 export interface Distribution {
   readonly bounds: readonly number[];
   readonly counts: readonly number[];
@@ -258,7 +258,7 @@ class SeriesMap<T> {
     this.#known = new Level();
   }
 
-  /** By the text of their labels. */
+  /** Returns all series, keyed by their formatted labels. */
   all(): ReadonlyMap<string, T> {
     return this.#byLabels;
   }

@@ -49,7 +49,9 @@ export class RecentRecords<T> {
     return [...packed, ...this.#inRing()].slice(-this.#countMax);
   }
 
-  /** Empties the ring into a pack. A timer calls it, so that add() stays cheap at any rate. */
+  /**
+   * Moves the ring's records into a compressed pack. A timer calls it, so that add() stays cheap at any rate.
+   */
   pack(packRecords: PackRecords): void {
     if (this.#count < packedCountMin) return;
     this.#packs.push({ unpack: packRecords(this.#inRing()), count: this.#count, bytes: this.#bytes });

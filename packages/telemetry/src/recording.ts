@@ -8,11 +8,12 @@ import type { MessageRecord, SpanRecord } from './contract.js';
  *
  *   {"kubelab":"recording","version":1,"startedAtMs":1767225600,"source":"cluster","components":[...]}
  *   {"t":12.5,"message":{"timeMs":1767225600012.5,"from":"etcd-raft-0",...}}
- *   {"t":500,"status":[...]}    {"t":500,"raft":[...]}    {"t":731,"span":{...}}    {"t":900,"fault":{...}}    {"t":901,"note":"..."}
+ *   {"t":500,"status":[...]}    {"t":500,"raft":[...]}    {"t":731,"span":{...}}    {"t":900,"fault":{...}}
+ *    {"t":901,"note":"..."}
  *
  * Entries are in the order of `t`, except for delays up to `disorderMsMax`, because components report late;
  * parseRecording() sorts them. A file that ends in `.gz` is compressed. Unknown fields are kept. This file
- * does no I/O, so that the page can import it as `@kubelab/telemetry/recording`.
+ * does no I/O, so that the dashboard can import it as `@kubelab/telemetry/recording`.
  */
 export const recordingVersion = 1;
 /** Limit of the uncompressed text. At the limit, a writer adds a last note and stops. */

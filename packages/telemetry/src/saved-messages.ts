@@ -22,7 +22,7 @@ export const electionKinds: ReadonlySet<string> = new Set([
 
 /**
  * Selects the messages of one connection that history-0 stores: election messages, and the last messages
- * before the connection is lost. Both ends do this, so the messages survive the death of either.
+ * before the connection is lost. Both ends do this, so the messages survive if either process crashes.
  */
 export class SavedMessages {
   readonly #journal: Journal;

@@ -84,6 +84,7 @@ class RingTracer implements Tracer {
     attributes: Readonly<Record<string, AttributeValue>>,
   ): void {
     if (!isSampled(parent)) return;
+    /** The traceparent of the span itself. */
     const own = childTraceparent(parent, this.#options.world.random);
     const endMs = this.nowMs();
     const startMs = Math.min(endMs, startMonotonicMs + this.#offsetMs);

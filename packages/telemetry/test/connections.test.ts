@@ -81,7 +81,7 @@ t.test('the requests of an Ingress wait for the hops of their connection', async
     taken(joiner, 1_000).map(stationsOf),
     Array(2).fill(['client', 'load-balancer', 'kube-proxy', 'ingress/shop']),
   );
-  t.same(taken(joiner, 9_000), [], 'the outer hops are no connections of their own');
+  t.same(taken(joiner, 9_000), [], 'the outer hops are not reported as separate connections');
 });
 
 t.test('the load balancer reports the end of a connection whose kube-proxy has died', async (t) => {
@@ -94,7 +94,7 @@ t.test('the load balancer reports the end of a connection whose kube-proxy has d
 });
 
 t.test(
-  'a port that is used again joins nothing, and a lone load balancer says what is unknown',
+  'hops are not joined through a reused port, and a lone load balancer hop has an unknown pod',
   async (t) => {
     const joiner = new ConnectionJoiner();
     joiner.add(hopRecord('a', 'load-balancer', { upstream: 'l:1' }), 0);

@@ -66,7 +66,7 @@ const planted: Readonly<Record<string, readonly unknown[]>> = {
   ],
 };
 
-t.test('planted values appear in no request, response or event', async (t) => {
+t.test('secret values appear in no captured request, response or event', async (t) => {
   for (const [path, bodies] of Object.entries(planted))
     for (const object of bodies) {
       const head = { method: 'PUT', path, query: { command: secret }, headers: { authorization: secret } };
@@ -120,7 +120,7 @@ t.test('contents are bounded, and a flood of reads leaves room for writes', asyn
   );
 });
 
-t.test('the archive pairs by number and time, and keeps writes through a flood', async (t) => {
+t.test('the archive pairs requests with responses, and keeps writes in a flood of reads', async (t) => {
   const archive = new MessageArchive(100);
   const request = archive.add(record({ kind: 'POST', requestId: 1, content: '{"body":"asked"}' }));
   const back = { from: 'b', to: 'a', kind: 'POST ok' };

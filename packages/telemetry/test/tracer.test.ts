@@ -119,7 +119,7 @@ t.test('setting the wall clock changes only later spans', async (t) => {
   );
 });
 
-t.test('spans are children of their causes; those without one are separate', async (t) => {
+t.test('joinTrace nests spans under their parents, and lists orphans separately', async (t) => {
   const tracer = tracerOf();
   const root = rootTraceparent(world.random, 1);
   const first = tracer.adopt('root', 'server', root, undefined);

@@ -18,8 +18,8 @@ export interface Deployment {
   readonly pki: string;
   /**
    * Selects how the flags in `peerFlagNames` are passed. Default: `flags`, the command line alone. With
-   * `file`, only the instance's file of peers has them, so its command line stays the same when the shape
-   * changes.
+   * `file`, only the instance's file of peers has them, so its command line stays the same when instances are
+   * added or removed.
    */
   readonly peersIn?: 'flags' | 'flagsAndFile' | 'file';
 }
@@ -66,7 +66,7 @@ export const peerFlagNames: readonly string[] = [
 /** Returns the name of an instance's file in the folder `pki` that has the current values of these flags. */
 export const peersFileOf = (name: string): string => `${name}.peers.json`;
 
-/** Returns the content of that file, without the number of its format. */
+/** Returns the content of that file, without its format version. */
 export function peerFlagsOf(deployment: Deployment, instance: Instance): Record<string, string | true> {
   return Object.fromEntries(
     allFlagsOf(deployment, instance).filter(([flag]) => peerFlagNames.includes(flag)),

@@ -31,10 +31,11 @@ export interface Description<Kind extends string = string> {
   readonly ports: { readonly wire: Port } & Readonly<Record<string, Port>>;
   /** The flags of an instance, without those that all components have. */
   readonly flags: (site: Site) => Flags;
-  /** Pages for Prometheus besides /metrics, by the name of their job. */
+  /** Prometheus endpoints besides /metrics, by the name of their job. */
   readonly metrics?: Readonly<Record<string, string>>;
   readonly process?: ProcessSettings;
   readonly container: Container;
+  /** How the component appears in the dashboard and the terminal. */
   readonly page: Appearance;
 }
 
@@ -136,8 +137,9 @@ export interface Port {
 export type Flags = Readonly<Record<string, string | true | undefined>>;
 
 /**
- * The surroundings of one instance: as a process, in docker compose, or in Swarm. Values are only passed on
- * to flags, and never inspected, because in a generated file they may be expressions like `${KUBELAB_NET}`.
+ * The environment in which one instance runs: as a process, in docker compose, or in Swarm. Values are only
+ * passed on to flags, and never inspected, because in a generated file they may be expressions like
+ * `${KUBELAB_NET}`.
  */
 export interface Site {
   readonly name: string;
@@ -226,7 +228,7 @@ export interface Settings {
   /** The limits of the history's size and age. */
   readonly historyMiB?: string | undefined;
   readonly historyHours?: string | undefined;
-  /** `true` or `false`: whether the store elects as soon as its leader's process has exited. */
+  /** `true` or `false`: whether etcd starts an election as soon as its leader's process has exited. */
   readonly electOnDisconnect?: string | undefined;
   /** `kubelab` or `kubernetes`: whose time-outs the components use. */
   readonly timings?: string | undefined;

@@ -177,6 +177,7 @@ export class ByteReader {
     return this.buffer.subarray(start, this.at);
   }
 
+  /** Skips `length` bytes. */
   pass(length: number): void {
     if (!(length <= this.end - this.at)) throw this.error('unexpected end');
     this.at += length;

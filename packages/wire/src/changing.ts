@@ -28,7 +28,7 @@ export class Changing<T> {
   }
 }
 
-/** The type of an option that is either fixed or followed. */
+/** The type of an option that is either fixed or updated at run time. */
 export type MayChange<T> = T | Changing<T>;
 
 export function currentOf<T>(value: MayChange<T>): T {

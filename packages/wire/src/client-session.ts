@@ -78,6 +78,7 @@ export class ClientSession {
     return this.#retiring;
   }
 
+  /** Whether the connection has closed. */
   get over(): boolean {
     return this.#session.over;
   }
@@ -90,6 +91,7 @@ export class ClientSession {
     return this.#session.bufferedBytes;
   }
 
+  /** The number of requests and streams in progress. */
   get running(): number {
     return this.#requests.size + this.#streams.size;
   }

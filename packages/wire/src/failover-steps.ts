@@ -44,7 +44,7 @@ export class FailoverSteps {
     });
   }
 
-  /** Cheap if no server has been lost. */
+  /** Records the reconnection or failover. Does nothing if no server has been lost. */
   reached(server: string | undefined): void {
     if (this.#lost === undefined || server === undefined) return;
     const text = server === this.#lost ? `reconnects to ${server}` : `switches to ${server}`;

@@ -55,6 +55,7 @@ export class KeepAlive {
     this.#timer?.cancel();
   }
 
+  /** Call this when any message arrives from the peer. */
   heard(): void {
     this.#heardAtMs = this.#world.clock.monotonicMs();
     this.#missedChecks = undefined;

@@ -21,7 +21,10 @@ export interface QueryTarget {
 export interface QueryOptions {
   /** Default: `queryTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
-  /** Replaces `timeoutMs` while the component is connected. For new clients, whose connection shows life. */
+  /**
+   * Replaces `timeoutMs` while the component is connected. Use it with new clients: a fresh connection proves
+   * that the component is running.
+   */
   readonly connectedTimeoutMs?: number | undefined;
   /** On an overloaded machine, the query waits at least this long. */
   readonly busyTimeoutMs?: number | undefined;

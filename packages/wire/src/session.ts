@@ -101,6 +101,7 @@ export class Session {
     });
   }
 
+  /** Whether the session has closed. */
   get over(): boolean {
     return this.#over;
   }

@@ -76,22 +76,25 @@ t.test('load extends the timeout, and a timeout under load means busy', async (t
   });
 });
 
-t.test('an unreachable host delays neither a query that knows of it, nor another address', async (t) => {
-  const { hosts, caller, world, serve, timed } = setUp();
-  const { network, timers } = caller.world;
-  const connect: typeof network.connect = async (options) => {
-    if (options.address.host === 'cut') await timers.sleep(50_000);
-    return network.connect(options);
-  };
-  const from = { ...caller, world: { ...caller.world, network: { ...network, connect } } };
-  await hosts.run(async () => {
-    await serve('a', 5);
-    const cut = { name: 'cut', client: hosts.dial(from, ['cut']) };
-    const known = await timed(queryComponent(world, cut, read, { isDown: async () => true }));
-    t.strictSame([known.result, known.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
-    for (let attempt = 0; attempt < 8; attempt += 1) {
-      const client = hosts.dial(from, ['cut', 'a'], { overlapsAttempts: true });
-      t.strictSame(await queryComponent(world, { name: 'any', client }, read), { name: 'any', value: 'a' });
-    }
-  });
-});
+t.test(
+  'a query does not wait for a host that is known to be down, or if another address responds',
+  async (t) => {
+    const { hosts, caller, world, serve, timed } = setUp();
+    const { network, timers } = caller.world;
+    const connect: typeof network.connect = async (options) => {
+      if (options.address.host === 'cut') await timers.sleep(50_000);
+      return network.connect(options);
+    };
+    const from = { ...caller, world: { ...caller.world, network: { ...network, connect } } };
+    await hosts.run(async () => {
+      await serve('a', 5);
+      const cut = { name: 'cut', client: hosts.dial(from, ['cut']) };
+      const known = await timed(queryComponent(world, cut, read, { isDown: async () => true }));
+      t.strictSame([known.result, known.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
+      for (let attempt = 0; attempt < 8; attempt += 1) {
+        const client = hosts.dial(from, ['cut', 'a'], { overlapsAttempts: true });
+        t.strictSame(await queryComponent(world, { name: 'any', client }, read), { name: 'any', value: 'a' });
+      }
+    });
+  },
+);

@@ -8,6 +8,7 @@ const kubelab = {
   electsEarly: true,
   /** Each renewal is a write that the store syncs to disk. Two failed renewals still leave time to retry. */
   leaseRenewMs: 5_000,
+  /** How often a standby checks the leader election Lease. */
   leaseLookMs: 4_000,
   /** The leader takes a short Lease while it serves Ingresses. */
   shortensLeases: true,
@@ -15,7 +16,7 @@ const kubelab = {
   /** Pods of a deleted Node stay this long. */
   orphanPodMs: 5_000,
   namespaceDeletionDelayMs: 0,
-  /** A waiting claim is tried as soon as a volume or class appears, and not only in intervals. */
+  /** A pending PVC is retried as soon as a PV or StorageClass appears, and not only in intervals. */
   bindsClaimsAtOnce: true,
   /** Time in which a stopping apiserver completes its responses. */
   requestFinishMs: 2_000,

@@ -64,7 +64,7 @@ const refused = async (call: Promise<unknown>) =>
     (error: unknown) => (error instanceof NetworkError ? error.code : String(error)),
   );
 
-t.test('messages arrive completely, in order, later, with their sender', async (t) => {
+t.test("messages arrive completely, in order and asynchronously, with the sender's identity", async (t) => {
   const { client, heard, server } = await connected();
   send(client, 'a', 'b');
   send(client, 'c');

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createSimulation, ObservedTime, observedTimeout, type Simulation } from '../src/index.js';
 
-/** Time does not advance while no timer is due. */
+/** Advances virtual time. It schedules an empty event, because a simulation without events stops. */
 const pass = (simulation: Simulation, ms: number) => {
   simulation.schedule(ms, () => undefined);
   return simulation.run({ untilMs: simulation.nowMs + ms });

@@ -30,7 +30,7 @@ t.test('a process group outlives its leader, and gets signals if its record is o
   t.equal(await sleeps(), false);
 });
 
-t.test('a lifeline is an open input without data while this process lives', async (t) => {
+t.test('the `lifeline` option keeps stdin of the child open while its parent runs', async (t) => {
   const cat = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
   const held = await processes.spawn({ ...cat, lifeline: true });
   const free = await processes.spawn(cat);
@@ -41,7 +41,7 @@ t.test('a lifeline is an open input without data while this process lives', asyn
 });
 
 t.test(
-  'a process that cannot start for lack of file descriptors is an error of its caller alone',
+  'a process that cannot start for lack of file descriptors rejects without crashing its parent',
   async (t) => {
     const script = `
     import { openSync } from 'node:fs';

@@ -298,7 +298,7 @@ function requestScope(
   };
 }
 
-/** An apply must not create a custom object while its definition is being deleted. */
+/** An apply must not create a custom object while its CRD is being deleted. */
 function withCreationCheck({ custom }: HandlerDependencies, request: ObjectCall): ObjectCall {
   const { kind, name, scope } = request;
   const authorizeCreate = () => {

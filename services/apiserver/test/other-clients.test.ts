@@ -10,7 +10,7 @@ import { createLinks } from '@kubelab/wire';
 import t from 'tap';
 import { pick, readyServer } from './harness.js';
 
-// Own process: the watchdog of a program ends the process group of its host.
+// Own process: the watchdog of a hosted program kills the process group of its host.
 const server = await readyServer();
 t.teardown(() => server.stop());
 const { world, directory, apiserver } = server;
@@ -78,7 +78,7 @@ t.test('a kubeconfig that cannot be used is refused, with its name and the reaso
     await t.rejects(connect(kubeconfigWith(user, cluster)), message);
 });
 
-t.test("only the token of a program's kubeconfig has the identity of its host", async (t) => {
+t.test("a hosted program gets its host's identity only with the token in its kubeconfig", async (t) => {
   const file = (name: string) => join(directory, name);
   const tls = await loadTls(world, {
     caFile: file('ca.crt'),

@@ -130,7 +130,7 @@ export class FaultController {
     this.#events.stop();
   }
 
-  /** Creates the definition or updates an older one. Retries until it succeeds or the engine stops. */
+  /** Creates the Fault CRD or updates an older one. Retries until it succeeds or the engine stops. */
   async #define(): Promise<boolean> {
     const { world, telemetry, client } = this.#dependencies;
     const definitions = client.for<CustomResourceDefinition>(definitionKind);
@@ -189,7 +189,7 @@ export class FaultController {
       records: this.#recordsOf(object),
       nowMs: world.clock.nowMs(),
     });
-    // A refused fault must not strike later, when a pod happens to match.
+    // A refused fault must not be injected later, when a pod happens to match.
     const { phase: lastPhase, injections } = object.status ?? {};
     if (
       lastPhase === 'Failed' &&

@@ -21,7 +21,7 @@ const activeMax = 100;
  * memory first, so that a full disk cannot keep a fault from expiring.
  */
 export class FaultStore {
-  /** Call save() after a change. */
+  /** The faults that are set on each component, by its name. Call save() after a change. */
   readonly owned: Map<string, Owned>;
   readonly #entries: Map<string, Entry>;
   readonly #file: StateStorage;

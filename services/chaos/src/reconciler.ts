@@ -26,7 +26,7 @@ export interface ReconcilerDependencies {
   readonly calls: ComponentCalls;
   readonly processes: ProcessControl;
   readonly store: FaultStore;
-  /** Receives a component's report about its faults of traffic. */
+  /** Receives a component's report about its traffic faults. */
   readonly count: (name: string, activities: readonly FaultActivity[]) => Promise<void>;
 }
 

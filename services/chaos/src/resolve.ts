@@ -59,8 +59,8 @@ export function instancesOf(effects: readonly Effect[]): string[] {
 }
 
 /**
- * Whether the effect only keeps another component from seeing through a cut. Such a component is not a
- * target, and the fault does not wait for it if it is down.
+ * Whether the effect only stops another component from bypassing a network partition. Such a component is not
+ * a target, and the fault does not wait for it if it is down.
  */
 export function isHelper(fault: Fault, { kind, at }: Effect): boolean {
   const isOnNode = ['kubelet', 'kube-proxy'].includes(kindOf(at) ?? '');

@@ -10,7 +10,7 @@ export interface Entry {
   readonly ending: boolean;
   /** The warnings from the injection. The record also has those that components report. */
   readonly warnings?: readonly string[];
-  /** For faults of traffic: the last report of each component, whose hits the record includes. */
+  /** For traffic faults: the last report of each component, whose hits the record includes. */
   readonly activities?: Readonly<Record<string, FaultActivity>>;
 }
 

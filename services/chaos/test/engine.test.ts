@@ -18,7 +18,7 @@ async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, see
   }
 }
 
-/** Whether no component has any fault. */
+/** Whether all components run without any fault. */
 function whole(cluster: SimulatedCluster): boolean {
   return names.every((name) => {
     const found = cluster.components.get(name);
@@ -210,7 +210,7 @@ t.test('heal without an id also heals faults of others, and names unreachable co
     t.same(
       [...healed].sort(),
       ['etcd-raft-0', 'kube-proxy-1', 'node-1'],
-      'the result names the unreachable components',
+      'the result names the healed components',
     );
     t.same(notHealed, []);
     t.ok(whole(cluster));

@@ -5,7 +5,7 @@ import { parseExercise } from '../src/exercise/parse.js';
 import { missingComponents } from '../src/exercise/set-up.js';
 import { parseScenario } from '../src/scenario/parse.js';
 
-/** Each field has one line. */
+/** Returns the YAML of an exercise, with one line per field. */
 function exerciseWith(changes: Readonly<Record<string, string>>): string {
   const fields = {
     title: 'A test',
@@ -72,29 +72,32 @@ t.test('an error is reported with its line', async (t) => {
   t.throws(() => parseScenario(exerciseWith({})), /this is an exercise/);
 });
 
-t.test("a teacher's folder adds and replaces exercises, and a wrong file hides no others", async (t) => {
-  const simulation = createSimulation({ seed: 1 });
-  const { disk } = simulation.world('chaos-0');
-  const files = {
-    '/ours/a.yaml': exerciseWith({}),
-    '/theirs/a.yaml': exerciseWith({ level: '2' }),
-    '/theirs/b.yml': exerciseWith({}),
-    '/theirs/My File.yaml': exerciseWith({}),
-    '/theirs/wrong.yaml': exerciseWith({ level: '0' }),
-    '/theirs/notes.txt': '',
-  };
-  const list = async () => {
-    for (const folder of ['/ours', '/theirs']) await disk.makeDirectory(folder);
-    for (const [path, text] of Object.entries(files)) await disk.writeFileAtomic(path, text);
-    return listExercises(disk, ['/ours', '/theirs', '/none']);
-  };
-  const [{ exercises, invalid }] = await Promise.all([list(), simulation.run({ untilMs: 1_000 })]);
-  t.same(
-    exercises.map(({ name, level }) => [name, level]),
-    [
-      ['b', 1],
-      ['a', 2],
-    ],
-  );
-  t.match(invalid, [/My File.yaml.*lowercase letters/, /wrong.yaml.*8.*level/]);
-});
+t.test(
+  "a teacher's folder adds and replaces exercises, and an invalid file does not hide the others",
+  async (t) => {
+    const simulation = createSimulation({ seed: 1 });
+    const { disk } = simulation.world('chaos-0');
+    const files = {
+      '/ours/a.yaml': exerciseWith({}),
+      '/theirs/a.yaml': exerciseWith({ level: '2' }),
+      '/theirs/b.yml': exerciseWith({}),
+      '/theirs/My File.yaml': exerciseWith({}),
+      '/theirs/wrong.yaml': exerciseWith({ level: '0' }),
+      '/theirs/notes.txt': '',
+    };
+    const list = async () => {
+      for (const folder of ['/ours', '/theirs']) await disk.makeDirectory(folder);
+      for (const [path, text] of Object.entries(files)) await disk.writeFileAtomic(path, text);
+      return listExercises(disk, ['/ours', '/theirs', '/none']);
+    };
+    const [{ exercises, invalid }] = await Promise.all([list(), simulation.run({ untilMs: 1_000 })]);
+    t.same(
+      exercises.map(({ name, level }) => [name, level]),
+      [
+        ['b', 1],
+        ['a', 2],
+      ],
+    );
+    t.match(invalid, [/My File.yaml.*lowercase letters/, /wrong.yaml.*8.*level/]);
+  },
+);

@@ -38,26 +38,29 @@ t.test('a one-way partition drops what the first group sends, at both ends', asy
   );
 });
 
-t.test('where the runtime cannot apply a fault, new forms fail and released forms warn', async (t) => {
-  const unable = { cutProblem: 'no means', freezeProblem: 'no means' };
-  for (const fault of [
-    powerOff,
-    { kind: 'isolate', target: 'node-1' },
-    { kind: 'isolate', target: 'pod/db-0', from: 'api' },
-    { kind: 'pause', target: 'pod/db-0' },
-    { kind: 'pause', target: 'zone=a' },
-    { kind: 'partition', groups: [['zone=a'], ['apiserver']] },
-    { kind: 'podLink', from: 'db-0', to: '*', reset: true },
-  ]) {
-    t.throws(() => resolve(fault, unable), /no means/, JSON.stringify(fault));
-  }
-  for (const fault of [
-    { kind: 'pause', target: 'node-1' },
-    { kind: 'partition', groups: [['node-1'], ['apiserver']] },
-  ]) {
-    t.match(resolve({ ...fault, wholeNode: true }, unable).warnings.join(), 'no means', fault.kind);
-  }
-});
+t.test(
+  'where the runtime cannot apply a fault, it is rejected, but the older `wholeNode` forms only warn',
+  async (t) => {
+    const unable = { cutProblem: 'no means', freezeProblem: 'no means' };
+    for (const fault of [
+      powerOff,
+      { kind: 'isolate', target: 'node-1' },
+      { kind: 'isolate', target: 'pod/db-0', from: 'api' },
+      { kind: 'pause', target: 'pod/db-0' },
+      { kind: 'pause', target: 'zone=a' },
+      { kind: 'partition', groups: [['zone=a'], ['apiserver']] },
+      { kind: 'podLink', from: 'db-0', to: '*', reset: true },
+    ]) {
+      t.throws(() => resolve(fault, unable), /no means/, JSON.stringify(fault));
+    }
+    for (const fault of [
+      { kind: 'pause', target: 'node-1' },
+      { kind: 'partition', groups: [['node-1'], ['apiserver']] },
+    ]) {
+      t.match(resolve({ ...fault, wholeNode: true }, unable).warnings.join(), 'no means', fault.kind);
+    }
+  },
+);
 
 t.test('no process dies before the network is cut, whenever the engine is killed', async (t) => {
   for (let crashAtMs = 0; crashAtMs <= 60; crashAtMs += 3) {

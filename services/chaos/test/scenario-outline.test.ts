@@ -7,7 +7,7 @@ function outlineOfStep(step: string) {
   return parseScenario(`steps:\n  - ${step}\n`).steps.map(outlineOf);
 }
 
-t.test('actions are sentences that stay visible', async (t) => {
+t.test('actions and incident steps are described in a sentence, and are not marked as routine', async (t) => {
   for (const [step, sentence] of [
     ['fault: { kind: kill, target: leader }', 'The lab kills the etcd leader.'],
     ['fault: { kind: stop, target: node-2, wholeNode: true }', 'The lab stops node-2 with all its pods.'],
@@ -20,7 +20,7 @@ t.test('actions are sentences that stay visible', async (t) => {
   }
 });
 
-t.test('other checks are routine', async (t) => {
+t.test('checks without an incident role are marked as routine', async (t) => {
   for (const [step, clause] of [
     ['wait: pods shop/web ready 0', 'web has no ready pods'],
     ['wait: pods web count 1 on node-2', 'web has 1 pod on node-2'],

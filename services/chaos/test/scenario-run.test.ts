@@ -117,7 +117,7 @@ t.test('step by step: a scenario explains and waits before each lesson', async (
   t.notOk(through.events.some((event) => 'state' in event && event.state === 'waiting'));
 });
 
-t.test('the response of a component is shown, or the reason for its absence', async (t) => {
+t.test('a `component` condition reports why the component does not respond', async (t) => {
   const seen = async (expected: string) => {
     const { events } = await play(`steps:\n  - expect: ${expected}\n`, 'clean', 'clean');
     return events.find((event) => 'state' in event && event.state !== 'running');

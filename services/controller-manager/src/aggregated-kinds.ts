@@ -15,7 +15,9 @@ import { apiServiceKind } from './kinds.js';
 const rediscoverMs = 30_000;
 
 export interface KindHandlers {
+  /** Called when the API starts to serve a kind. */
   came(kind: KindInfo): void;
+  /** Called when the API no longer serves a kind. */
   went(kind: KindInfo): void;
 }
 

@@ -9,7 +9,7 @@ import type { ControllerContext } from './controller.js';
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
 
-/** Returns a definition's kind in a served version, or undefined if there is none. */
+/** Returns a CRD's kind in a served version, or undefined if there is none. */
 export function customKind({ spec, status }: CustomResourceDefinition): KindInfo | undefined {
   const established = (status?.conditions ?? []).some(
     (condition) => condition.type === 'Established' && condition.status === 'True',
@@ -57,8 +57,8 @@ export function findCustomKind(
 }
 
 /**
- * Reports custom and aggregated kinds that appear and disappear. If the served version of a definition
- * changes, its kind disappears and appears again.
+ * Reports custom and aggregated kinds that appear and disappear. If the served version of a CRD changes, its
+ * kind disappears and appears again.
  */
 export function followCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
   aggregatedKinds(context).follow(handlers);

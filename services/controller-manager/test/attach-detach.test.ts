@@ -70,6 +70,7 @@ async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = [
       spec,
     });
   };
+  /** Patches the status of the VolumeAttachment, as a CSI driver would. */
   const answer = async (status: object) => {
     const [attachment] = await attachments();
     await cluster.patch(volumeAttachmentKind, attachment?.metadata.name ?? '', { status }, 'status');
@@ -86,6 +87,7 @@ async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = [
     await cluster.patch(podKind, 'a', { status: { phase: 'Running', containerStatuses } }, 'status');
     await run('b', 'node-2');
   };
+  /** Returns the names of the nodes that have a VolumeAttachment. */
   const holders = async () => (await attachments()).map(({ spec }) => spec.nodeName).sort();
   const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
   return { cluster, attachments, run, answer, contend, holders, reported };
@@ -191,7 +193,7 @@ t.test('pods that arrive together get one attachment, unless the volume allows s
 });
 
 t.test(
-  'the binder refuses unfit volumes and clones, and leaves released volumes to their driver',
+  'the binder rejects mismatched volumes and unsupported dataSources, and leaves released volumes to their driver',
   async (t) => {
     const cluster = await TestCluster.start(t, { controllers: ['persistentvolume-binder'] });
     const annotations = { 'pv.kubernetes.io/provisioned-by': 'disk.example' };

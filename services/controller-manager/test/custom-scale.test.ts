@@ -40,51 +40,62 @@ const definition: CustomResourceDefinition = {
   },
 };
 
-t.test('custom resources with a scale subresource are scaled, and count for budgets', async (t) => {
-  const cluster = await TestCluster.start(t, {
-    controllers: ['horizontalpodautoscaling', 'disruption'],
-    script: () => ({ readyAfterMs: 100 }),
-  });
-  await cluster.create(definitionKind, definition);
-  const find = async () =>
-    customKind(await cluster.get<CustomResourceDefinition>(definitionKind, definition.metadata.name));
-  await cluster.until('the kind is served', async () => (await find()) !== undefined);
-  const kind = await find();
-  if (kind === undefined) throw new Error('the kind is no longer served');
-  const apiVersion = 'example.com/v1';
-  const rollout = await cluster.create<KubeObject>(kind, {
-    apiVersion,
-    kind: 'Rollout',
-    metadata: { name: 'web', namespace: 'default' },
-    spec: { replicas: 4 },
-  });
-  await cluster.patch(kind, 'web', { status: { selector: 'app=web' } }, 'status');
-  const owner = { apiVersion, kind: 'Rollout', name: 'web', uid: rollout.metadata.uid, controller: true };
-  for (const name of ['web-0', 'web-1', 'web-2', 'web-3'])
-    await cluster.create<KubeObject>(podKind, {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata: { name, namespace: 'default', labels, ownerReferences: [{ ...owner, uid: owner.uid ?? '' }] },
-      spec: { containers: [{ name: 'main', image: 'node:1' }] },
+t.test(
+  'custom resources with a scale subresource are scaled, and count for PodDisruptionBudgets',
+  async (t) => {
+    const cluster = await TestCluster.start(t, {
+      controllers: ['horizontalpodautoscaling', 'disruption'],
+      script: () => ({ readyAfterMs: 100 }),
     });
-  await cluster.create<PodDisruptionBudget>(disruptionBudgetKind, {
-    apiVersion: 'policy/v1',
-    kind: 'PodDisruptionBudget',
-    metadata: { name: 'web', namespace: 'default' },
-    spec: { selector: { matchLabels: labels }, maxUnavailable: '50%' },
-  });
-  const budget = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
-  await cluster.until('two disruptions are allowed', async () => (await budget())?.disruptionsAllowed === 2);
-  t.match(await budget(), { expectedPods: 4, desiredHealthy: 2, currentHealthy: 4 });
-  await cluster.create<HorizontalPodAutoscaler>(autoscalerKind, {
-    apiVersion: 'autoscaling/v2',
-    kind: 'HorizontalPodAutoscaler',
-    metadata: { name: 'web', namespace: 'default' },
-    spec: { scaleTargetRef: { apiVersion, kind: 'Rollout', name: 'web' }, maxReplicas: 3 },
-  });
-  await cluster.until('its maximum', async () => {
-    const { spec } = await cluster.get<KubeObject>(kind, 'web');
-    return JSON.stringify(spec) === '{"replicas":3}';
-  });
-  t.same(cluster.errors, []);
-});
+    await cluster.create(definitionKind, definition);
+    const find = async () =>
+      customKind(await cluster.get<CustomResourceDefinition>(definitionKind, definition.metadata.name));
+    await cluster.until('the kind is served', async () => (await find()) !== undefined);
+    const kind = await find();
+    if (kind === undefined) throw new Error('the kind is no longer served');
+    const apiVersion = 'example.com/v1';
+    const rollout = await cluster.create<KubeObject>(kind, {
+      apiVersion,
+      kind: 'Rollout',
+      metadata: { name: 'web', namespace: 'default' },
+      spec: { replicas: 4 },
+    });
+    await cluster.patch(kind, 'web', { status: { selector: 'app=web' } }, 'status');
+    const owner = { apiVersion, kind: 'Rollout', name: 'web', uid: rollout.metadata.uid, controller: true };
+    for (const name of ['web-0', 'web-1', 'web-2', 'web-3'])
+      await cluster.create<KubeObject>(podKind, {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: {
+          name,
+          namespace: 'default',
+          labels,
+          ownerReferences: [{ ...owner, uid: owner.uid ?? '' }],
+        },
+        spec: { containers: [{ name: 'main', image: 'node:1' }] },
+      });
+    await cluster.create<PodDisruptionBudget>(disruptionBudgetKind, {
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name: 'web', namespace: 'default' },
+      spec: { selector: { matchLabels: labels }, maxUnavailable: '50%' },
+    });
+    const budget = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
+    await cluster.until(
+      'two disruptions are allowed',
+      async () => (await budget())?.disruptionsAllowed === 2,
+    );
+    t.match(await budget(), { expectedPods: 4, desiredHealthy: 2, currentHealthy: 4 });
+    await cluster.create<HorizontalPodAutoscaler>(autoscalerKind, {
+      apiVersion: 'autoscaling/v2',
+      kind: 'HorizontalPodAutoscaler',
+      metadata: { name: 'web', namespace: 'default' },
+      spec: { scaleTargetRef: { apiVersion, kind: 'Rollout', name: 'web' }, maxReplicas: 3 },
+    });
+    await cluster.until('its maximum', async () => {
+      const { spec } = await cluster.get<KubeObject>(kind, 'web');
+      return JSON.stringify(spec) === '{"replicas":3}';
+    });
+    t.same(cluster.errors, []);
+  },
+);

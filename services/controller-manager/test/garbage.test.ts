@@ -273,7 +273,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
     answer: ({ path }) => {
       const isList = path.endsWith('/namespaces/team/tabs');
       if (isList) lists += 1;
-      // At first, the definition still exists.
+      // At first, the CRD still exists.
       if (!isList && (lists < 3 || !path.endsWith('/tabs.example.com'))) return undefined;
       throw statusErrors.notFound({ group: 'example.com', resource: 'tabs' }, '');
     },

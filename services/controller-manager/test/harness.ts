@@ -157,6 +157,7 @@ class PretendedKubelet {
     this.#script = script;
   }
 
+  /** Schedules the pod's next step: binding, becoming ready, exiting or terminating. */
   look(pod: Pod): void {
     const { uid, deletionTimestamp, namespace, name } = pod.metadata;
     const steps = this.#script(pod);

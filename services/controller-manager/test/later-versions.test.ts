@@ -48,7 +48,7 @@ async function start(t: Test, names: readonly string[], more: Partial<ClusterSet
   return { lab, create, statusAfter };
 }
 
-t.test('the controllers of later versions send no request in the oldest one', async (t) => {
+t.test('feature-gated controllers send no requests in the oldest Kubernetes version', async (t) => {
   const paths: string[] = [];
   const later = controllers.filter(({ feature }) => feature).map(({ name }) => name);
   const { lab } = await start(t, later, {

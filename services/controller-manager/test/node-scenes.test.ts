@@ -131,6 +131,7 @@ function watching({ isPortClosed = true } = {}) {
     { world, watchProcess },
     { limits, lookEveryMs: 1_000, ended: (name) => state.reported.add(name) },
   );
+  /** Returns why a node with this kubelet port is lost, or undefined. */
   const look = (name: string, Port: number, type = 'InternalIP') =>
     silence.lossOf({
       ...head('Node', name),

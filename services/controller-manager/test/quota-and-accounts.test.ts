@@ -109,7 +109,7 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
 });
 
 t.test(
-  'every namespace has an account; a token Secret is filled in, and deleted with its account',
+  'every namespace has a ServiceAccount; a token Secret is filled in, and deleted with its account',
   async (t) => {
     const tokenKey = readSigningKey(generateSigningKeyPem());
     const cluster = await TestCluster.start(t, {

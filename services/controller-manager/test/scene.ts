@@ -18,8 +18,9 @@ export const second = (seconds: number): string => timestamp(startMs + seconds *
 const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
 
 /**
- * One controller in front of given objects, in virtual time. Its writes are recorded and acknowledged but not
- * applied, as if its watch were behind. So a test can show it states that a TestCluster passes too quickly.
+ * Runs one controller against a fixed set of objects, in virtual time. Its writes are recorded and
+ * acknowledged but not applied, as if its watch were behind. So a test can show it states that a TestCluster
+ * passes too quickly.
  */
 export class Scene {
   readonly steps: Step[] = [];
@@ -112,7 +113,9 @@ export const templateOf = (image: string) => ({
 /** The part of a spec that all workloads have. */
 export const workload = { selector: { matchLabels: labels }, template: templateOf('new') };
 
-/** The start of an object in the namespace default. Its name is also its uid. */
+/**
+ * Returns the apiVersion, kind and metadata of an object in the namespace default. Its name is also its uid.
+ */
 export function head(kind: string, name: string, more: Metadata = {}) {
   const { group, namespaced } = kinds.find((known) => known.kind === kind) ?? {};
   const namespace = namespaced ? 'default' : undefined;

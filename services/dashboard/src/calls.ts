@@ -20,7 +20,10 @@ import { propertiesOf } from '@kubelab/world/helpers';
 
 const unaryDeadlineMs = 30_000;
 
-/** The wire methods that the page may call on components. A trailing * stands for the rest of the name. */
+/**
+ * The wire methods that the dashboard UI may call on components. A trailing * stands for the rest of the
+ * name.
+ */
 const unaryAllowed = [
   'debug.status',
   'debug.spans',
@@ -51,7 +54,7 @@ export type ConnectionChange = 'opened' | 'closed' | 'refused' | 'added' | 'remo
 
 /**
  * Calls the cluster's components with the dashboard's certificate. The caller must check
- * the visitor's permissions first.
+ * the user's permissions first.
  */
 export interface Calls {
   readonly names: readonly string[];
@@ -69,7 +72,7 @@ export interface Calls {
   ): Promise<PartialResult<unknown>>;
   /** Like `call`, but does not wait for a component that cannot be connected to. */
   read(name: string, method: string, head: unknown): Promise<unknown>;
-  /** Calls `history.METHOD` on behalf of the visitor. history-0 checks the permissions. */
+  /** Calls `history.METHOD` on behalf of the user. history-0 checks the permissions. */
   queryHistory(method: string, request: unknown, visitor: Identity): Promise<unknown>;
   openStream(name: string, method: string, head: unknown, signal: AbortSignal): WireStream;
   close(): Promise<void>;
@@ -188,7 +191,7 @@ function isAllowed(allowed: readonly string[], method: string): boolean {
   );
 }
 
-/** Returns whether the page may call the method as a unary call and as a stream. */
+/** Returns whether the dashboard UI may call the method as a unary call and as a stream. */
 export function mayCall(method: string): { readonly unary: boolean; readonly stream: boolean } {
   return { unary: isAllowed(unaryAllowed, method), stream: isAllowed(streamsAllowed, method) };
 }

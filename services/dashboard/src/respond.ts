@@ -24,7 +24,7 @@ interface Dependencies {
   readonly isTestCluster: boolean | undefined;
 }
 
-/** Handles the page's own requests, by their path below /dashboard/. */
+/** Handles the dashboard's own requests, by their path below /dashboard/. */
 export async function respond(
   dependencies: Dependencies,
   path: string,

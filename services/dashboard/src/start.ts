@@ -100,7 +100,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   };
 }
 
-/** Returns the addresses of the store's members, from which earlier states of objects are read. */
+/** Returns the addresses of the etcd members, from which earlier states of objects are read. */
 function members(components: Readonly<Record<string, Address>>): Address[] {
   return Object.entries(components).flatMap(([name, address]) =>
     /^etcd-raft-\d+$/.test(name) ? [address] : [],

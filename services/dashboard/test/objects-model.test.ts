@@ -346,7 +346,7 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
   );
 });
 
-t.test('why: the column of a plugin has its message for each node', async (t) => {
+t.test("the scheduling matrix shows each plugin's result for each node", async (t) => {
   const head = {
     pod: 'a/b',
     timeMs: 0,

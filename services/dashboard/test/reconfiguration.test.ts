@@ -106,7 +106,7 @@ t.test('a node with another kubelet has a box, and each node names its zone and 
   t.equal(nodeFacts(card('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
 });
 
-t.test('the form of faults proposes components that exist', async (t) => {
+t.test('the fault form proposes components that exist', async (t) => {
   const names = ['etcd-raft-1', 'etcd-raft-3', 'etcd-raft-4'];
   t.equal(
     withPresentNames('etcd-raft-0 / etcd-raft-1, etcd-raft-2', names),

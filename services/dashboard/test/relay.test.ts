@@ -2,7 +2,7 @@ import { WireError } from '@kubelab/wire';
 import t from 'tap';
 import { relay } from '../src/live/relay.js';
 
-t.test('a stream names the visitor, whichever user the page sends', async (t) => {
+t.test('a stream runs as the signed-in user, whichever user the request names', async (t) => {
   const heads: unknown[] = [];
   const openStream = (_name: string, _method: string, head: unknown) => {
     heads.push(head);

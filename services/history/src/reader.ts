@@ -35,7 +35,7 @@ export interface Reader {
   require(permission: Permission): Promise<void>;
 }
 
-/** `as` is the field of a request with which the dashboard's server names its visitor. */
+/** `as` is the field of a request with which the dashboard's server names the user that it impersonates. */
 export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader {
   const { commonName: user, organizations } = as === undefined ? peer : impersonated(peer, as);
   const isOperator = organizations.includes(groups.operators);

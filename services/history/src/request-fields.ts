@@ -6,7 +6,7 @@ type Fields = Query['fields'];
 
 const textLengthMax = 4_096;
 
-/** Returns an optional text of a request. Throws WireError if the field is something else. */
+/** Returns an optional string field of a request. Throws WireError if the field is something else. */
 export function textIn(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? undefined;
   if (value === undefined || (typeof value === 'string' && value.length <= textLengthMax)) return value;

@@ -11,6 +11,7 @@ const names = ['scheduler-0', 'dns-0'];
 async function setUp() {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(names);
   const run = runner(simulation);
+  /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const source = await run(startSource('scheduler-0'));
   const { tracer } = await run(startSource('dns-0'));

@@ -12,6 +12,7 @@ async function setUp() {
   const compose = { container: 'first' };
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(names, { compose });
   const run = runner(simulation);
+  /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
   const start = async (name: string) => {
     const { tracer } = await run(startSource(name));

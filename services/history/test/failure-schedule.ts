@@ -65,6 +65,7 @@ export interface Schedule {
   readonly starts: readonly number[];
   /** Sorted by `arrivalMs`. */
   readonly arrivals: readonly { readonly arrivalMs: number; readonly record: StepRecord }[];
+  /** Returns the evidence other than steps for a period. */
   surroundings(period: { sinceMs: number; untilMs: number }): Omit<Evidence, 'records' | 'nowMs'>;
 }
 

@@ -8,6 +8,7 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const options = { dataDirectory: '/data', limits: { bytesMax, ageMaxMs } };
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0'], options);
   const run = runner(simulation);
+  /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
   const { tracer } = await run(startSource('scheduler-0'));
   const history = await run(startHistory());

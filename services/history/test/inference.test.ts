@@ -236,7 +236,7 @@ t.test('losing contact with a leader that has stepped down is not a new incident
   t.equal(incidents.length, 1);
 });
 
-t.test('a node that is back before its taint resolves its story', async (t) => {
+t.test('a node that is back before its taint resolves its incident', async (t) => {
   const about = { subject: 'node/node-1', ...suspects('node-1') };
   const incidents = reports([
     step(0, 'node-1', 'component.ended'),

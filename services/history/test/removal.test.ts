@@ -13,6 +13,7 @@ async function setUp() {
   const components = new Changing(addressesOf('supervisor', 'scheduler-0'));
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory([], { components });
   const run = runner(simulation);
+  /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const startScheduler = async (line: string) => {
     const { tracer, log } = await run(startSource('scheduler-0'));

@@ -18,6 +18,7 @@ const searchesMax = 4;
 export interface ClientNamesOptions {
   readonly world: World;
   readonly loadBalancerIps: readonly string[];
+  /** Returns the pod on this node that has the address, as `NAMESPACE/NAME`. */
   readonly ownPodAt: (address: string) => string | undefined;
   /** Set if the pods of other nodes connect to this kube-proxy too. */
   readonly followPods: (() => Informer<Pod>) | undefined;
@@ -58,7 +59,7 @@ export class ClientNames {
     const source = ends.client.address;
     if (loadBalancerIps.includes(source)) return { isRelayed: true };
     if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#podAt(source, start);
-    // Searches are rationed, so none is spent on the ways in from outside.
+    // Searches are rate-limited, so connections that enter the cluster from outside are skipped.
     const isEntrance =
       ends.service.address === '127.0.0.1' || start.service.startsWith(`${systemServices.ingress}:`);
     const maySearch = isWatched && start.protocol === 'TCP' && !isEntrance;

@@ -40,9 +40,9 @@ export interface KubeProxyConfig extends ComponentConfig {
   /** The connections of these load balancers to NodePorts go to this node's pods first. */
   readonly loadBalancerIps?: readonly string[];
   /**
-   * Set if several kube-proxies share the addresses of Services: an address of this machine at which they
-   * meet, to learn immediately when one of them has exited. Without it, addresses that are in use are tried
-   * every 250 ms.
+   * Set if several kube-proxies share the addresses of Services: a local TCP address through which they
+   * connect to each other, to learn immediately when one of them has exited. Without it, addresses that are
+   * in use are tried every 250 ms.
    */
   readonly meetingAddress?: Address | undefined;
   /** Replaces the sockets, on a simulated node. Its addresses need no interface. */
@@ -50,7 +50,7 @@ export interface KubeProxyConfig extends ComponentConfig {
 }
 
 export interface RunningKubeProxy extends RunningComponent {
-  /** For faults from within the process. */
+  /** Lets code in the same process inject faults. */
   readonly faults: Pick<PodFaults, 'add'>;
 }
 

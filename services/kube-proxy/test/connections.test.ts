@@ -179,7 +179,7 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
 });
 
 t.test(
-  "a client's process is found without blocking, and an endless search blocks no connection",
+  "a client's process is found without blocking, and a lookup that hangs does not block the connection",
   async (t) => {
     const server = createServer();
     await once(server.listen(0, hosts.pod), 'listening');

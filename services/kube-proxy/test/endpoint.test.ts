@@ -50,34 +50,37 @@ t.test('new connections go to the apiservers that are listed now', async (t) => 
   t.equal(await text(connect(front.address)), 'second');
 });
 
-t.test('a wait for handshakes lasts until a client that is still connected gets a response', async (t) => {
-  const server = createServer({ allowHalfOpen: true }).listen(0, host);
-  await once(server, 'listening');
-  t.teardown(() => void server.close());
-  const { front, simulation, tracer } = await start(t, { host, port: listeningPort(server) });
-  const waits: [string, number][] = [];
-  tracer.step = (step) => {
-    if (step.kind === 'api.hung')
-      waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
-  };
-  const open = async (): Promise<{ client: Socket; backend: Socket }> => {
-    const client = connect(front.address);
-    client.write('hello');
-    const [backend] = await once(server, 'connection');
-    await once(backend, 'data');
-    return { client, backend };
-  };
-  const [abandoned, waiting, next] = [await open(), await open(), await open()];
-  abandoned.client.end();
-  await once(abandoned.backend, 'end');
-  for (const [{ client, backend }, afterMs] of [
-    [abandoned, 2_000],
-    [waiting, 1_000],
-    [next, 100],
-  ] as const) {
-    simulation.schedule(afterMs, () => void backend.end('hello'));
-    await simulation.run({ untilMs: simulation.nowMs + afterMs });
-    await text(client);
-  }
-  t.strictSame(waits, [['api/apiserver-0/handshakes', 3_000]]);
-});
+t.test(
+  'an `api.hung` step for stalled handshakes lasts until a client that is still connected gets a response',
+  async (t) => {
+    const server = createServer({ allowHalfOpen: true }).listen(0, host);
+    await once(server, 'listening');
+    t.teardown(() => void server.close());
+    const { front, simulation, tracer } = await start(t, { host, port: listeningPort(server) });
+    const waits: [string, number][] = [];
+    tracer.step = (step) => {
+      if (step.kind === 'api.hung')
+        waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
+    };
+    const open = async (): Promise<{ client: Socket; backend: Socket }> => {
+      const client = connect(front.address);
+      client.write('hello');
+      const [backend] = await once(server, 'connection');
+      await once(backend, 'data');
+      return { client, backend };
+    };
+    const [abandoned, waiting, next] = [await open(), await open(), await open()];
+    abandoned.client.end();
+    await once(abandoned.backend, 'end');
+    for (const [{ client, backend }, afterMs] of [
+      [abandoned, 2_000],
+      [waiting, 1_000],
+      [next, 100],
+    ] as const) {
+      simulation.schedule(afterMs, () => void backend.end('hello'));
+      await simulation.run({ untilMs: simulation.nowMs + afterMs });
+      await text(client);
+    }
+    t.strictSame(waits, [['api/apiserver-0/handshakes', 3_000]]);
+  },
+);

@@ -106,7 +106,7 @@ t.test(
   },
 );
 
-t.test('data that waits for a healed fault then waits only for the others', async (t) => {
+t.test('after a fault is healed, queued data is delayed only by the remaining faults', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const faults = podFaults(simulation.world('node-1'));
   const slow = await faults.add('f1', { kind: 'podLink', ...between, bandwidthBytesPerSecond: 10 });

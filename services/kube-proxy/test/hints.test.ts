@@ -23,7 +23,7 @@ const slice = (endpoints: Endpoint[]): EndpointSlice => ({
   ports: [{ name: '', port: 8080, protocol: 'TCP' }],
 });
 
-/** Returns the last numbers of the addresses to which a connection may go. */
+/** Returns the last octets of the addresses to which a connection may go. */
 const chosen = (endpoints: Endpoint[], more: { zone?: string; local?: boolean } = {}) => {
   const policy = more.local === true ? { internalTrafficPolicy: 'Local' } : {};
   const [listener] = desiredListeners({

@@ -88,7 +88,7 @@ t.test('the table exists as long as there are policies', async (t) => {
   t.same(await apply(0), [], 'nothing has changed');
   policies.pop();
   t.same(await apply(1), ['nft add table ip kubelab_10.244.1.0\ndelete table ip kubelab_10.244.1.0']);
-  t.same(await apply(0), [], 'it is gone');
+  t.same(await apply(0), [], 'the table is not deleted again');
 });
 
 t.test('after a failure, the whole table is written again', async (t) => {

@@ -13,7 +13,7 @@ const service = (spec: Partial<ServiceSpec>, more: Partial<Service> = {}): Servi
   spec: { clusterIP: '10.96.0.7', ports: [{ name: 'http', port: 80, protocol: 'TCP' }], ...spec },
   ...more,
 });
-/** Pods by the node that they run on; '' for an address outside of the cluster. */
+/** `pods` maps each address to its node's name, or to '' for an address outside of the cluster. */
 const slice = (pods: Readonly<Record<string, string>>, port = 8080, protocol = 'TCP'): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',

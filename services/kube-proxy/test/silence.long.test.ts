@@ -8,7 +8,7 @@ const isolated = ['--user', '--map-root-user', '--net'];
 const timeout = 120_000;
 t.setTimeout(timeout);
 
-/** After a failed neighbour lookup, Linux reports a timeout with that error. */
+/** After a failed neighbour lookup, Linux reports a timeout as EHOSTUNREACH. */
 const kindOf = (outcome: string | undefined) => (outcome === 'EHOSTUNREACH' ? 'ETIMEDOUT' : outcome);
 
 t.test('an unresponsive peer has the same effect with and without the proxy', { timeout }, async (t) => {

@@ -56,7 +56,7 @@ async function freePort(t: Test): Promise<number> {
   return port;
 }
 
-/** Sends a datagram and returns its response, the error's code, or `silence`. */
+/** The returned function sends a datagram and returns its response, the error's code, or `silence`. */
 async function client(t: Test, port: number): Promise<(text: string) => Promise<string>> {
   const socket = createSocket('udp4');
   t.teardown(() => socket.close());

@@ -26,11 +26,11 @@ export interface SelfTestOptions {
   readonly imageDirectory: string;
   readonly ociRuntime: OciRuntimeName;
   readonly cgroupRoot: string | undefined;
-  /** Whether to run a command at a terminal, too. */
+  /** Whether to also test a command with a TTY. */
   readonly terminal: boolean;
 }
 
-/** The abilities of a node on this machine, besides running containers. */
+/** What a node on this machine supports, besides running containers. */
 export interface NodeAbilities {
   /** The conditions that the Node would have. */
   readonly conditions: readonly RuntimeCondition[];
@@ -106,7 +106,7 @@ async function requireExec(runtime: ContainerRuntime, id: string): Promise<void>
 }
 
 /**
- * Returns why a command at a terminal fails, instead of rejecting: containers are useful without terminals.
+ * Returns why a command with a TTY fails, instead of rejecting: containers are useful without terminals.
  */
 async function tryTerminal(runtime: ContainerRuntime, id: string): Promise<string | undefined> {
   try {

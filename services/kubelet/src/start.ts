@@ -72,6 +72,7 @@ export const evictionHardDefault = 'memory.available<100Mi,nodefs.available<512M
 export interface KubeletConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly nodeName: string;
+  /** Configured properties of the Node object, such as its capacity. */
   readonly traits?: NodeTraits;
   readonly nodeIp: string;
   readonly podCidr: string;

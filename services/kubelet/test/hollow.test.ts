@@ -349,7 +349,7 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   second.stop();
 });
 
-t.test('500 nodes and 2,000 pods: all run, and writes are few', async (t) => {
+t.test('500 nodes and 2,000 pods: every pod runs after one status write', async (t) => {
   const all = fleet(500);
   await all.pass(20_000);
   const before = all.api.writes.length;

@@ -133,7 +133,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   });
 });
 
-t.test('a pod above its shared memory limit loses its largest container', async (t) => {
+t.test('a pod above its pod-level memory limit loses its largest container', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

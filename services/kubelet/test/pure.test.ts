@@ -60,7 +60,7 @@ t.test('a change that the kubelet itself made causes no further work', async (t)
   for (const other of others) t.equal(isOwnWrite(pod(other), old, '7'), false, JSON.stringify(other));
 });
 
-t.test('a node reports the fields that charts read', async (t) => {
+t.test('a node reports the fields that Helm charts read', async (t) => {
   const capacity = capacityOf(readMachine(), '.');
   for (const name of ['cpu', 'memory', 'ephemeral-storage', 'pods'])
     t.ok(quantityValue(capacity[name]) > 0, name);
@@ -68,7 +68,7 @@ t.test('a node reports the fields that charts read', async (t) => {
   t.match(labels, { 'kubernetes.io/os': 'linux', 'beta.kubernetes.io/arch': 'arm64' });
 });
 
-t.test('the command of a container: its own, that of the image, and default arguments', async (t) => {
+t.test('the command and args of a container override the entrypoint and cmd of its image', async (t) => {
   const of = (image: object, command: string[], args: string[]) => {
     const words = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
     return [...words.ofImage, ...words.own].join(' ');

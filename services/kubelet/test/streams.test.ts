@@ -56,6 +56,7 @@ class Caller {
     this.#wake();
   }
 
+  /** Disconnects the client abruptly. */
   go(): void {
     this.#over.abort(new WireError('canceled', 'gone'));
     this.#wake();
@@ -219,7 +220,7 @@ t.test('a command returns although a background process keeps its output open', 
   t.match(caller.receivedText(channels.error), /Success/);
 });
 
-t.test('attach: output from now on, and input', async (t) => {
+t.test('attach streams only new output, and forwards input', async (t) => {
   const script = 'echo before; while read line; do echo "got $line"; done; echo end of input >&2; exit 3';
   const kubelet = await running(
     t,

@@ -151,7 +151,7 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   t.ok(Number(pods?.rows[0]?.[3]) > 100_000);
 });
 
-t.test("the kernel's files are read in their units", async (t) => {
+t.test('cgroup and network counters are parsed with the right units', async (t) => {
   const files: Record<string, string> = {
     'cpu.stat':
       'usage_usec 3000000\nuser_usec 2000000\nnr_periods 40\nnr_throttled 30\nthrottled_usec 1500000\n',

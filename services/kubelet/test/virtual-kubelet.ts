@@ -18,7 +18,7 @@ export class ScriptedRuntime extends HollowRuntime {
   readonly calls: string[] = [];
   /** Results by the first word of the command. Other commands succeed. */
   readonly commands = new Map<string, () => ExecResult>();
-  /** The error for changes of resources, if any. */
+  /** If set, UpdateContainerResources fails with this message. */
   refusal: string | undefined;
   now: () => number = () => 0;
 
@@ -64,6 +64,7 @@ export interface VirtualKubelet {
   readonly shutdown: NodeShutdown;
   /** Returns the events of all pods as `REASON: message`, in the order in which they were written. */
   events(): string[];
+  /** Advances virtual time. */
   pass(ms: number): Promise<void>;
   /** Replaces the pod manager, which forgets everything about the running pods. */
   restart(): void;

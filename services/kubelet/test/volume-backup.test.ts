@@ -11,7 +11,7 @@ import { type Header, tarHeader } from '../src/backup/tar-header.js';
 const volume = 'volumes/v';
 const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
 
-/** Reads the volume. `meanwhile` is called after each piece, with their number. */
+/** Reads the volume. `meanwhile` is called after each chunk, with the number of chunks so far. */
 async function read(root: string, meanwhile?: (pieces: number) => unknown, recordedPath?: string) {
   const pieces: Uint8Array[] = [];
   const gaps: string[] = [];
@@ -124,7 +124,7 @@ t.test(
   },
 );
 
-t.test('whatever changes while a volume is read is named, and the rest can be restored', async (t) => {
+t.test('files that change during a backup are reported, and the rest can be restored', async (t) => {
   const root = t.testdir();
   const [top, file] = [`${root}/${volume}`, `${root}/${volume}/d/f`];
   const cases: [number, () => void, RegExp][] = [
@@ -171,7 +171,7 @@ t.test('no entry leaves its volume', async (t) => {
   t.same(listing(`${root}/outside`), before);
 });
 
-t.test('only administrators reach the data of volumes', async (t) => {
+t.test('only administrators may access volume data', async (t) => {
   const { authorize } = volumeBackupService({ volumes: '/none', disks: undefined });
   const as = (group: string) => () =>
     authorize?.({ commonName: 'x', organizations: [group] }, 'volumes.read');

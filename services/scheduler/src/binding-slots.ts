@@ -25,6 +25,7 @@ export class BindingSlots {
     });
   }
 
+  /** Releases a slot, which goes to the longest-waiting caller. */
   give(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free += 1;

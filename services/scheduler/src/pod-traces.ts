@@ -17,6 +17,7 @@ export class PodTraces {
     this.#tracer = tracer;
   }
 
+  /** Records the trace of the latest write to a pod, if that trace is sampled. */
   note(key: string, trace: Traceparent | undefined): void {
     if (!isSampled(trace)) return;
     this.#byKey.set(key, trace);

@@ -8,7 +8,10 @@ import { readUserFile, type World, withFileName } from '@kubelab/world';
 import type { DecisionsResponse } from './record/why-service.js';
 import { leaseName, type SchedulerConfig } from './start.js';
 
-/** Runs another program in a scheduler's place. `configPath` is the cluster's configuration, or empty. */
+/**
+ * Runs an external program, such as kube-scheduler, instead of the built-in scheduler. `configPath` is the
+ * cluster's configuration, or empty.
+ */
 export async function startProgram(
   world: World,
   config: SchedulerConfig,

@@ -39,7 +39,7 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
     client,
     name: leaseName,
     identity: name,
-    // In a foreign cluster, do not watch the Lease holder's process: its loopback address may be on another
+    // In an external cluster, do not watch the Lease holder's process: its loopback address may be on another
     // machine.
     watchable: kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined,
     lead: (signal) => scheduler.lead(signal),

@@ -49,7 +49,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
   );
 });
 
-t.test('plugins can be disabled and weighted at one point or at all', async (t) => {
+t.test('plugins can be disabled and weighted at one extension point or at all of them', async (t) => {
   const { plugins, weights } = pluginsOf(`{
     plugins: {
       multiPoint: { disabled: [{ name: InterPodAffinity }], enabled: [{ name: NodeAffinity, weight: 7 }] },

@@ -42,11 +42,14 @@ t.test('an earlier request gives up the device that a later request needs', asyn
   t.equal(search({ requests, constraints }, slice([7, 8])), 'impossible');
 });
 
-t.test('only the latest generation of a pool counts, and all devices need all of its slices', async (t) => {
-  const requests = [request('all', { allocationMode: 'All' })];
-  t.equal(search({ requests }, slice([1, 1, 1]), slice([1, 1], 2)), '0,1');
-  t.throws(() => search({ requests }, slice([1], 2, 2)), /resource pool d\/a is currently being updated/);
-});
+t.test(
+  'only the latest generation of a pool counts, and allocationMode All needs a complete pool',
+  async (t) => {
+    const requests = [request('all', { allocationMode: 'All' })];
+    t.equal(search({ requests }, slice([1, 1, 1]), slice([1, 1], 2)), '0,1');
+    t.throws(() => search({ requests }, slice([1], 2, 2)), /resource pool d\/a is currently being updated/);
+  },
+);
 
 t.test('a search with too many combinations is abandoned', async (t) => {
   const requests = [request('many', { count: 20 }), request('none', onBus(7))];

@@ -9,7 +9,7 @@ const nodes = [node('a'), node('b')];
 const head = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
 const withClaim = pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
 
-t.test('a pod that restarts all its containers needs a node that declares this', async (t) => {
+t.test('a pod with a RestartAllContainers rule needs a node that declares the feature', async (t) => {
   const wanted = pod('p', {
     containers: [{ name: 'main', restartPolicyRules: [{ action: 'RestartAllContainers' }] }],
   });
@@ -66,10 +66,13 @@ t.test('a CSI driver can keep pods from the nodes that lack it', async (t) => {
   t.equal(outcome(cluster({ nodes, listers }).decide(withClaim)), 'b');
 });
 
-t.test('a pod that shrinks holds its own resources until the kubelet has resized it', async (t) => {
-  const shrinking = {
-    ...pod('p', { resources: { requests: { cpu: '1' } } }),
-    status: { resources: { requests: { cpu: '2' } } },
-  };
-  t.equal(podRequests(shrinking, { withDefaults: false }).milliCpu, 2_000);
-});
+t.test(
+  'a pod that is scaled down keeps its pod-level requests until the kubelet has resized it',
+  async (t) => {
+    const shrinking = {
+      ...pod('p', { resources: { requests: { cpu: '1' } } }),
+      status: { resources: { requests: { cpu: '2' } } },
+    };
+    t.equal(podRequests(shrinking, { withDefaults: false }).milliCpu, 2_000);
+  },
+);

@@ -4,9 +4,12 @@ import { cluster, container, node, outcome, pod, withRequests } from './support.
 
 interface Case {
   readonly title: string;
+  /** The pod to schedule. */
   readonly wanted: Pod;
   readonly nodes: readonly Node[];
+  /** Pods that are already bound. */
   readonly there?: readonly Pod[];
+  /** The expected node name or failure message. */
   readonly want: string;
   readonly config?: string;
 }

@@ -27,6 +27,7 @@ const noHelp = (count: number) =>
 interface Case extends Partial<ClusterShape> {
   readonly title: string;
   readonly nodes: readonly Node[];
+  /** The pod to schedule. */
   readonly wanted?: Pod;
   readonly node?: string;
   readonly victims?: readonly string[];

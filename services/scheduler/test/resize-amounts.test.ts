@@ -19,15 +19,18 @@ function pod(requested: string, held: string | undefined, reason?: string): Pod 
   };
 }
 
-t.test('the maximum of requested and allocated resources, without infeasible ones', async (t) => {
-  const cases: readonly [string, Pod, number][] = [
-    ['no resize', pod('100m', '100m'), 100],
-    ['not reported yet', pod('100m', undefined), 100],
-    ['an increase is pending', pod('300m', '100m'), 300],
-    ['a decrease is pending', pod('100m', '300m'), 300],
-    ['the resize is deferred', pod('300m', '100m', 'Deferred'), 300],
-    ['the resize is infeasible', pod('300', '100m', 'Infeasible'), 100],
-  ];
-  for (const [name, resizing, milliCpu] of cases)
-    t.equal(podRequests(resizing, { withDefaults: false }).milliCpu, milliCpu, name);
-});
+t.test(
+  'a resizing pod counts with the larger of requested and allocated resources, unless the resize is infeasible',
+  async (t) => {
+    const cases: readonly [string, Pod, number][] = [
+      ['no resize', pod('100m', '100m'), 100],
+      ['not reported yet', pod('100m', undefined), 100],
+      ['an increase is pending', pod('300m', '100m'), 300],
+      ['a decrease is pending', pod('100m', '300m'), 300],
+      ['the resize is deferred', pod('300m', '100m', 'Deferred'), 300],
+      ['the resize is infeasible', pod('300', '100m', 'Infeasible'), 100],
+    ];
+    for (const [name, resizing, milliCpu] of cases)
+      t.equal(podRequests(resizing, { withDefaults: false }).milliCpu, milliCpu, name);
+  },
+);

@@ -6,6 +6,7 @@ import { type ClusterShape, cluster, container, node, pod, scoresOf, withRequest
 interface Case extends ClusterShape {
   readonly title: string;
   readonly plugin: string;
+  /** The pod to schedule. */
   readonly wanted: Pod;
   /** Undefined: the plugin does not score the pod. */
   readonly want: Record<string, number> | undefined;

@@ -1,4 +1,4 @@
-// The nodes and pods that count for a pod's spreading.
+// The nodes and pods that count for a pod's topology spread constraints.
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {

@@ -18,6 +18,7 @@ export interface NodeShape {
   readonly labels?: Record<string, string>;
   readonly taints?: Taint[];
   readonly unschedulable?: boolean;
+  /** Further allocatable resources. */
   readonly more?: Record<string, string>;
   readonly images?: { names: string[]; sizeBytes: number }[];
 }
@@ -40,6 +41,7 @@ type Spec = Partial<NonNullable<Pod['spec']>>;
 export interface PodShape extends Spec {
   readonly labels?: Record<string, string>;
   readonly namespace?: string;
+  /** The node to which the pod is bound. */
   readonly on?: string;
   readonly started?: string;
   readonly owner?: { kind: string; name: string };
@@ -202,7 +204,7 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
     : Object.fromEntries(decision.feasible.map(({ name }, at) => [name, scores[at] ?? Number.NaN]));
 }
 
-/** Returns the names of the nodes on which the pod fits, in one word. */
+/** Returns the names of the nodes on which the pod fits, concatenated: 'ab' for nodes a and b. */
 export function fitting(world: TestCluster, wanted: Pod): string {
   const decision = world.decide(wanted, { dryRun: true });
   return decision.kind === 'fits'

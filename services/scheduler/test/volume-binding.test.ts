@@ -91,7 +91,7 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
   }
 });
 
-t.test('a refused write fails the binding, and a bug is not hidden', async (t) => {
+t.test('a refused write fails the binding, and an unexpected error is rethrown', async (t) => {
   const bindWith = (error: Error) => {
     const { handle, bind } = reserved([made], []);
     handle.actions.selectNode = () => Promise.reject(error);

@@ -166,13 +166,16 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
   }
 });
 
-t.test('all zone labels of a volume must match, also old ones, unless the node has none', async (t) => {
-  const region = { 'topology.kubernetes.io/region': 'r' };
-  const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
-  const more = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
-  const world = cluster({
-    nodes: [...nodes, ...more],
-    listers: { volumes, claims: listerOf([boundTo('data', 'v')]) },
-  });
-  t.equal(fitting(world, using('data')), 'cd');
-});
+t.test(
+  'all zone labels of a volume must match, including deprecated ones, unless the node has none',
+  async (t) => {
+    const region = { 'topology.kubernetes.io/region': 'r' };
+    const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
+    const more = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
+    const world = cluster({
+      nodes: [...nodes, ...more],
+      listers: { volumes, claims: listerOf([boundTo('data', 'v')]) },
+    });
+    t.equal(fitting(world, using('data')), 'cd');
+  },
+);

@@ -20,7 +20,9 @@ import {
 
 interface Case extends Partial<ClusterShape> {
   readonly title: string;
+  /** The pod to schedule. */
   readonly wanted: Pod;
+  /** The expected node name or failure message. */
   readonly want: string;
   readonly claims?: readonly PersistentVolumeClaim[];
   readonly volumes?: readonly PersistentVolume[];

@@ -11,7 +11,8 @@ const boundsDefault: readonly Bounds[] = [
 ];
 
 /**
- * Searches the pure core within each of the bounds, until a property is violated. Returns false in that case.
+ * Explores the states of the Raft core within each of the bounds, until a property is violated. Returns false
+ * in that case.
  */
 export async function runExplore(options: {
   readonly statesMax: number;

@@ -26,7 +26,7 @@ interface Node {
 }
 
 /**
- * Searches all runs of a group of the pure core. Messages and disks keep their order, except for a limited
+ * Searches all runs of a Raft group. Messages and disks keep their order, except for a limited
  * number of deviations; timeouts, proposals and crashes may happen at any moment (delay bounding: Emmi,
  * Qadeer, Rakamaric, POPL 2011). The search is breadth-first, up to `statesMax` states. States that are equal
  * in everything that affects their future are searched once.
@@ -82,7 +82,7 @@ function replayed(bounds: Bounds, subject: Subject, steps: readonly Action[]): G
   return group;
 }
 
-/** An error in the core is a finding, too. */
+/** An exception in the Raft core counts as a violation too. */
 function attempt(group: Group, action: Action): { property: string; message: string } | undefined {
   try {
     group.apply(action);
@@ -93,7 +93,7 @@ function attempt(group: Group, action: Action): { property: string; message: str
   }
 }
 
-/** Describes each step for people. */
+/** Returns a readable description of each step. */
 function timelineOf(bounds: Bounds, subject: Subject, steps: readonly Action[]): string[] {
   const group = new Group(bounds, subject);
   const timeline: string[] = [];

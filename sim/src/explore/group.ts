@@ -14,7 +14,7 @@ type Pending =
   | { readonly type: 'message'; readonly message: RaftMessage }
   | { readonly type: 'write'; readonly at: number };
 
-/** One step of a group. */
+/** One step of a Raft group. The field "at" is the index of a member. */
 export type Action =
   /** An election timeout passes without a message from a leader, and this member's timer fires first. */
   | { readonly type: 'campaign'; readonly at: number }
@@ -64,7 +64,7 @@ export interface Subject {
   readonly plantedBug?: StoreBug | undefined;
 }
 
-/** Members of the pure core, with their disks and all undelivered messages. Only actions change it. */
+/** Raft members, with their disks and all undelivered messages. Only actions change it. */
 export class Group {
   readonly #bounds: Bounds;
   readonly #plantedBug: StoreBug | undefined;

@@ -1,7 +1,7 @@
 import type { Random } from '@kubelab/world';
 import { cutOff, type HostFault } from './host-fault.js';
 
-/** An entry of a schedule. Any part of a schedule can be run alone. */
+/** An entry of a fault schedule. Any subset of the entries can be run by itself. */
 export interface ClusterEntry {
   readonly id: number;
   readonly atMs: number;

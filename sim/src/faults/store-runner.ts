@@ -96,7 +96,7 @@ export class FaultRunner {
   /**
    * Crashes one leader after the other. Some are cut off for a moment first, so that proposals stay on
    * them alone; others can still replicate. All return soon. Entries of several terms are then on some of
-   * the members (paper, figure 8).
+   * the members (Raft paper, figure 8).
    */
   #hunt(strikes: Strike[]): void {
     if (this.#simulation.nowMs < this.#huntUntilMs) return;

@@ -26,6 +26,7 @@ export type SimulatedFault =
 
 export interface Strike {
   readonly aliveMs: number;
+  /** Whether the leader is cut off from the other members before it crashes. */
   readonly cut: boolean;
   readonly downMs: number;
 }
@@ -35,7 +36,10 @@ const huntStrikes = 14;
 
 const directions = ['both', 'both', 'both', 'in', 'out'] as const;
 
-/** Returns all kinds of faults with their weights. The order of the random numbers defines each seed. */
+/**
+ * Returns all kinds of faults with their weights. Reordering the random draws changes the schedule of every
+ * seed.
+ */
 function kindsOf(random: Random): (readonly [weight: number, draw: () => Drawn])[] {
   const upTo = (most: number) => random.next() * most;
   const member = () => random.int(initialMembers);

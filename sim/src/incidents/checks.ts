@@ -14,6 +14,7 @@ export interface Truth {
   readonly faults: readonly Fault[];
   readonly facts: readonly Fact[];
   readonly electionsMs: readonly number[];
+  /** The periods during which the client's writes were pending. */
   readonly waits: readonly Period[];
   readonly failures: SteadyCaller['failures'];
   /** The incidents as they were reported just before each fault. */
@@ -57,7 +58,7 @@ function joined(periods: readonly Period[], gapMs: number): Period[] {
   return result;
 }
 
-/** Compares the length of each outage that either side knows. */
+/** Compares the length of each outage as the client saw it and as history-0 reported it. */
 function* differences(what: string, seen: readonly Period[], told: readonly Period[]): Iterable<string> {
   for (const outage of joined([...seen, ...told], 0)) {
     const [seenMs = 0, toldMs = 0] = [seen, told].map((list) =>
@@ -68,6 +69,7 @@ function* differences(what: string, seen: readonly Period[], told: readonly Peri
   }
 }
 
+/** Each fault must appear in exactly one incident, and each incident must have a fault and be resolved. */
 function* oneStory({ faults }: Truth, incidents: readonly Incident[]): Iterable<string> {
   for (const fault of faults) {
     const matching = incidents.filter((incident) => tells(incident, fault));
@@ -82,6 +84,7 @@ function* oneStory({ faults }: Truth, incidents: readonly Incident[]): Iterable<
   }
 }
 
+/** Each reported step must have happened, and elections and a lost quorum must be reported. */
 function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly Incident[]): Iterable<string> {
   const membersOut = (atMs: number, slackMs: number) =>
     faults.filter(
@@ -96,7 +99,7 @@ function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly I
     if (kind === 'raft.majorityLost') return membersOut(timeMs, datingMs).length >= 2;
     if (!/^(component\.started|node\.(notReady|tainted)|pod\.(evicted|created|bound))$/.test(kind))
       return true;
-    // The witness watches the API, so it may learn of a step only after an outage.
+    // The independent observer watches the API, so it may learn of a step only after an outage.
     return facts.some((fact) => fact.kind === kind && fact.subject === subject && fact.timeMs >= timeMs - 1);
   };
   for (const incident of incidents)
@@ -121,6 +124,7 @@ function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly I
     yield 'no story names the lost majority';
 }
 
+/** The reported write outages must match those that the client saw. */
 function* toldWrites({ faults, waits }: Truth, incidents: readonly Incident[]): Iterable<string> {
   const toldBy = ({ effect }: Incident) => (effect?.noWrites ?? []).map(closed);
   yield* differences('writes', waits, incidents.flatMap(toldBy));
@@ -140,6 +144,7 @@ function failingPeriods({ failures }: Truth, service: string): Period[] {
   );
 }
 
+/** The reported connection failures must match those that the client saw. */
 function* toldConnections(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
   const effects = incidents.flatMap(({ effect }) => effect?.services ?? []);
   const names = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
@@ -156,6 +161,7 @@ function* toldConnections(truth: Truth, incidents: readonly Incident[]): Iterabl
   }
 }
 
+/** The reported recovery time must be the end of an outage, and must not change later. */
 function* workedAgain(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
   for (const { id, title, effect, recoveredMs = 0 } of incidents) {
     const before = truth.earlier.find((told) => told.id === id && told.recoveredMs !== undefined);

@@ -23,9 +23,9 @@ export interface Period {
 
 /** Writes through each apiserver in turn, without waiting for responses. It knows nothing of history-0. */
 export class SteadyWriter {
-  /** Each lasts from the first write after a success until the next success. */
+  /** Each wait lasts from the first write after a success until the next success. */
   readonly waits: Period[] = [];
-  /** After this time it writes more rarely, unless a write waits. Writes are expensive to simulate. */
+  /** After this time the write rate drops, unless a write is pending. Writes are expensive to simulate. */
   alertUntilMs = 0;
   #sinceMs: number | undefined;
 
@@ -53,7 +53,7 @@ export class SteadyWriter {
           persistent ??= transport;
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
-          // A relapse often follows within the calm pause between two writes.
+          // Another failure often follows soon, and the slow write rate would miss it.
           this.alertUntilMs = Math.max(this.alertUntilMs, clock.nowMs() + relapseMs);
         }
         if (persistent !== transport) await transport.close();
@@ -69,8 +69,8 @@ export class SteadyWriter {
 }
 
 /**
- * Connects to each Service through a model of kube-proxy, which has the real one's counter. Hollow pods have
- * no network, so a connection succeeds if a ready endpoint has the right port and its container runs.
+ * Connects to each Service through a model of kube-proxy, which uses the real ConnectionCounter. Hollow pods
+ * have no network, so a connection succeeds if a ready endpoint has the right port and its container runs.
  */
 export class SteadyCaller {
   readonly failures: { readonly service: string; readonly timeMs: number }[] = [];

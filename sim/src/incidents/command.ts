@@ -5,7 +5,7 @@ import { disagreements } from './checks.js';
 import { drawSchedule } from './schedule.js';
 import { Trial } from './trial.js';
 
-/** Several schedules share a cluster, because its start costs as much as one of them. */
+/** Several schedules share a cluster, because starting a cluster takes as long as running a schedule. */
 export const schedulesPerSeed = 8;
 
 interface IncidentsCommand {

@@ -25,14 +25,18 @@ const store = {
   snapshotKeepEntries: 10_000,
 };
 
-/** An event that the witness observed, in the vocabulary of steps. */
+/**
+ * An event that was observed without history-0. Its kind and subject are named like those of incident steps.
+ */
 export interface Fact {
   readonly kind: string;
   readonly subject: string;
   readonly timeMs: number;
 }
 
-/** A simulated cluster with history-0, and a witness that uses neither journals nor steps. */
+/**
+ * A simulated cluster with history-0, and an independent observer (the witness) that watches pods and nodes.
+ */
 export class IncidentScene {
   readonly simulation: Simulation;
   readonly cluster: SimulatedCluster;
@@ -68,7 +72,7 @@ export class IncidentScene {
     nodes.start();
   }
 
-  /** Returns a cluster with six ready pods behind a Service, which has been calm for a while. */
+  /** Returns a cluster with six ready pods behind a Service, which has been idle for a while. */
   static async start(seed: number): Promise<IncidentScene> {
     const scene = new IncidentScene(seed);
     await scene.until(() => scene.cluster.ready());
@@ -91,6 +95,7 @@ export class IncidentScene {
     return this.simulation.startMs + this.simulation.nowMs;
   }
 
+  /** Returns the instance of this component that is the leader, or an empty string. */
   active(kind: string): string {
     return (
       [0, 1].map((index) => `${kind}-${index}`).find((name) => this.cluster.role(name) === 'active') ?? ''
@@ -126,6 +131,7 @@ export class IncidentScene {
     }
   }
 
+  /** Advances virtual time. */
   async pass(seconds: number): Promise<void> {
     await this.simulation.run({ untilMs: this.simulation.nowMs + seconds * 1_000 });
   }
@@ -135,6 +141,7 @@ export class IncidentScene {
     if (!holds()) throw new Error('not within two minutes');
   }
 
+  /** Runs the simulation until the promise settles. */
   async settle<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = () => {

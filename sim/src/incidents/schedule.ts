@@ -30,7 +30,9 @@ export interface PlannedFault {
 export interface Fault extends PlannedFault {
   /** A host, or the name of a Service. */
   readonly victim: string;
-  /** When the author sent a change. `fromMs` is the time of the response, which a failover can delay. */
+  /**
+   * When the client sent the Service patch. `fromMs` is the time of the response, which a failover can delay.
+   */
   sentMs?: number;
   fromMs: number;
   toMs: number;

@@ -8,11 +8,14 @@ import { podPort, SteadyCaller, SteadyWriter } from './clients.js';
 import { IncidentScene } from './scene.js';
 import type { Fault, PlannedFault } from './schedule.js';
 
-/** The pod of `web` dies with its node. Bad changes hit the others, whose pods are on a node that stays. */
+/**
+ * The pod of `web` dies with its node. These other Services get faulty patches instead, and their node never
+ * fails.
+ */
 const changed = ['shop', 'cart', 'mail'];
 const alertMs = 1_000;
 const safeNode = 'node-3';
-/** After the last repair, the reports have this long to end. */
+/** After the last repair, the incidents have this long to be resolved. */
 const calmSeconds = { first: 4, max: 60 };
 
 /** A simulated cluster with steady clients, in which schedules are played one after the other. */

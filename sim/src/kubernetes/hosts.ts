@@ -22,7 +22,7 @@ import type { ClusterSettings } from './settings.js';
 
 type Start = (world: World, dependencies: ComponentDependencies) => Promise<RunningComponent>;
 
-/** One host that does not belong to the store. */
+/** A host that runs a component other than etcd. */
 interface Host {
   readonly component: string;
   readonly start: Start;
@@ -99,7 +99,7 @@ export class SimulatedCluster {
     for (const name of this.#hosts.keys()) this.restart(name);
   }
 
-  /** With `wholeNode`, the node's containers end too. */
+  /** With `wholeNode`, the node's containers are killed too. */
   crash(name: string, wholeNode = false): void {
     const host = this.#hosts.get(name);
     if (host === undefined) {

@@ -173,7 +173,7 @@ export class ClusterInvariants {
     if (becomesUnhealthy) this.#disrupted(change, pod);
   }
 
-  /** A budget limits evictions, not failures of machines. */
+  /** A PodDisruptionBudget limits evictions, not failures of machines. */
   #disrupted(change: Change, pod: Pod): void {
     const { history, nowMs } = this.#dependencies;
     const budget = history

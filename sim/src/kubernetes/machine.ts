@@ -52,7 +52,7 @@ export class Machine extends HollowRuntime {
     return startKubeletOn(machine, world, { ...config, ...settings });
   }
 
-  /** Ends and forgets all running containers. */
+  /** Kills and removes all running containers. */
   powerOff(): void {
     for (const { id } of this.running()) void this.RemovePodSandbox(id);
   }

@@ -44,6 +44,7 @@ export interface ClusterRunOptions {
 export interface ClusterRunResult {
   readonly seed: number;
   readonly violation: { readonly property: string; readonly message: string } | undefined;
+  /** The timeline of the run, one line per event. */
   readonly story: readonly string[];
   readonly hash: string;
   readonly events: number;

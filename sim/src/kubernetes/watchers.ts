@@ -21,7 +21,7 @@ const watched: readonly (KindInfo | undefined)[] = [
 ];
 
 /**
- * An informer like those of the components. Each of its steps is checked: no object may return to an older
+ * An informer like those of the components. Each of its events is checked: no object may return to an older
  * version or appear twice, and none may be missing.
  */
 export class Watcher {

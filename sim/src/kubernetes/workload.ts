@@ -29,7 +29,7 @@ const waitTimeoutMs = 60_000;
 const retryMs = 500;
 const drainMs = 30_000;
 
-/** These are scaled and rolled out. `guarded` has a budget and is only drained. */
+/** These are scaled and rolled out. `guarded` has a PodDisruptionBudget and is only drained. */
 const scaled: readonly (readonly [kind: 'deployment' | 'statefulset', name: string])[] = [
   ['deployment', 'web'],
   ['deployment', 'api'],

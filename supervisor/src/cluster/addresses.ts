@@ -16,7 +16,7 @@ export const local = (port: number): Address => ({ host: '127.0.0.1', port });
 
 export const addressText = ({ host, port }: Address): string => `${host}:${port}`;
 
-/** Returns the addresses on this machine that commands need by name. */
+/** Returns the local addresses of the API endpoint, the supervisor and the dashboard. */
 export function ports(port: number) {
   const at = (kind: string, name: string) => local(port + portOf(descriptionOf(kind), name).offset);
   return {
@@ -28,7 +28,7 @@ export function ports(port: number) {
 
 /**
  * Returns the addresses on the loopback network. They depend on the port, so clusters with different
- * ports can run on one machine. With the default port, the second number is 32, 64 or 96, and the
+ * ports can run on one machine. With the default port, the second octet is 32, 64 or 96, and the
  * third is the node's number or 0.
  */
 export function loopbackAddresses(port: number) {

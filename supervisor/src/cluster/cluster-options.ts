@@ -12,9 +12,11 @@ export interface ClusterOptions {
   /** The number of etcd members. Default: `defaultMembers`. */
   readonly members?: number;
   /**
-   * See Topology. `nodes` and `members` agree with these numbers. Change them with reconfigure/topology.ts.
+   * The instance numbers of each kind (see Topology). `nodes` and `members` agree with these numbers. Change
+   * them with reconfigure/topology.ts.
    */
   readonly numbers?: Topology['numbers'];
+  /** The settings of individual instances, by name. */
   readonly own?: Topology['own'];
   /**
    * The number of nodes without processes, which one kubelet simulates
@@ -56,7 +58,8 @@ export interface ClusterOptions {
   readonly historyMiB?: number | undefined;
   readonly historyHours?: number | undefined;
   /**
-   * Whether the store elects as soon as its leader's process has exited (docs/design/raft.md). Default: true.
+   * Whether etcd starts an election as soon as its leader's process has exited (docs/design/raft.md).
+   * Default: true.
    */
   readonly electOnDisconnect?: boolean | undefined;
   readonly timings?: TimingsName | undefined;
@@ -76,7 +79,7 @@ export interface ClusterOptions {
    * (rootless/contract.ts). Not stored.
    */
   readonly egressSocket?: string | undefined;
-  /** The cgroup that contains the pods' groups (rootless/control-groups.adapter.ts). Not stored. */
+  /** The cgroup that contains the pods' cgroups (rootless/control-groups.adapter.ts). Not stored. */
   readonly cgroupRoot?: string | undefined;
   /** Whether this is the cluster of docker-compose.yml. */
   readonly containers?: boolean;
@@ -116,7 +119,7 @@ export const hollowNodesMax = 10_000;
 /** The number of ports, from the endpoint's port on, that a cluster can use (docs/reference/ports.md). */
 export const portSpan = 101 + 2 * nodesMax;
 export const defaultPort = 6443;
-/** Returns the numbers of the cluster's components. */
+/** Returns how many instances of each component the cluster has. */
 export function topologyOf(
   options: Pick<ClusterOptions, 'nodes' | 'members' | 'containers' | 'withoutHistory' | 'numbers' | 'own'> & {
     readonly hollowNodes?: number;

@@ -11,7 +11,7 @@ import { addressText, ports } from './addresses.js';
 import { defaultPort } from './cluster-options.js';
 import { portExpression } from './published-ports.js';
 
-/** The ranges of a cluster in containers. They only exist in its nodes, so all clusters have the same. */
+/** The IP ranges of a cluster in containers. They only exist in its nodes, so all clusters have the same. */
 export const containerRanges = {
   podCidr: (node: number) => `10.244.${node}.0/24`,
   clusterCidr: '10.244.0.0/16',
@@ -27,7 +27,7 @@ export const supervisorContainer: Address = { host: 'supervisor', port: ports(de
 /** The container that holds the network of a node. */
 export const machineName = (node: number): string => `machine-${node}`;
 
-/** `net` is the first three numbers of the containers' network. */
+/** `net` is the first three octets of the containers' network. */
 export const machineIp = (net: string, node: number): string => `${net}.${100 + node}`;
 
 /** Returns the fixed address that a component has in docker compose. */
@@ -75,7 +75,7 @@ export function containerDeployment(
   };
 }
 
-/** The first three numbers of the containers' addresses. */
+/** The first three octets of the containers' addresses. */
 export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
 
 /** A cluster in docker compose. `settings` are the user's; the peer files do not depend on them. */

@@ -19,7 +19,7 @@ import { swarmAddresses } from './swarm-layout.js';
 export const everyAddress = '0.0.0.0';
 
 export interface ContainerAddresses {
-  /** The first three numbers of the containers' addresses. */
+  /** The first three octets of the containers' addresses. */
   readonly net: string;
   /** The containers have no fixed addresses, as in Swarm. */
   readonly anyAddress: boolean;
@@ -27,7 +27,10 @@ export interface ContainerAddresses {
   readonly address: string;
 }
 
-/** Creates the certificates of a cluster in containers, and returns that of the operator. Valid ones stay. */
+/**
+ * Creates the certificates of a cluster in containers, and returns that of the operator. Existing valid
+ * certificates are kept.
+ */
 export async function prepareContainerPki(
   world: World,
   dataDirectory: string,

@@ -23,8 +23,9 @@ export interface ControlDependencies {
 }
 
 /**
- * Applies an action through the components' self-control, with the effects that it has on processes.
- * Returns the previous states. If a target needs Docker or a new certificate first, no target is changed.
+ * Applies an action by asking each component to perform it on itself, with the same effects as in a cluster
+ * of processes. Returns the previous states. If a target needs Docker or a new certificate first, no target
+ * is changed.
  */
 export async function controlContainers(
   dependencies: ControlDependencies,
@@ -150,6 +151,7 @@ class ContainerControl {
     await this.#target.client.request('debug.process', message, { deadlineMs: requestMsMax });
   }
 
+  /** Sends the action to the port that still responds while the component is paused or stopped. */
   async #sendToHoldPort(action: string): Promise<void> {
     const { context, tls } = this.#dependencies;
     const { name, listen: address } = this.#target.spec;

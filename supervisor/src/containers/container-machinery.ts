@@ -20,12 +20,14 @@ export interface MachineryDependencies extends ControlDependencies {
   readonly containers: WatchedContainers;
   /** See ContainerOptions in set-up-containers.ts. */
   readonly net: string;
+  /** The directory in which the components' key volumes are mounted. */
   readonly identities: string;
 }
 
 /**
- * Changes a cluster of docker compose without Docker, through the files of hand-out.ts and the components'
- * self-control. The command line has Docker create and remove the containers (reconfigure/docker-steps.ts).
+ * Changes a cluster of docker compose without Docker, through the files of hand-out.ts and requests that make
+ * components stop or restart themselves. The command line has Docker create and remove the containers
+ * (reconfigure/docker-steps.ts).
  */
 export function containerMachinery(dependencies: MachineryDependencies): Machinery {
   const { containers, identities } = dependencies;

@@ -16,7 +16,7 @@ export interface FileTopology extends Instances {
 
 /** The topology of the user's compose file. Files of version 0.8 do not set it. */
 export const fileTopologyVariable = 'KUBELAB_FILE_SHAPE';
-/** The topology after `kubelab add` and `remove`. set-up takes it if the volumes are new. */
+/** The topology after `kubelab add` and `remove`. The `set-up` container uses it if the volumes are new. */
 export const changedTopologyVariable = 'KUBELAB_CHANGED_SHAPE';
 
 export function instancesIn({ nodes, members = defaultMembers, numbers, own }: Instances): Instances {

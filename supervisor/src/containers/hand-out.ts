@@ -1,7 +1,7 @@
 /**
- * The key volumes of docker compose. set-up and the supervisor see them as `IDENTITIES/NAME`, and each
- * component sees its own as /pki. Besides keys, such a volume has the files that deploy/compose/admit.sh
- * reads:
+ * The key volumes of docker compose. The `set-up` container and the supervisor see them as `IDENTITIES/NAME`,
+ * and each component sees its own as /pki. Besides keys, such a volume has the files that
+ * deploy/compose/admit.sh reads:
  * - `NAME.peers.json`: the instance belongs to the cluster. It is written last and removed first.
  * - `held`: it must not start.
  * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the

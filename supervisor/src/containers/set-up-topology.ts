@@ -29,8 +29,8 @@ export const isReconfigured = ({ disk }: World, dataDirectory: string): Promise<
 export const fileTopologyRecord = (dataDirectory: string): string => `${dataDirectory}/file-shape.json`;
 
 /**
- * Returns the instances that set-up prepares. `flags` are the numbers on its command line. Throws UsageError
- * if the compose file would change the members of an existing store.
+ * Returns the instances that the `set-up` container prepares. `flags` are the numbers on its command line.
+ * Throws UsageError if the compose file would change the members of an existing store.
  */
 export async function chooseInstances(
   { world, env }: Pick<SupervisorHost, 'world' | 'env'>,

@@ -18,7 +18,7 @@ const announcedRestartMs = 30_000;
 
 /**
  * Determines the state of a component in a container from the network alone. It keeps one connection, and
- * does nothing until that ends or the status is asked for.
+ * does nothing until the connection closes or the status is asked for.
  */
 export class WatchedContainer {
   readonly spec: ComponentSpec;

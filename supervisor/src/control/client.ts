@@ -49,7 +49,7 @@ export interface SupervisorClient {
   /** See supervisorMethods. */
   progress(ready: number): Promise<ClusterStatus>;
   control(request: ControlRequest): Promise<readonly Controlled[]>;
-  /** Returns the instances that the change concerns. */
+  /** Adds, removes or replaces a component. Returns the names of the affected instances. */
   reshape(change: Change): Promise<readonly string[]>;
   changeProgress(name: string): Promise<ChangeProgress>;
   shutdown(): Promise<void>;

@@ -63,7 +63,10 @@ export interface Reconfiguration {
   /** Checks and stores a change. Returns the instances that it concerns. Rejects with WireError. */
   accept(change: Change): Promise<readonly string[]>;
   progress(name: string): ChangeProgress;
-  /** Stores another topology without any steps. Steps of a phase that it no longer has are abandoned. */
+  /**
+   * Stores an edited topology directly. If the edit clears an instance's phase, its remaining steps are
+   * abandoned.
+   */
   rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
   /** Starts an instance that a step of a change has stopped or not yet started. */
   admit(name: string): Promise<void>;
@@ -88,7 +91,7 @@ export interface Supervised {
   control(names: readonly string[], action: ControlAction, wholeNode: boolean): Promise<ProcessState[]>;
   /** Resumes the pods of a node, but not its kubelet. In containers, chaos-0 calls the kubelet instead. */
   readonly resumePods?: (name: string) => Promise<void>;
-  /** Begins to end the cluster. Throws WireError if it cannot. */
+  /** Begins to shut the cluster down. Throws WireError if it cannot. */
   shutdown(): void;
 }
 
@@ -96,7 +99,7 @@ export interface Supervised {
 export const supervisorMethods = {
   /** {} -> ClusterStatus */
   status: 'supervisor.status',
-  /** { name } -> boolean. See Supervised.isDown(). */
+  /** { name } -> boolean. See SupervisedCluster.isDown(). */
   isDown: 'supervisor.isDown',
   /**
    * { ready } -> ClusterStatus, built from the components' readiness notices, without memory metrics. Returns
@@ -106,14 +109,14 @@ export const supervisorMethods = {
   progress: 'supervisor.progress',
   /**
    * { name, action, wholeNode } -> { names, states }: the affected components, and their states before. With
-   * `podsOnly`, `resume` affects no component (Supervised.resumePods).
+   * `podsOnly`, `resume` affects no component (SupervisedCluster.resumePods).
    */
   control: 'supervisor.control',
   /** Change -> { names }, when the change is stored (reconfigure-contract.ts). */
   reshape: 'supervisor.reshape',
   /** { name } -> ChangeProgress */
   changeProgress: 'supervisor.changeProgress',
-  /** {} -> {} immediately. The supervisor then ends every component and pod process, and itself. */
+  /** {} -> {} immediately. The supervisor then stops every component and pod process, and itself. */
   shutdown: 'supervisor.shutdown',
 } as const;
 

@@ -10,7 +10,7 @@ import type { ComponentStatus } from './contract.js';
 /**
  * The outside view of a container that does not respond. `gone`: its network does not exist. `ended`: its
  * network exists, but nothing listens. `frozen`: the kernel accepts connections, and the process does not
- * handle them. `refusesTls`: the certificates do not match. `unknown`: no respond came in time.
+ * handle them. `refusesTls`: the certificates do not match. `unknown`: no response came in time.
  */
 export type UnresponsiveCause = 'gone' | 'ended' | 'frozen' | 'refusesTls' | 'unknown';
 

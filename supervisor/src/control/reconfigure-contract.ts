@@ -35,7 +35,7 @@ export interface Machinery {
   apply(cluster: ClusterOptions): Promise<void>;
   /** Reports whether the instance runs and is ready. */
   isReady(name: string): Promise<boolean>;
-  /** Ends an instance, also one that is down already, and keeps it down. A kubelet's pods end too. */
+  /** Stops an instance if it runs, and keeps it down. A kubelet's pods are stopped too. */
   stop(name: string): Promise<void>;
   /** Deletes the data of a stopped instance, so that another one with its name starts empty. */
   erase(name: string, localVolumes?: readonly string[]): Promise<void>;

@@ -3,7 +3,10 @@ import type { World } from '@kubelab/world';
 import { hollowRanges, networkOf, routedRanges, subnetOf } from '../cluster/addresses.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 
-/** Above the metrics of the nodes' routes. The port is added, because two clusters can have equal ranges. */
+/**
+ * Higher than the route metrics of the nodes' routes. The port is added, because two clusters can have equal
+ * ranges.
+ */
 const metricMin = 4_096;
 /** Rules only take effect before that of the main table, which has the priority 32766. */
 const priorities = 32_000;

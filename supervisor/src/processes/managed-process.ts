@@ -14,7 +14,7 @@ const errorFileCheckMs = 30_000;
 export interface ProcessHost {
   readonly world: World;
   readonly log: Logger;
-  /** Records ends and restarts for incident reports. */
+  /** Records exits and restarts for incident reports. */
   readonly tracer?: Tracer;
   /** The path of the Node.js executable. */
   readonly node: string;

@@ -7,7 +7,7 @@ import type { Machinery } from '../control/reconfigure-contract.js';
 import { ManagedProcess, type ProcessHost } from './managed-process.js';
 import type { Prober } from './prober.js';
 
-/** The time that a component has to end before it gets SIGKILL. */
+/** The time that a component has to exit before it gets SIGKILL. */
 export const stopGraceMs = 4_000;
 
 /** The processes of a cluster's components, which follow its topology. */
@@ -46,7 +46,7 @@ export class Processes implements Machinery {
     return this.#byName.get(name);
   }
 
-  /** Starts all processes, except new members: the store must know them first. */
+  /** Starts all processes, except new etcd members, which must first be added to the member list. */
   async startAll(): Promise<void> {
     const { own, dataDirectory } = this.#cluster;
     const start = async (managed: ManagedProcess) => {

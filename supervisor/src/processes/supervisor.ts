@@ -48,7 +48,7 @@ export interface Supervisor extends RunningCluster {
  */
 export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
   const { cluster, context, tls, reconfigured = () => undefined } = options;
-  // A network of the cluster's own has these routes from its start (assets/init.sh).
+  // A cluster in its own network namespace has these routes from its start (assets/init.sh).
   const isOnMachine = options.pidNamespace === undefined;
   if (isOnMachine) await closeRanges(context.world, cluster);
   const reported = () => processes.all.map(reportedStatus);

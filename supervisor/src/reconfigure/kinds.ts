@@ -1,7 +1,7 @@
 import type { ComponentKind } from '@kubelab/topology';
 import { membersMax, nodesMax } from '../cluster/cluster-options.js';
 
-/** A kind whose instances are added and removed one by one. */
+/** A component kind whose instances are added and removed one by one. */
 export interface Scaling {
   readonly kind: ComponentKind;
   /** Its name in `kubelab add` and in messages. */

@@ -18,7 +18,7 @@ export interface Channel {
 export function channelToParent(): Channel | undefined {
   if (process.send === undefined) return undefined;
   return {
-    // The callback receives an error if the outside has exited. onClosed reports that.
+    // The callback receives an error if the parent has exited. onClosed reports that.
     send: (message) => void process.send?.(message, undefined, undefined, () => undefined),
     onMessage: (handler) => void process.on('message', handler as NodeJS.MessageListener),
     onClosed: (handler) => void process.on('disconnect', handler),

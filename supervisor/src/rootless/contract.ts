@@ -4,10 +4,10 @@ import type { Address } from '@kubelab/world';
  * An ordinary user's cluster with the namespace runtime has two sides, and so has that of root on a machine
  * whose network cannot have pods (placement.ts). The whole cluster (supervisor, components, pods) runs inside
  * namespaces of its own. `kubelab up` itself stays outside. It owns the listening sockets of this machine and
- * opens connections to other machines. If either side exits, for whatever reason, the kernel exits everything
+ * opens connections to other machines. If either side exits, for whatever reason, the kernel kills everything
  * inside.
  *
- * Both sides exchange these messages over Node's channel. A listening socket travels with `port`.
+ * Both sides exchange these messages over Node's IPC channel. A listening socket travels with `port`.
  */
 
 export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';

@@ -3,23 +3,22 @@ import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { nodeNames } from '@kubelab/kubelet';
 
 /**
- * Limits of containers need cgroups(7), and an ordinary user has none but those that the
- * system leaves to them:
+ * Limits of containers need cgroups(7), and an ordinary user can only use cgroups that are delegated to them:
  *
  * - A systemd that keeps running for this user after they log out starts the cluster in a scope of its own.
  *   Without lingering, it would end the cluster with the user's last session.
  * - Elsewhere root may have given the group of this process, or the one above it, to the user.
  * - Root takes the topmost group, as the kubelets of its other clusters do.
  *
- * There the cluster gets a group `kubelab-HASH`. Its components are in `components`, because a group of
- * version 2 with processes cannot have limited groups below it. The kubelets' groups are next to it.
+ * There the cluster gets a group `kubelab-HASH`. Its components are in `components`, because in cgroup v2 a
+ * cgroup with processes cannot set limits on its children. The kubelets' groups are next to it.
  */
 
 const mountPoint = '/sys/fs/cgroup';
 const componentsGroup = 'components';
 /** The CPU weight of all components together, relative to the pods of one node. */
 const componentsWeight = 10;
-/** Version 1 has a hierarchy for each controller. */
+/** cgroup v1 has a hierarchy for each controller. */
 const controllersOfV1 = ['cpu', 'cpuacct', 'memory', 'pids'];
 
 /** Returns the folders of a group: one in version 2, one for each controller in version 1. */

@@ -24,8 +24,8 @@ export interface Egress {
 }
 
 /**
- * Lets the components of a cluster with a network of its own use that of the machine: an HTTP proxy at a Unix
- * socket, which only this user can open. Names are resolved here, with the machine's own resolver.
+ * Lets the components of a cluster in its own network namespace use the host's network: an HTTP proxy at a
+ * Unix socket, which only this user can open. Names are resolved here, with the machine's own resolver.
  *
  * - `CONNECT HOST:PORT` opens a TCP connection (RFC 9110, section 9.3.6). With the header `Kubelab-Protocol:
  *   UDP` it carries datagrams instead (datagram-tunnel.adapter.ts).

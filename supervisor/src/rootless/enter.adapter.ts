@@ -24,7 +24,7 @@ export interface InsideOptions {
 
 /**
  * Runs a command as root of new namespaces that belong to this user. The child is a program that
- * waits for the command and ends with its exit code. The command has Node's channel to this
+ * waits for the command and ends with its exit code. The command has an IPC channel to this
  * process. Rejects with UsageError.
  */
 export async function enter(options: InsideOptions): Promise<ChildProcess> {

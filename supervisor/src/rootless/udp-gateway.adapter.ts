@@ -4,7 +4,7 @@ import type { Address, World } from '@kubelab/world';
 
 /**
  * Forwards the datagrams of a socket that is bound outside to `target` inside, and their responses to the
- * clients, with the limits of kube-proxy (services/kube-proxy/README.md). Returns a function that ends the
+ * clients, with the limits of kube-proxy (services/kube-proxy/README.md). Returns a function that closes the
  * socket and its flows.
  */
 export function serveDatagramsOutside(world: World, socket: Socket, target: Address): () => void {

@@ -20,6 +20,7 @@ export const userHost = 'kubectl';
 /** All hosts of a tab: the components, their supervisor, and the user's machine. */
 export class Cluster implements Machine {
   readonly simulation: Simulation;
+  /** The network on which the dashboard reads from the components. */
   readonly viewing = new ViewingNetwork();
   readonly mirror = new StoreMirror();
   readonly expired = new Map<string, string>();

@@ -79,7 +79,7 @@ export class SimulatedPods {
     return { ...kubelet, endMachine: async () => this.endMachine(nodeName) };
   }
 
-  /** Ends the node's containers, as a power cut does. */
+  /** Kills the node's containers, as a power cut does. */
   endMachine(nodeName: string): void {
     this.#machines.get(nodeName)?.powerOff();
     this.pauseMachine(nodeName, false);
@@ -118,7 +118,7 @@ export class SimulatedPods {
     return new NetworkClient({ world, network: this.#network, ip: userIp, nodeIp: undefined, dns });
   }
 
-  /** A pod's port as its kubelet reaches it, past Services and policies. */
+  /** A pod's port as its kubelet reaches it, bypassing Services and NetworkPolicies. */
   serverAt(address: Address): Server | undefined {
     return this.#network.serverAt(address);
   }

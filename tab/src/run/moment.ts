@@ -2,8 +2,9 @@ import { deflateSync, Inflate } from 'fflate';
 import { isCount, isInput, limits, TabError, type TimedInput } from './inputs.js';
 
 /**
- * Everything that a link holds. Its text is `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON
- * `[[microseconds since the previous input, input], ...]`, deflated, in base64url.
+ * A point in a run, with everything needed to replay it. A shareable link encodes one. Its text is
+ * `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON `[[microseconds since the previous input,
+ * input], ...]`, deflated, in base64url.
  */
 export interface Moment {
   readonly version: string;

@@ -5,7 +5,7 @@ import type { Run } from './run.js';
 
 /** Real time between two advances. Each wakeup costs more than the events of an idle cluster. */
 const tickMs = 100;
-/** A slow machine gives up the rest of an advance after this long, so that the dashboard gets its turn. */
+/** A slow machine gives up the rest of an advance after this long, so that the dashboard stays responsive. */
 const workMsMax = 100;
 /**
  * An advance runs at least this many events, so that the dashboard's polling cannot starve the simulation.

@@ -16,7 +16,10 @@ export async function startCopy(site: Site, seed: number): Promise<Copy> {
   return { run, transcript };
 }
 
-/** Replays a run up to a given moment. It continues the previous replay if that leads there. */
+/**
+ * Replays a run up to a given moment. It continues the previous replay if that is a prefix of the requested
+ * run.
+ */
 export class Replica {
   #copy: Promise<Copy> | undefined;
   #goal: Moment | undefined;

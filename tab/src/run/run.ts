@@ -112,7 +112,7 @@ export class Run {
     return this.#inputs.map(markOf);
   }
 
-  /** Whether this run is a beginning of the moment's run. */
+  /** Whether this run is a prefix of the moment's run. */
   leadsTo({ seed, atUs, inputs }: Moment): boolean {
     const { length } = this.#inputs;
     const hasSamePast = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);

@@ -7,10 +7,11 @@ import { keys, Tty } from '../pods/system/tty.js';
 import type { Input } from './inputs.js';
 import { type Replier, replyJson, replyToWrite } from './replies.js';
 
-/** Replies of a stream that are kept for a page that attaches later. Further replies are dropped. */
+/** Replies of a stream that are kept for a dashboard that attaches later. Further replies are dropped. */
 const retainedRepliesMax = 2_000;
 
 interface Stream {
+  /** The request that opened the stream. */
   readonly about: OpenStream;
   readonly replies: Reply[];
   /** Undefined after a replay or a reload, until the dashboard attaches. */

@@ -7,7 +7,7 @@ const connectMs = 2_000;
 const normalClosure = 1000;
 
 /**
- * Returns kubectl's transport, which fails immediately if no apiserver accepts a connection. That of
+ * Returns kubectl's transport, which fails immediately if no apiserver accepts a connection. The transport of
  * connectApiserver() alone would wait for one to come back.
  */
 export function apiTransport(

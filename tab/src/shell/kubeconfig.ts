@@ -27,7 +27,7 @@ users:
   user: {}
 `;
 
-/** The file of `$KUBECONFIG`, or ~/.kube/config. Removing the latter restores its first content. */
+/** The file of `$KUBECONFIG`, or ~/.kube/config. Removing the latter restores its default content. */
 export class Kubeconfig {
   readonly path: string;
   readonly fields: JsonObject;

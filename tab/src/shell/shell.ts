@@ -47,7 +47,7 @@ const docker: Program = () => {
 const withoutColours = (text: string): string => text.replace(/\x1b\[[\d;]*m/g, '');
 
 const sessionPrograms = { kubectl, k: kubectl, kubelab, edit, vi: edit, vim: edit, nano: edit };
-/** The docs have `npx --no kubelab`. */
+/** Lets users paste commands from the docs, which use `npx --no kubelab`. */
 const npx: Program = (task, args) =>
   runProgram(task, args.slice(args.findIndex((word) => !word.startsWith('-'))));
 /** `complete` has nothing to do, because aliases of kubectl complete anyway. */

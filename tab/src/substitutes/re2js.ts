@@ -19,8 +19,8 @@ const plainParts = /^(?:[\w^$.|+*?)-]|\((?!\?)|\\\.|\[[\w+-]+\]){1,100}$/;
 export class RE2JSSyntaxException extends Error {}
 
 /**
- * Loads re2js, a twentieth of the first view, only when a text is matched or a pattern may be invalid. The
- * start of a cluster does neither.
+ * Loads re2js, which would add a twentieth to the initial download, only when a text is matched or a pattern
+ * may be invalid. The start of a cluster does neither.
  */
 export const RE2JS = {
   /** The value of this flag in re2js. */

@@ -16,6 +16,7 @@ type PageMessage = Extract<ToWorker, { id: number }>;
 export type Post = (message: FromWorker) => void;
 
 interface OpenExchange extends Exchange {
+  /** Aborts when the exchange is closed. */
   readonly over: AbortController;
 }
 

@@ -21,6 +21,7 @@ export interface Playing {
   readonly viewer: Viewer;
 }
 
+/** One request or socket of the dashboard. */
 export interface Exchange {
   readonly reply: Replier;
   /** Aborts when either side has closed the exchange. */

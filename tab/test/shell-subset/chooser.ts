@@ -25,7 +25,7 @@ export class Chooser {
     return this.one(...words.split(' '));
   }
 
-  /** Returns the text in one of three cases, and otherwise ''. */
+  /** Returns the text with a probability of one third, and otherwise ''. */
   maybe(text: string): string {
     return this.one(text, '', '');
   }

@@ -9,7 +9,7 @@ export interface DashboardOptions {
   /** The kubeconfig of a cluster that runs elsewhere, for example in containers. Its user signs in. */
   readonly kubeconfig?: string;
   /**
-   * With `kubeconfig`: the HTTPS port of that cluster's web page. If HTTP is published too, it is the next
+   * With `kubeconfig`: the HTTPS port of that cluster's dashboard. If HTTP is published too, it is the next
    * port.
    */
   readonly port?: number;

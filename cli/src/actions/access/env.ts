@@ -4,7 +4,7 @@ import { requireCluster } from '../../cluster/running-cluster.js';
 import { pathOnMachine } from '../../features/access/machine-paths.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Prints shell exports for `eval "$(kubelab env)"`. The values are for the machine, not for a container. */
+/** Prints shell exports for `eval "$(kubelab env)"`. The values are for the host, not for a container. */
 export async function env(
   host: CommandHost,
   dataDirectory: string,

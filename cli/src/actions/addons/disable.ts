@@ -8,7 +8,7 @@ import { belongsTo } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
 
-/** Deletes the objects of an add-on, and the definitions that `enable` has added unless they are in use. */
+/** Deletes the objects of an add-on, and the CRDs that `enable` has added unless they are in use. */
 export async function disable(
   host: CommandHost,
   dataDirectory: string,
@@ -30,7 +30,7 @@ export async function disable(
     const { items: definitions } = await client
       .for(definitionKind)
       .list({ labelSelector: `${addonLabel}=${name}` });
-    // Keeps definitions that are in use, because deleting one also deletes all its objects.
+    // Keeps CRDs that are in use, because deleting one also deletes all its objects.
     const inUse = deleteRoutes ? [] : await objectsDefinedBy(client, definitions);
     if (inUse.length === 0) await remove('the definitions', definitions);
     host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is already disabled.`);

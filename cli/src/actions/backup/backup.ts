@@ -56,7 +56,7 @@ export async function backup(
   );
 }
 
-/** Returns whether the backup is whole. */
+/** Returns whether the backup is complete. */
 async function save(
   source: Source,
   { path, file }: { readonly path: string; readonly file: string },

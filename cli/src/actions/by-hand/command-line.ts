@@ -8,7 +8,7 @@ const helpBytesMax = 1 << 16;
 /** Longer flags push their explanation to the right instead of widening the column. */
 const columnMax = 56;
 
-/** Queries the program itself for the meanings of its flags, so that they are never out of date. */
+/** Queries the program itself for the help text of its flags, so that they are never out of date. */
 export async function flagMeanings(
   host: CommandHost,
   { description }: Instance,

@@ -16,7 +16,7 @@ import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { printHint } from './hint.js';
 
-/** The store refuses changes while a learner is behind, and shortly after a member has connected. */
+/** etcd rejects membership changes while a learner is behind, and shortly after a member has connected. */
 const refusedMsMax = 30_000;
 const retryMs = 200;
 
@@ -74,7 +74,7 @@ function requireMember(cluster: ClusterOptions, name: string): Instance {
   throw new UsageError(`${name} is not an etcd member, such as etcd-raft-1`, 2);
 }
 
-/** Repeats `change` until the store accepts it. */
+/** Repeats `change` until etcd accepts it. */
 async function changeMembers<T>(
   host: CommandHost,
   cluster: ClusterOptions,

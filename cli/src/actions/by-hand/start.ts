@@ -31,7 +31,7 @@ export async function start(host: CommandHost, directory: string, names: readonl
     await startComponent(host, await requireByHand(host, directory), instance);
 }
 
-/** Adds the component to the cluster, and leaves its start to the user. */
+/** Adds the component to the cluster, and prints the command that starts it. */
 export async function printLine(host: CommandHost, directory: string, name: string): Promise<void> {
   const before = await requireByHand(host, directory);
   const instance = requireInstance(before, name);

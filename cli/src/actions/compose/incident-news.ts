@@ -20,7 +20,7 @@ export class IncidentNews {
   readonly #reported = new Set<string>();
 
   linesOf({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
-    // The impact changes until clients are served again, and with each Service while something is down.
+    // The impact text keeps changing, so it is printed only when the state or the number of outages changes.
     const phase = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
     const isNewPhase = !this.#reported.has(phase);
     this.#reported.add(phase);
@@ -41,7 +41,7 @@ export class IncidentNews {
 /** A line in which only durations or counts have changed does not count as new. */
 const keyOf = (line: string) => line.replace(/ [\d.,]+ (?:(?:ms|s|min)\b)?/g, ' ');
 
-/** Prints the incidents that have steps after `sinceMs`, until the signal. */
+/** Prints the incidents that have steps after `sinceMs`, until `signal` aborts. */
 export async function tellIncidents(
   host: CommandHost,
   dataDirectory: string,

@@ -77,7 +77,8 @@ export async function superviseContainers(
     startReconfigurer: async (containers) => {
       if (!reshapes) return undefined;
       const machinery = containerMachinery({ context, tls, reissue, containers, net, identities });
-      // Hands out the keys again: the previous supervisor container may have lacked a new instance's volume.
+      // Distributes the keys again: the previous supervisor container may have lacked a new instance's
+      // volume.
       if (await isReconfigured(world, dataDirectory)) await machinery.apply(cluster);
       reconfigurer = startReconfigurer({ context, tls, cluster, machinery });
       return reconfigurer;

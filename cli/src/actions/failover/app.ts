@@ -48,7 +48,7 @@ export async function planSource(
   return { path, text, isDerived: true };
 }
 
-/** Carries out `--plan`. `command` runs the saved file. */
+/** Prints or saves the plan for `--plan`. `command` runs the saved file. */
 export async function writePlan(host: CommandHost, flags: AppFlags, command: string): Promise<number> {
   const { disk } = host.world;
   const renderer = createRenderer(host, flags.kubernetesVersion);

@@ -1,4 +1,4 @@
-/** What `kubelab test --scenario` and `kubelab scenario run` share. */
+/** The flags that `kubelab test --scenario` and `kubelab scenario run` share. */
 
 import { dirname, join } from 'node:path';
 import { humanDuration } from '@kubelab/chaos';
@@ -48,7 +48,10 @@ export async function readSource(
   return { path, text: await readUserFile(host.world.disk, path) };
 }
 
-/** Applies `--only`, and creates the folder of `--report` before the test takes its time. */
+/**
+ * Applies `--only`, and creates the folder of `--report` early, so that a bad path fails before the test
+ * runs.
+ */
 export async function applyFlags(
   host: CommandHost,
   test: FailoverTest,

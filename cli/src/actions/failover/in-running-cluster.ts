@@ -18,7 +18,9 @@ import {
   readSource,
 } from './command.js';
 
-/** Runs `kubelab scenario run`, and returns its exit code. chaos-0 runs labs and plain scenarios alone. */
+/**
+ * Runs `kubelab scenario run`, and returns its exit code. Labs and plain scenarios are delegated to chaos-0.
+ */
 export async function runScenarioOrTest(
   host: CommandHost,
   dataDirectory: string,

@@ -36,6 +36,7 @@ export async function down(
   options: { wipe: boolean },
 ): Promise<void> {
   const { world, terminal } = host;
+  /** The error that tells the user to stop the cluster with Docker Compose. */
   const onlyDocker = new UsageError(options.wipe ? onlyDockerWipes : onlyDockerEnds);
   if (dataDirectory === stateDirectory) throw onlyDocker;
   const composeRuns = (await runningInCompose(world, dataDirectory)) !== undefined;

@@ -9,6 +9,7 @@ export interface Welcome {
   readonly tookMs: number;
   /** The command that points the user's kubectl at the cluster. */
   readonly access: string;
+  /** The commands that are suggested under "Try:". */
   readonly attempts: readonly Attempt[];
   /** Says how to stop the cluster. */
   readonly ending: string;

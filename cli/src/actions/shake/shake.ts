@@ -35,6 +35,7 @@ export interface ShakeFlags extends ClusterFlags {
   readonly shrink: boolean;
   readonly ignore?: readonly string[];
   readonly quietTime?: number;
+  /** How long the operator must be idle before an unexpected state is reported. */
   readonly patience?: number;
   readonly timeout?: number;
   readonly serviceAccount?: string;

@@ -15,13 +15,13 @@ import { type BuiltSite, withTab } from './tab.adapter.js';
 interface Trial {
   readonly title: string;
   readonly runsInTab: boolean;
-  /** Only files with `right` or `wrong` must pass. Others may be written for people, with an editor. */
+  /** Only files with `right` or `wrong` must pass. Other solutions may need an interactive editor. */
   readonly mustPass: boolean;
   /** Returns the problem, if there is one. */
   play(type: TypeLine): Promise<string | undefined>;
 }
 
-/** Plays a teacher's labs and repairs as a visitor would, each in a new cluster. */
+/** Runs a teacher's labs and exercise solutions as a student would, each in a new cluster. */
 export async function playCustom(
   { world: { disk }, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   { exercises, labs }: CustomFolders,

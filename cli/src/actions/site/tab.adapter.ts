@@ -9,7 +9,7 @@ export interface BuiltSite {
   readonly assets: ReadonlyMap<string, string | Uint8Array>;
 }
 
-/** A command is given up after this much of the cluster's time. */
+/** A command times out after this much simulated time. */
 const commandMinutesMax = 10;
 /** Only the end of a longer output is kept. */
 const outputLengthMax = 8_000;

@@ -13,7 +13,7 @@ const workerFolder = 'tab/dist/worker';
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 /** Names the files that the next run may remove from `assets`. */
 const assetList = 'kubelab-files.txt';
-/** The page runs its cluster in the tab if it finds this element. */
+/** The dashboard runs its cluster in the tab if it finds this element. */
 const marker = '<meta name="kubelab-tab"';
 const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
 

@@ -82,7 +82,10 @@ export async function followMessages(
   await Promise.all(targets.map(({ client }) => client.close()));
 }
 
-/** Returns a function to call periodically. It reports a loss one call late, after the peers' batches. */
+/**
+ * Returns a function to call periodically. It reports a lost connection one call later, so that records from
+ * the component's peers arrive first.
+ */
 function connectionChanges(
   targets: readonly QueryTarget[],
   on: Record<'lost' | 'back', (name: string) => void>,

@@ -145,7 +145,7 @@ async function printConnection(
   return report.open ? 0 : 1;
 }
 
-/** Reads KIND/NAME. Returns undefined for the other names of a pod. */
+/** Reads KIND/NAME. Returns undefined for a pod given as NAME or NAMESPACE/NAME. */
 async function targetOf(
   evidence: Evidence,
   { object, namespace }: { readonly object: string; readonly namespace: string },

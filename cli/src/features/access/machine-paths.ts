@@ -10,7 +10,7 @@ interface Place {
 }
 
 /**
- * Returns the machine's path of one of the cluster's files. In a container, the path may stay relative to the
+ * Returns the host's path of one of the cluster's files. In a container, the path may stay relative to the
  * checkout, unless the wrapper ./kubelab has set KUBELAB_HOST_DIRECTORY.
  */
 export function placeOnMachine(host: Pick<CommandHost, 'env'>, cluster: ClusterOptions, file: string): Place {
@@ -24,7 +24,7 @@ export function placeOnMachine(host: Pick<CommandHost, 'env'>, cluster: ClusterO
   return checkout === undefined ? { below: 'checkout', path } : { path: posix.join(slashed(checkout), path) };
 }
 
-/** Returns placeOnMachine() as a shell word. Without the wrapper, the shell must be in the checkout. */
+/** Returns the file's host path as a shell word. Without the wrapper, the shell must be in the checkout. */
 export function pathOnMachine(host: Pick<CommandHost, 'env'>, cluster: ClusterOptions, file: string): string {
   const { below, path } = placeOnMachine(host, cluster, file);
   return `${below === undefined ? '' : { home: '"$HOME"/', checkout: '"$PWD"/' }[below]}${shellQuote(path)}`;

@@ -31,7 +31,7 @@ export async function withApi(
   });
 }
 
-/** Runs `work` with the lock of commands. Waiting for pods belongs outside, because it can take minutes. */
+/** Runs `work` with the command lock held. Do not wait for pods in it, because that can take minutes. */
 export async function changing(
   host: CommandHost,
   dataDirectory: string,

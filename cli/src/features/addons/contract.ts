@@ -6,7 +6,7 @@ export const addonLabel = 'kubelab.dev/addon';
 export const addonNamespace = 'kube-system';
 
 export interface EnableOptions {
-  /** The path of a file with the Gateway API's definitions, or `-` for standard input. */
+  /** The path of a file with the Gateway API CRDs, or `-` for standard input. */
   readonly definitions?: string;
   readonly wait: boolean;
   /** In milliseconds. */

@@ -6,7 +6,7 @@ import { parseUserFile } from '@kubelab/world';
 import { isDefinition } from 'kubelab/for-commands';
 
 /*
- * The definitions of the Gateway API belong to another project, so kubelab ships only their checksums. The
+ * The Gateway API CRDs belong to another project, so kubelab ships only their checksums. The
  * release is the one that the pinned Traefik is built with.
  */
 const group = 'gateway.networking.k8s.io';
@@ -16,7 +16,7 @@ const bundleUrl = `https://github.com/kubernetes-sigs/gateway-api/releases/downl
 const remedy = `Download ${bundleUrl} and pass it with --definitions FILE`;
 const fileBytesMax = 2 ** 20;
 
-/** The SHA-256 of each definition that Traefik watches, by its name. */
+/** The SHA-256 of each CRD that Traefik watches, by its name. */
 const checksums: Readonly<Record<string, string>> = {
   [`gatewayclasses.${group}`]: '234ad4b2757ee1b3596a4187bb98df071c5bbdd9e1806f692f2dbf8387e6bef4',
   [`gateways.${group}`]: '7416e8300eb4d8c0a71a23445609075bbacbe8bc80104584b019cfe1ebe77c31',
@@ -55,7 +55,7 @@ async function bodyOf(http: Http, url: URL): Promise<Uint8Array> {
   }
 }
 
-/** Returns the named definitions among the objects of a user's file. Throws UsageError if one is absent. */
+/** Returns the named CRDs among the objects of a user's file. Throws UsageError if one is absent. */
 export function definitionsIn(objects: readonly KubeObject[], names: readonly string[]): KubeObject[] {
   return names.map((name) => {
     const found = objects.find((object) => isDefinition(object) && object.metadata.name === name);

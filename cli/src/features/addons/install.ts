@@ -11,12 +11,12 @@ import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 import { definitionNames, definitionsIn, downloadDefinition } from './gateway-api.js';
 import { stateOf } from './state.js';
 
-/** Time for controllers to establish a definition, or to assign a Service's address. */
+/** Time for controllers to establish a CRD, or to assign a Service's address. */
 export const controllerMs = 15_000;
 /** A reason for waiting is printed only if it lasts this long. */
 const reportAfterMs = 2_000;
 
-/** Existing definitions are never replaced: another controller may need that version. */
+/** Existing CRDs are never replaced: another controller may need that version. */
 export async function missingDefinitions(host: CommandHost, client: Client, file: string | undefined) {
   const { items } = await client.for(definitionKind).list();
   const names = definitionNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));

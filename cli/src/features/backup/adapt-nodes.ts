@@ -7,7 +7,7 @@ import { archivePathOf, nodeRequirements } from './claims.js';
 import { editObjects, type Keys } from './stored-objects.js';
 import type { Target } from './target.js';
 
-/** Returns the number of one of kubelab's nodes. Hollow nodes and those that joined have none. */
+/** Returns the number of one of kubelab's nodes. Hollow nodes and nodes joined with kubeadm have none. */
 function numberOf(name: string): number | undefined {
   const instance = instanceNamed(name);
   return instance?.description.kind === 'kubelet' ? instance.index : undefined;

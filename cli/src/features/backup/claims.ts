@@ -5,7 +5,7 @@ import { isVolumePath } from '@kubelab/kubelet/backup';
 export const volumesPrefix = '/registry/core/persistentvolumes/';
 const hostnameLabel = 'kubernetes.io/hostname';
 
-/** Returns the place of a volume's data in a backup, or undefined if kubelab does not keep that data. */
+/** Returns the path of a volume's data in a backup, or undefined if kubelab does not keep that data. */
 export function archivePathOf(volume: PersistentVolume): string | undefined {
   const { name, annotations } = volume.metadata;
   const { csi } = volume.spec ?? {};
@@ -19,7 +19,7 @@ export function archivePathOf(volume: PersistentVolume): string | undefined {
 
 const ifValid = (path: string) => (isVolumePath(path) ? path : undefined);
 
-/** Returns the requirements of a volume that name nodes. */
+/** Returns a volume's node affinity requirements on the hostname label. */
 export function nodeRequirements({ spec }: PersistentVolume): { values?: string[] | undefined }[] {
   return (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [])
     .flatMap(({ matchExpressions = [] }) => matchExpressions)

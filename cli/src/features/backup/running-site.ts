@@ -34,7 +34,9 @@ interface BackupFacts {
   readonly minors: Minors;
 }
 
-/** A cluster whose supervisor runs. Members in containers change their folders themselves. */
+/**
+ * Restores into a cluster whose supervisor is running. Members in containers change their folders themselves.
+ */
 export class RunningSite implements Site {
   readonly #host: CommandHost;
   readonly #known: KnownCluster;

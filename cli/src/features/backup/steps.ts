@@ -59,7 +59,7 @@ export function nextRevision(highestKnown: number, nowMs: number): number {
 export interface Caller {
   progress(line: string): void;
   readonly interrupted: AbortSignal;
-  /** See CommandLock. */
+  /** Aborts if this command loses the command lock. */
   readonly lost?: AbortSignal | undefined;
 }
 

@@ -7,7 +7,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import type { Site } from './steps.js';
 import { localVolumes, volumesInside } from './volumes-inside.adapter.js';
 
-/** A member whose supervisor was killed ends within this time. */
+/** A member whose supervisor was killed exits within this time. */
 const memberEndsMs = 10_000;
 
 /** Returns a member of a cluster of processes, whose folder this process can change itself. */
@@ -30,7 +30,7 @@ export function localMember(
   };
 }
 
-/** A cluster of processes that does not run. The caller holds the lock of its folder. */
+/** Restores into a stopped cluster of processes. The caller holds the lock of its folder. */
 export function stoppedSite(host: CommandHost, cluster: ClusterOptions): Site {
   const { world } = host;
   const { dataDirectory } = cluster;

@@ -15,6 +15,7 @@ export interface Target {
   /** Each has one CIDR for each IP family, with commas between them. */
   readonly network: Pick<Network, 'serviceCidr' | 'loadBalancerCidr' | 'podCidr'>;
   readonly nodes: readonly string[];
+  /** Per-instance settings, such as a node's labels and taints. */
   readonly own: ClusterOptions['own'];
   readonly caPem: string;
   readonly volumeDirectory: Deployment['settings']['volumeDirectory'];

@@ -30,7 +30,7 @@ export class VolumeSaver {
   readonly saved = new Set<string>();
   /** Data that the backup lacks. */
   readonly gaps = new Lines();
-  /** Things that are left out, and have no data. */
+  /** Notes about omissions that lose no data. */
   readonly notes = new Lines();
   readonly #source: VolumeSource;
 

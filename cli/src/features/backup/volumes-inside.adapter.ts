@@ -47,7 +47,7 @@ export function volumesInside(host: CommandHost, dataDirectory: string): Omit<Vo
   };
 }
 
-/** Runs one step in the child process that volumesInside() starts. */
+/** Runs one step in the child process in the user namespace. */
 export async function stepInside(dataDirectory: string, step: string, volume: string): Promise<void> {
   if (process.send === undefined) throw new UsageError("'kubelab restore' starts this command", 2);
   const send = (message: object) =>

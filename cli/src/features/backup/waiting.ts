@@ -3,7 +3,7 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Returns the names under which a backup waits in a folder for the first start of its cluster. */
+/** Returns the possible paths of a backup that is to be restored at the cluster's first start. */
 export function waitingPaths(dataDirectory: string) {
   return {
     whole: `${dataDirectory}/to-restore`,
@@ -11,7 +11,7 @@ export function waitingPaths(dataDirectory: string) {
   };
 }
 
-/** For `kubelab up`, which holds the folder's lock and has not started any component. */
+/** Called by `kubelab up`, which holds the folder's lock and has not started any component. */
 export async function restoreIfWaiting(
   host: CommandHost,
   cluster: ClusterOptions,

@@ -5,7 +5,7 @@ import { identityOf } from '@kubelab/world';
 /** The texts of the files in the folder `pki`, by their names. */
 export type PkiFiles = ReadonlyMap<string, string>;
 
-/** Returns the first reason why others would refuse a certificate, or why its owner could not start. */
+/** Returns the first reason why peers would reject a certificate, or why its owner could not start. */
 export function certificateDefect(
   files: PkiFiles,
   wanted: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },

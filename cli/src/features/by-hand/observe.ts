@@ -71,7 +71,9 @@ export async function observe(host: CommandHost, cluster: ClusterOptions): Promi
   return { components, objects: hasApi ? await objectsOf(host, cluster) : undefined };
 }
 
-/** Throws UsageError with the remedy unless the kind runs, and the store has a quorum. */
+/**
+ * Throws UsageError with the remedy unless a component of that kind is running, and the store has a quorum.
+ */
 export async function requireKind(
   host: CommandHost,
   directory: string,
@@ -128,7 +130,7 @@ export async function queryInstance(
   }
 }
 
-/** Connects to the apiservers for the time of `work`. */
+/** Connects to the apiservers while `work` runs. */
 export async function withApi<T>(
   host: CommandHost,
   cluster: ClusterOptions,

@@ -4,7 +4,7 @@ import { controlPlaneKinds } from './plan.js';
 /** A section of docs/start/by-hand.md, which has the same number and title. */
 export interface Step {
   readonly title: string;
-  /** Returns the command that is due, or undefined if the step is done. */
+  /** Returns the next command to run, or undefined if the step is done. */
   readonly due: (facts: Facts) => string | undefined;
   /** The consequence of skipping it. Absent: later steps do not need it. */
   readonly without?: string;

@@ -3,7 +3,7 @@ import { instanceNamed, stopStageOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import { type ComponentProcess, componentProcesses } from './processes.adapter.js';
 
-/** The time that a component has to end before it gets SIGKILL. */
+/** The time that a component has to exit before it gets SIGKILL. */
 export const stopGraceMs = 4_000;
 /** A process that is still there this long after SIGKILL hangs in the kernel. */
 const killedMsMax = 10_000;

@@ -17,6 +17,7 @@ export interface CheckReport {
   readonly seconds: number;
   readonly operations: {
     readonly answered: number;
+    /** Operations whose outcome is unknown. */
     readonly unknownFate: number;
     readonly refused: number;
     readonly perSecond: number;
@@ -37,7 +38,9 @@ export interface CheckReport {
   readonly longestUnavailability: { readonly ms: number; readonly atMs: number; readonly during: string };
   readonly undecided: readonly string[];
   readonly violation: Pick<Finding, 'property' | 'message' | 'story'> | undefined;
+  /** The path of the counterexample diagram. */
   readonly picture: string | undefined;
+  /** Commands that heal the faults that could not be healed automatically. */
   readonly notMended: readonly string[];
 }
 

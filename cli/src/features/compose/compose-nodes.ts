@@ -20,7 +20,7 @@ const proxyVariables = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'];
 export const runtimeExpression = `\${KUBELAB_RUNTIME:-}`;
 
 /**
- * The `security_opt` of a service that mounts files of the machine, which SELinux would deny it. The mount
+ * The `security_opt` of a service that mounts host files, which SELinux would deny it. The mount
  * option `z` would change the labels of the user's files permanently.
  */
 export const withMachineFiles = [`no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}`, 'label=disable'];

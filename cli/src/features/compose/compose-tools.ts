@@ -26,7 +26,7 @@ import {
 } from './compose-nodes.js';
 import type { Service } from './yaml-text.js';
 
-/** The folder of the machine in which the kubeconfig appears. */
+/** The host folder in which the kubeconfig appears. */
 export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
 
 /** Root needs these to read and write files of the machine's user, and to give new ones to that user. */

@@ -2,8 +2,8 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { decodeDocument, encodeDocument, type World } from '@kubelab/world';
 
 /**
- * The services whose containers Docker has yet to start or remove. The note is a file next to the machine's
- * copy of cluster.json. It exists from before a change is stored until Docker has done its part.
+ * The services whose containers Docker has yet to start or remove. They are stored in a file next to the
+ * host's copy of cluster.json. It exists from before a change is stored until Docker has done its part.
  */
 export interface DockerNote {
   readonly start: readonly string[];

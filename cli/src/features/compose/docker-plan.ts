@@ -3,7 +3,9 @@ import type { Instances } from '@kubelab/supervisor/containers';
 import { instanceNamed, machineOf, namesOnNode } from '@kubelab/topology';
 import type { DockerNote } from './docker-note.js';
 
-/** Adds to a note what Docker has to do, so that the services `before` become the services `now`. */
+/**
+ * Adds to the pending work what Docker has to do, so that the services `before` become the services `now`.
+ */
 export function withDifference(
   note: DockerNote,
   { before, now }: { readonly before: readonly string[]; readonly now: readonly string[] },
@@ -35,8 +37,8 @@ export function isLeaving({ own = {} }: Instances, service: string): boolean {
 }
 
 /**
- * Returns the wrapper's steps for a note: arguments for `docker`. `project` is the prefix of the volumes'
- * names. If it is unknown, volumes are kept, and are emptied when an instance gets the same name.
+ * Returns the wrapper's steps for the pending work: arguments for `docker`. `project` is the prefix of the
+ * volumes' names. If it is unknown, volumes are kept, and are emptied when an instance gets the same name.
  */
 export function dockerCommands({ start, remove }: DockerNote, project: string | undefined): string[] {
   const withData = remove.filter((name) => instanceNamed(name)?.description.container.keepsData);

@@ -17,7 +17,7 @@ const ownIp = 'OWN_IP';
 /** run.sh also replaces this path with the content of the file. */
 const versionPath = `/pki/${versionFile}`;
 
-/** The authority's key stays with the user, so no component signs certificates. */
+/** The CA key stays with the user, so no component signs certificates. */
 const withheld = { file: 'ca.key', flags: /^cluster-signing-/ };
 
 const settings = {

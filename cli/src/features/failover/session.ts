@@ -14,6 +14,7 @@ export interface Session {
   readonly dataDirectory: string;
   readonly test: FailoverTest;
   readonly api: Client;
+  /** The connection to chaos-0. */
   readonly engine: WireClient;
   /** Whether the archives and the local images were loaded while the cluster started. */
   readonly hasLocalImages?: boolean;

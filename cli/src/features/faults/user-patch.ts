@@ -6,7 +6,7 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import type { EngineOptions } from './engine.js';
 
-/** Sends the writes that chaos-0 leaves to the user. */
+/** Returns a function that sends the patches that chaos-0 requests, with the user's credentials. */
 export function patchThrough(api: ApiTransport): ExerciseCaller['patch'] {
   return async ({ path, query, contentType, body }) => {
     const headers = { 'content-type': contentType };

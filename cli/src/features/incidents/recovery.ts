@@ -15,7 +15,9 @@ const noticeMaxMs = 5_000;
 
 /** The lines of a kill's report. Each is absent until its event has happened. */
 export interface Recovery {
+  /** Says which instance took over the killed component's role. */
   readonly succession?: string | undefined;
+  /** Says when the killed component was ready again. */
   readonly back?: string | undefined;
   /** Names the incident, or says why there is none. */
   readonly source: string;

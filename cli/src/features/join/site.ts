@@ -14,7 +14,7 @@ export interface JoinSite {
   readonly joinedRange: string;
   readonly serviceCidr: string;
   readonly dnsService: string;
-  /** The machine that has the pods of all of kubelab's nodes, if there is one. */
+  /** The address of the machine that runs the pods of all of kubelab's nodes, if there is one. */
   readonly gateway?: string | undefined;
   /** In docker compose, the lower half of `podRange`. */
   readonly machinesRange?: string;
@@ -48,7 +48,10 @@ export function containerSite(endpoint: string): JoinSite {
   };
 }
 
-/** Returns the commands with which a new node reaches the pods of `nodes`, and its pods other networks. */
+/**
+ * Returns the commands that let a new node reach the pods of `nodes`, and let its own pods reach other
+ * networks.
+ */
 export function networkCommands(
   { podRange, serviceCidr, loadBalancerCidr, gateway, machinesRange }: JoinSite,
   nodes: readonly Node[],

@@ -75,7 +75,7 @@ export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: str
       });
     await host.world.disk.remove(mergedFile(dataDirectory));
   } catch (error) {
-    // The cluster must end even if the user's file cannot be changed. The next 'down' tries again.
+    // The cluster must stop even if the user's file cannot be changed. The next 'down' tries again.
     if (!(error instanceof UsageError)) throw error;
     host.terminal.progress(
       `the context ${added.name} could not be removed from your kubeconfig: ${error.message}`,

@@ -26,7 +26,7 @@ interface Quorum {
 
 export interface Health {
   readonly health: 'ready' | 'degraded' | 'noMajority' | 'notServing';
-  /** Follows the API's address. */
+  /** Printed after the API's address, for example `is ready`. */
   readonly text: string;
 }
 

@@ -3,7 +3,7 @@ import type { ProcessReference, World } from '@kubelab/world';
 
 const pollMs = 500;
 
-/** Conditions that end a cluster, in addition to commands. */
+/** Conditions that stop a cluster, in addition to commands. */
 export interface Lifetime {
   /**
    * The pid of a process. When that process exits, even if it is killed, the

@@ -10,7 +10,7 @@ import { UsageError } from '@kubelab/terminal';
 import { DiskError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Load extends it. */
+/** How long the supervisor may take to exit. The timeout is extended on an overloaded machine. */
 const endDeadlineMs = 20_000;
 const pollMs = 50;
 

@@ -71,7 +71,10 @@ function isComponent(name: string): boolean {
 
 const timeOfDay = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
 
-/** A time of day may be in the future: within 12 hours if `--since` needs that, or without it within one. */
+/**
+ * A time of day may be up to 12 hours ahead if it would otherwise precede `--since`, and up to one hour ahead
+ * without `--since`.
+ */
 function endOf(text: string, sinceMs: number | undefined, nowMs: number): number {
   const timeMs = timeOf('--until', text, nowMs);
   if (!timeOfDay.test(text)) return timeMs;

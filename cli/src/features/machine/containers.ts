@@ -11,7 +11,7 @@ import { keepOutcomes, readOutcomes } from './self-test-cache.js';
 export interface Wishes {
   /** The options of the cluster's last start, if it has containers. */
   readonly before: ClusterOptions | undefined;
-  /** Undefined: any. */
+  /** The OCI runtime that the user requested, if any. */
   readonly ociRuntime: OciRuntimeName | undefined;
   readonly ipv6: boolean;
 }

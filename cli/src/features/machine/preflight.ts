@@ -53,7 +53,7 @@ async function requireAuditPolicy({ disk }: World, path: string): Promise<void> 
   await (await import('@kubelab/apiserver/audit-policy')).readAuditPolicy(disk, path);
 }
 
-/** Checks the options that need something of the runtime. Throws a one-line error. */
+/** Checks the options that depend on the runtime. Throws a one-line error. */
 export async function requireFittingRuntime(world: World, cluster: ClusterOptions): Promise<void> {
   if (cluster.ipFamilies === 'ipv4,ipv6') await requireIpv6(world, cluster);
   if (cluster.proxyMode === 'nftables') await requireKernelServices(world, cluster);

@@ -26,7 +26,7 @@ export interface MachineChecks {
 export interface Found extends Attempt {
   /** The preferred runtimes that failed. */
   readonly failures: readonly Failure[];
-  /** Unmet requirements that prevent a new cluster of root from using this machine's own network. */
+  /** Unmet requirements that prevent a new cluster started by root from using this machine's own network. */
   readonly missingForMachine: readonly string[];
 }
 

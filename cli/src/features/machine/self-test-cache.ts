@@ -9,10 +9,10 @@ import { isRecord } from '@kubelab/world/helpers';
 
 const format = 1;
 
-/** The failure of each attempt, such as `machine crun`. '' stands for a success. */
+/** Maps a placement and runtime, such as `machine crun`, to its error message, or to '' after a success. */
 export type Outcomes = Map<string, string>;
 
-/** Returns the outcomes that were kept for this fingerprint. Without them, the proofs run again. */
+/** Returns the outcomes that were cached for this fingerprint. Without them, the self-tests run again. */
 export async function readOutcomes(disk: Disk, path: string, fingerprint: string): Promise<Outcomes> {
   if (!(await disk.exists(path))) return new Map();
   try {

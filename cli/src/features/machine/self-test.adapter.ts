@@ -15,7 +15,10 @@ import type { CommandHost } from '../../host/command-host.js';
 import { uninterrupted } from '../../host/signals.adapter.js';
 import type { Attempt } from './search.js';
 
-/** A self-test (the trial start of a container) takes less than a second. Load extends the limit. */
+/**
+ * A self-test (the trial start of a container) takes less than a second. The timeout is extended on an
+ * overloaded machine.
+ */
 const timeoutMs = 45_000;
 const reasonCharactersMax = 400;
 /** How long to wait for the lock. Another command may try all runtimes in two placements. */

@@ -6,7 +6,10 @@ import { isPortInUse } from './port.adapter.js';
 
 const address = addressesInSubnet(0).node(1);
 
-/** The refusal on Windows: the supervisor needs POSIX signals, process groups, and Unix sockets as locks. */
+/**
+ * Windows is unsupported, because the supervisor needs POSIX signals, process groups, and Unix sockets as
+ * locks.
+ */
 export const onWindows =
   "'kubelab up' does not work on Windows. Run kubelab in WSL 2 (wsl --install), or 'docker compose up --build' in its checkout. For tests, startCluster() without nodes works here";
 

@@ -127,8 +127,8 @@ export class DockerSteps {
   }
 
   /**
-   * Requests a change, and returns the instances that it concerns. The note for Docker is written first,
-   * because this command can be killed at any moment.
+   * Requests a change, and returns the instances that it concerns. The file of pending Docker work is written
+   * first, because this command can be killed at any moment.
    */
   async noting(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
     const earlier = await readNote(this.#host.world, this.#places.machineCopy);
@@ -200,7 +200,7 @@ export class DockerSteps {
     return false;
   }
 
-  /** Brings the files of the machine up to date, and returns the work left for Docker. */
+  /** Brings the host's files up to date, and returns the work left for Docker. */
   async #update(toStart: (cluster: ClusterOptions) => readonly string[]): Promise<DockerNote> {
     const { world } = this.#host;
     const { machineCopy } = this.#places;

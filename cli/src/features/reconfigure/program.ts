@@ -6,7 +6,7 @@ import type { Program } from '@kubelab/topology';
 import type { CommandHost } from '../../host/command-host.js';
 import { inspectFile } from './program-file.adapter.js';
 
-/** Kubernetes' servers, and the kind in whose place each can run. */
+/** Kubernetes' servers, and the kind of component that each can replace. */
 const kubernetesPrograms = [
   ['kube-scheduler', 'scheduler'],
   ['kube-controller-manager', 'controller-manager'],

@@ -14,6 +14,7 @@ import { withConfig } from './with-config.js';
 export interface TopologyFlags {
   readonly nodes?: number;
   readonly without?: readonly string[];
+  /** The content of the `--config` file. */
   readonly described?: ClusterConfig | undefined;
 }
 

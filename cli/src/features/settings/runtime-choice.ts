@@ -70,5 +70,5 @@ export function chooseRuntime(requested: Choice, before: Choice | undefined): Ch
     : { runtime: chosen, containerRuntimeEndpoint: endpoint };
 }
 
-/** A cluster that was made with a CRI endpoint may get another address for it. No other may get one. */
+/** A cluster that was made with a CRI endpoint may change that endpoint. Other clusters cannot add one. */
 const hasEndpoint = (before: Choice | undefined) => before?.containerRuntimeEndpoint !== undefined;

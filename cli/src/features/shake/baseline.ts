@@ -65,7 +65,7 @@ export class Baseline {
     return desired(step - 1) === desired(until);
   }
 
-  /** The state of the first run. */
+  /** The state of the first run at the end of a stage. */
   state(step: number): State | undefined {
     return this.checkpoints(step)[0]?.now;
   }

@@ -1,7 +1,7 @@
 /*
  * `kubelab shake` (docs/tasks/operator-bugs.md) compares runs of an operator under one fault each with runs
- * without faults. Reading order: search.ts chooses the runs, run.ts makes one, plans.ts derives the faults,
- * and state.ts and compare.ts judge the result.
+ * without faults. Reading order: search.ts chooses the runs, run.ts performs one, plans.ts derives the
+ * faults, and state.ts and compare.ts judge the result.
  */
 import type { KubeObject } from '@kubelab/api';
 import type { Step } from '@kubelab/chaos-engine/scenario';
@@ -102,6 +102,7 @@ export interface Run {
   readonly entries: readonly Entry[];
   readonly lastStep: number;
   readonly differences: readonly Difference[];
+  /** Whether the plan's fault was triggered. */
   readonly hasFired: boolean;
   /** For each stage, the longest idle period after which something still happened. */
   readonly pausesMs: ReadonlyMap<number, number>;
@@ -134,6 +135,7 @@ export interface Finding {
   readonly plans: readonly string[];
   readonly steps: readonly number[];
   readonly differences: readonly Difference[];
+  /** The timeline of the run, as lines of text. */
   readonly story: readonly string[];
   readonly output: readonly string[];
   /** For a POSIX shell. */

@@ -3,7 +3,7 @@ import { type Entry, type Plan, planKinds, type Trigger } from './contract.js';
 import type { Names } from './names.js';
 import { planText } from './plan-text.js';
 
-/** Derives the plans from the runs without faults. Kinds and steps take turns in the result. */
+/** Derives the plans from the runs without faults. The result interleaves fault kinds and steps. */
 export function derivePlans(baseline: Baseline): Plan[] {
   const all = baseline.runs.flatMap(({ entries }) =>
     baseline.stages.flatMap(({ step }) => plansOfStage(baseline, entries, step)),

@@ -229,7 +229,8 @@ class ScenarioRun {
 
   /**
    * Repeats a request of the scenario that a webhook fails, as a user would: the operator that serves it may
-   * be down, or deny it because its cache is behind. The failure counts once the operator runs and rests.
+   * be down, or deny it because its cache is behind. The failure counts once the operator is running and
+   * idle.
    */
   async #pastWebhooks<T>(request: () => Promise<T>): Promise<T> {
     const startMs = this.#nowMs();

@@ -15,10 +15,13 @@ import type { Site } from './run.js';
 
 export const portPlaceholder = '{webhook-port}';
 const host = '127.0.0.1';
-/** The defaults of controller-runtime. The folder is below that for temporary files. */
+/** The defaults of controller-runtime. The folder is relative to the temporary directory. */
 export const defaultPort = 9443;
 const certificateFolder = 'k8s-webhook-server/serving-certs';
-/** Linux gives these to no outgoing connection, which could take the port while the operator is down. */
+/**
+ * These are above Linux's ephemeral range, so no outgoing connection takes the port while the operator is
+ * down.
+ */
 const webhookPorts = { first: 61_000, count: 4_000 };
 
 interface Objects {

@@ -52,7 +52,7 @@ export async function targetOf(client: Client, object: KubeObject, fallback: str
 }
 
 /**
- * Applies an object server-side. Retries while the apiserver or the store's leader is unavailable, which is
+ * Applies an object server-side. Retries while the apiserver or the etcd leader is unavailable, which is
  * safe because applying is idempotent.
  */
 export async function applyOne(
@@ -128,7 +128,7 @@ async function isServed(
     return subsets.some(({ addresses = [] }) => addresses.length > 0);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return false; // The apiserver or the store's leader is changing. The caller retries.
+    return false; // The apiserver or the etcd leader is changing. The caller retries.
   }
 }
 

@@ -19,7 +19,9 @@ export function isConnection(record: MessageRecord): record is ConnectionRecord 
   return 'connection' in record;
 }
 
-/** `from` and `to` match any station on the way. A lasting connection matches at each change of state. */
+/**
+ * `from` and `to` match any hop of the connection. A long-lived connection matches at each change of state.
+ */
 export function connectionMatches({ connection, kind }: ConnectionRecord, filter: TraceFilter): boolean {
   const { hops, service, outcome, isUpdate } = connection;
   if (isUpdate && outcome === 'open' && lastHop(connection).stall === undefined) return false;

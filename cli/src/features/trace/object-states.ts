@@ -77,6 +77,7 @@ interface Link {
 }
 
 export interface Sources {
+  /** The revisions that history-0 has stored. */
   readonly kept: ObjectRevisions;
   /** The result of `store.read()`. */
   readonly current: KeyValue | null | undefined;

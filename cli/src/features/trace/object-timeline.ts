@@ -56,7 +56,7 @@ export async function timelineOf(inquiry: Inquiry): Promise<Timeline> {
   return { ...found, place, spans: await withWaitNotice(host, 'the spans', spansOf(inquiry, found.states)) };
 }
 
-/** The history can resolve a custom kind even while the API is down, or after its definition was deleted. */
+/** The history can resolve a custom kind even while the API is down, or after its CRD was deleted. */
 async function placeOf({ host, cluster, options, history }: Inquiry) {
   const { word, name } = parseObjectName(options.object);
   const recorded = findResourceByName(word)

@@ -27,12 +27,16 @@ interface PodTrafficOptions {
   readonly pod: string;
   readonly forever: boolean;
   readonly signal: AbortSignal;
+  /** Receives each record. */
   readonly take: (record: TrafficRecord) => void;
   /** Called once for each kind of evidence that is missing. */
   readonly warn: (text: string) => void;
 }
 
-/** Reports a pod's current flows and cuts. With `forever`, it then reports changes until `signal` aborts. */
+/**
+ * Reports a pod's current flows, and the faults that cut it off. With `forever`, it then reports changes
+ * until `signal` aborts.
+ */
 export async function readPodTraffic(options: PodTrafficOptions): Promise<void> {
   const { pod, forever, signal, take, warn } = options;
   const { clock, timers } = options.context.world;

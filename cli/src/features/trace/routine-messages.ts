@@ -15,7 +15,7 @@ const writes = ['store.txn', 'store.txn ok'];
 const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
 /** Replication at most this long before or after a write belongs to it. */
 const nearMs = 100;
-/** Limit of remembered moments. With a write in each of them, this is a quarter of an hour. */
+/** Limit of remembered time buckets. With a write in each of them, this is a quarter of an hour. */
 const momentsMax = 10_000;
 
 /**

@@ -32,6 +32,7 @@ export interface LiveEvidence extends Evidence, Reachability {
   readonly faults: readonly FaultRecord[];
   /** Sentences about sources that could not be read. The list grows while evidence is fetched. */
   readonly gaps: readonly string[];
+  /** Why history-0 is unavailable, if it is. */
   readonly withoutHistory?: string | undefined;
   /** Set if the objects are not current. */
   readonly lastKnown?: LastKnown | undefined;
@@ -39,7 +40,9 @@ export interface LiveEvidence extends Evidence, Reachability {
   dependencies(namespace: string): Promise<readonly Dependency[]>;
 }
 
-/** The connections of one `why` command. They are opened together, so their timeouts do not add up. */
+/**
+ * The connections of one `kubelab why` command. They are opened together, so their timeouts do not add up.
+ */
 export interface WhySession {
   readonly evidence: LiveEvidence;
   /** Reads from the same source as the evidence. */

@@ -25,7 +25,7 @@ export interface Target {
 const form =
   '--to must be pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT, for UDP as in service/dns:53/udp';
 
-/** Throws UsageError that shows the form. */
+/** Throws UsageError with the expected syntax. */
 export function parseTarget(text: string): Target {
   const [, host = '', port, suffix = 'tcp'] =
     /^(.*?)(?::([^:/\]]+)(?:\/(tcp|udp|sctp))?)?$/i.exec(text.trim()) ?? [];

@@ -102,8 +102,8 @@ function requestOf(step: string, namespace: string): Request {
 }
 
 /**
- * Reduces a Table to its columns and cells, because the descriptions are Kubernetes' own prose. In discovery,
- * only the presence of the opaque storageVersionHash counts.
+ * Reduces a Table to its columns and cells, because the descriptions are worded differently in kubelab. In
+ * discovery, only the presence of the opaque storageVersionHash counts.
  */
 export function withoutProse(response: ApiResult): ApiResult {
   const { body } = response;

@@ -5,7 +5,7 @@ import { any, named } from '../api/custom.js';
 import { script } from '../api/script.js';
 import { certificateFor, newAuthority } from '../authority.js';
 
-/** Answers a review. `good` is a correct answer. */
+/** Responds to a review. The second argument is the correct response. */
 type Reply = (out: ServerResponse, good: { readonly response: object }) => void;
 
 const says =

@@ -11,7 +11,9 @@ const daemons = (
           updateStrategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}, template: {metadata: {labels: {app: web}}, spec:
           {containers: [{name: c, image: ${image}}]}}}}`;
 
-/** A DaemonSet adopts an outdated ready pod `m` and a current unready one, both of the same second. */
+/**
+ * A DaemonSet adopts an outdated ready pod `m` and a current unready one, both created in the same second.
+ */
 const surgeTie = (name: string): Scenario => ({
   name: `daemonset-tie-${name}`,
   async run(session) {

@@ -14,7 +14,7 @@ const register = (
 const ownedBy = (name: string, owner: string) =>
   `POST v1/secrets quiet {metadata: {name: ${name}, ownerReferences: [{${owner}, name: absent, uid: ${name}}]}}`;
 
-/** Serves Widgets, which can be deleted only one by one. Its watches stay silent. */
+/** Serves Widgets, which can be deleted only one by one. Its watches send no events. */
 function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
   const resources = [
     {

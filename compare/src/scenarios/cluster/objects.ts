@@ -32,7 +32,9 @@ export const mounting = (...claims: string[]) => ({
 
 export const sized = (storage: string) => ({ resources: { requests: { storage } } });
 
-/** Returns makers of objects that belong to one storage class. The names of volumes begin with its name. */
+/**
+ * Returns factories for objects that belong to one storage class. The names of volumes begin with its name.
+ */
 export function storageOf(storageClassName: string) {
   const driver = `${storageClassName}.example.com`;
   const shared = { storageClassName, accessModes: ['ReadWriteOnce'] };

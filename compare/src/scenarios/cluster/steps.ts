@@ -44,7 +44,7 @@ export async function remove(session: Session, target: string): Promise<void> {
   await untilGone(session, target);
 }
 
-/** Creates claims, and waits until they are bound. */
+/** Creates PVCs, and waits until they are bound. */
 export async function bind(session: Session, ...claims: { metadata: { name: string } }[]): Promise<void> {
   await session.create(...claims);
   for (const { metadata } of claims)

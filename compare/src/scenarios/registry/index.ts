@@ -3,7 +3,7 @@ import { definitionScenarios } from './definitions.js';
 import { storedScenarios } from './stored.js';
 import { verbScenarios } from './verbs.js';
 
-/** The branches that all kinds share, and those of custom resources. */
+/** Scenarios for the API behaviour that all kinds share, and for CRDs. */
 export const registryScenarios: readonly Scenario[] = [
   ...verbScenarios,
   ...definitionScenarios,

@@ -13,7 +13,7 @@ export const version = (name: string, properties: string, more = '') =>
 /** The JSON pointer to the schema of a version's spec. */
 export const specOf = (at: number) => `/spec/versions/${at}/schema/openAPIV3Schema/properties/spec`;
 
-/** Steps that create the definition of Things, for a script that is indented by four spaces. */
+/** Steps that create the Thing CRD, for a script that is indented by four spaces. */
 export const define = (versions: string, more = '') =>
   `POST ${definitions} quiet {${named}, versions: [${versions}], ${more}}}
     condition customresourcedefinitions/things.$NS.io Established
@@ -23,7 +23,7 @@ export const redefine = (operations: string) => `JSON ${definition} quiet [${ope
 export const undefine = `DELETE ${definition} quiet\n    gone customresourcedefinitions/things.$NS.io`;
 export const lines = (steps: readonly string[]) => steps.join('\n    ');
 
-/** For a definition with the versions v2 and v1, in this order. */
+/** For a CRD with the versions v2 and v1, in this order. */
 export const storeAs = (name: string) =>
   redefine(
     `{op: add, path: /spec/versions/0/storage, value: ${name === 'v2'}}, {op: add, path: /spec/versions/1/storage, value: ${name === 'v1'}}`,

@@ -20,7 +20,7 @@ const text = '{type: string}';
 const rule = (path: string, expression: string) =>
   `{op: add, path: ${specOf(0)}${path}/x-kubernetes-validations, value: [{rule: '${expression}'}]}`;
 
-/** Definitions that change under stored objects. */
+/** Scenarios that change a CRD while it has stored custom resources. */
 export const storedScenarios: readonly Scenario[] = [
   withWebhook(
     'stored-migration',

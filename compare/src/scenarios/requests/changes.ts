@@ -19,7 +19,7 @@ interface Place {
   readonly key: string;
 }
 
-/** Yields the fields below a place, also the absent fields of present objects. */
+/** Yields all nested fields, including the absent fields of present objects. */
 function* placesBelow({ path, type, value, key }: Place): Generator<Place> {
   if (type.is === 'scalar' || typeof value !== 'object' || value === null) return;
   const children =

@@ -8,14 +8,15 @@ const allocated = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 export interface Context {
   /** The object that was sent, as JSON. Values from it are not random. */
   readonly sent: string;
-  /** The fields of the answer to the unchanged sample. */
+  /** The fields of the response to the unchanged sample. */
   readonly usual: ReadonlyMap<string, unknown>;
-  /** Controllers change the other fields of stored objects at any time. */
+  /** Matches the field paths to record. Controllers change the other fields of stored objects at any time. */
   readonly recorded: RegExp;
+  /** Whether the order of the error's causes is ignored. */
   readonly unordered: boolean;
 }
 
-/** Reduces an answer to the refusal, or to the fields that differ from the usual ones. */
+/** Reduces a response to its error, or to the fields that differ from the usual ones. */
 export function outcomeOf({ code, warnings, body }: ApiResult, context: Context): unknown {
   const head = { code, ...(warnings.length > 0 ? { warnings: warnings.map(withoutRandom) } : {}) };
   if (code >= 300) return { ...head, ...refusalOf(body, context) };

@@ -9,6 +9,7 @@ import { fieldsOf, outcomeOf } from './outcome.js';
 interface Verb {
   readonly name: string;
   readonly recorded: RegExp;
+  /** Whether the change is sent with this verb. */
   takes(change: Change): boolean;
   request(operations: readonly object[]): Request;
 }

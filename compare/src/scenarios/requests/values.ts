@@ -45,7 +45,10 @@ const oddScalars = {
   any: [{}, 'text'],
 };
 
-/** Returns a value that is probably valid, and differs from the present one. It shows immutable fields. */
+/**
+ * Returns a value that is probably valid, and differs from the present one. An update with it reveals
+ * immutable fields.
+ */
 export function otherValue(type: FieldType, present: unknown): unknown {
   if (type.is === 'list') return [otherValue(type.of, undefined)];
   if (type.is === 'map') return { other: otherValue(type.of, undefined) };

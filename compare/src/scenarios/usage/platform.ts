@@ -11,7 +11,7 @@ const exported =
   "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}";
 const operator = 'impersonate-user:system:serviceaccount:$NS:default';
 
-/** The objects that surround an application: agents, backups, policies, rights and routes. */
+/** The objects that surround an application: agents, backups, policies, RBAC and routes. */
 export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-node-agent',

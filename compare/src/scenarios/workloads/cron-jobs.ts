@@ -5,7 +5,9 @@ import { condition, count, endPod, reach, setSpec } from './steps.js';
 
 const web = 'cronjobs/web';
 
-/** Makes the run on the most recent first of a month due, as if the controller had missed it. */
+/**
+ * Schedules the CronJob for the first day of `month`, and backdates its last run so that a run is due now.
+ */
 async function makeDue(session: Session, month: number, sinceYear = 2020): Promise<void> {
   await setSpec(session, web, { suspend: true, schedule: `0 0 1 ${month} *` });
   await session.patch(`${web}/status`, { status: { lastScheduleTime: `${sinceYear}-01-01T00:00:00Z` } });

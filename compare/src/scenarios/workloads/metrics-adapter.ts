@@ -31,7 +31,7 @@ async function respond(session: Session, { pathname, searchParams }: URL): Promi
   return { apiVersion, kind, items };
 }
 
-/** Serves the three APIs of metrics on the loopback interface while `use` runs. */
+/** Serves the three metrics APIs on the loopback interface while `use` runs. */
 export async function withMetrics(session: Session, use: () => Promise<void>): Promise<void> {
   const server = await serve(await newAuthority('metrics'), async (_body, response, request) => {
     const body = await respond(session, new URL(request.url ?? '', 'https://metrics'));

@@ -2,7 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject, type Job, type OwnerReference, type Pod } from '@kubelab/api';
 import type { PodState, Session } from '../../contract.js';
 
-/** Waits until the controller has seen the spec, and the status has these values. An absent one is 0. */
+/**
+ * Waits until the controller has seen the spec, and the status has these values. An absent field counts as 0.
+ */
 export async function reach(
   session: Session,
   target: string,

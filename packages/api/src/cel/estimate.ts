@@ -68,7 +68,7 @@ class Estimator {
    * Follows a step from the value of an expression, such as to an element of its list. Kubernetes looks types
    * up by the path from the variable `self`, and always skips the first step. So a path that begins at a
    * computed value, such as an element of `(has(self.a) ? self.a : [])`, leads to the type of `self`. Rules
-   * that are accepted only because of that are in use, for example in Istio's definitions.
+   * that are accepted only because of that are in use, for example in Istio's CRDs.
    */
   #step(from: Source | undefined, next: (type: Type) => Type | undefined): Source {
     if (from === undefined) return this.#self;

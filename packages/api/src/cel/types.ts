@@ -30,7 +30,7 @@ export interface Type {
   readonly isNullable?: boolean;
   /** Maximum size of values, if a schema limits it: characters, or elements. */
   readonly sizeMax?: number;
-  /** Set for lists whose order does not count: the keys of a map list, and none for a set. */
+  /** Set for lists whose order does not matter: the keys of a map list, or an empty array for a set. */
   readonly listKeys?: readonly string[] | undefined;
 }
 

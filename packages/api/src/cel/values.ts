@@ -115,7 +115,7 @@ export class EntryMap extends MapValue {
     for (const [key] of this.#entries.values()) yield key;
   }
 
-  /** Only for maps that nobody else has seen yet. */
+  /** Call this only while building the map, because CEL values are immutable. */
   set(key: Value, value: Value): void {
     const known = keyOf(key);
     if (known === undefined || typeof key === 'number')

@@ -1,7 +1,7 @@
 /** The token that comes next. A list or an object may also end in place of its first entry. */
 type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma';
 
-/** The end of a token, or the position and the description of its fault. */
+/** The end of a token, or the position and the description of its syntax error. */
 type Scanned = readonly [at: number, context?: string];
 
 /** Returns the message with which Go refuses a text that is not JSON. It quotes one character at most. */

@@ -190,7 +190,7 @@ function children(value: unknown): unknown[] {
   return typeof value === 'object' && value !== null ? Object.values(value) : [];
 }
 
-/** Returns the value and those within it, as far as they have content. */
+/** Returns the value and its descendants, limited to non-empty objects, lists and strings. */
 function descendants(value: unknown): unknown[] {
   const inner = children(value);
   return inner.length > 0 || (typeof value === 'string' && value !== '')

@@ -5,7 +5,7 @@ import { roundUp } from '../values/quantity.js';
 
 const roundingGroups = ['', 'apps', 'batch'];
 
-/** An entry of a list of resources that is finer than thousandths. */
+/** A ResourceList entry that is more precise than 1m. */
 interface FineAmount {
   readonly list: JsonObject;
   readonly name: string;
@@ -13,7 +13,7 @@ interface FineAmount {
 }
 
 /**
- * Rounds requests, limits and other lists of resources up to thousandths, in place.
+ * Rounds requests, limits and other ResourceLists up to thousandths, in place.
  *
  * Earlier releases stored finer amounts. An update keeps those that `old` has, because rounding them would
  * start a rollout or change an immutable field. A Deployment's ReplicaSet keeps them too, because its

@@ -38,7 +38,7 @@ export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
   return entries.filter(({ apiVersion }) => isKnownVersion(kind, apiVersion));
 }
 
-/** If a definition has made a list or map atomic, each owner of a part of it owns the whole. */
+/** If a CRD update has made a list or map atomic, each owner of a part of it owns the whole. */
 function inCurrentSchema(kind: KindInfo, apiVersion: string, set: FieldSet): FieldSet {
   const name = kind.custom?.version?.(apiVersion)?.schema;
   return name === undefined ? set : withoutAtomicParts({ is: 'object', name }, undefined, set);

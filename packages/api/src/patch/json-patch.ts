@@ -17,7 +17,7 @@ const copiedBytesMax = bodyBytesMax;
 
 /** An operation that cannot be applied to the document. */
 export interface FailedOperation {
-  /** In the words of Kubernetes. */
+  /** Kubernetes' error message. */
   readonly why: string;
   /** The operation is a `test` that found another value. */
   readonly isFailedTest: boolean;
@@ -74,7 +74,7 @@ function tooDeep() {
   return apiError('Invalid', `a patched document may not be nested deeper than ${depthMax} levels`);
 }
 
-/** The operations, each with its words for a path whose parent does not exist. */
+/** For each operation, the message for a path whose parent does not exist. */
 const missingParent: Readonly<Record<string, (path: string) => string>> = {
   add: (path) => `doc is missing path: "${path}"`,
   remove: (path) => `doc is missing path: "${path}"`,
@@ -88,7 +88,7 @@ const missingParent: Readonly<Record<string, (path: string) => string>> = {
 interface Place {
   readonly parent: JsonObject | unknown[];
   readonly key: string;
-  /** The beginning of an error about it. */
+  /** The prefix of error messages about this location. */
   readonly about: string;
 }
 

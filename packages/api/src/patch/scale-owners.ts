@@ -2,9 +2,9 @@ import type { KubeObject, ManagedFieldsEntry } from '../contract.js';
 import { isObject } from '../json/json.js';
 import { difference, emptySet, type FieldSet, intersection, isEmpty, union } from './field-set.js';
 
-// The owners of an object's replicas also own `.spec.replicas` of its Scale.
+// The field managers that own an object's replicas also own `.spec.replicas` of its Scale.
 
-/** Returns the path of the replicas in a version. Each owner has the field names of its own version. */
+/** Returns the path of the replicas in a version. Each manager uses the field names of its own version. */
 type ReplicasPath = (apiVersion: string | undefined) => readonly string[];
 
 const setOf = (path: readonly string[]) =>

@@ -22,7 +22,7 @@ const untyped: FieldType = { is: 'scalar', scalar: 'any' };
 /**
  * Adds the types of a schema to the table of types, with names that begin with `name`. Managed
  * fields and server-side apply use them (x-kubernetes-list-type, -list-map-keys, -map-type). A type is made
- * when it is first used, because many large definitions never get an object. Returns a function that removes
+ * when it is first used, because many large CRDs never get an object. Returns a function that removes
  * the types.
  */
 export function defineSchemaTypes(name: string, schema: Schema): () => void {

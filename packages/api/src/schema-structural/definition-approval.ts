@@ -6,7 +6,7 @@ const annotation = 'api-approved.kubernetes.io';
 const demand = `protected groups must have approval annotation "${annotation}"`;
 const source = 'see https://github.com/kubernetes/enhancements/pull/1111';
 
-/** Groups of the Kubernetes project need an approval. Definitions of other groups have no such condition. */
+/** Groups of the Kubernetes project need an approval. CRDs of other groups have no such condition. */
 export function approvalCondition({ metadata, spec }: CustomResourceDefinition) {
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
   const given = metadata.annotations?.[annotation] ?? '';

@@ -11,7 +11,7 @@ const reviewVersions = ['v1', 'v1beta1'];
 const clientConfigField = 'spec.conversion.webhookClientConfig';
 const versionsField = 'spec.conversion.conversionReviewVersions';
 
-/** Validates `spec.conversion`. `old` is the established definition that an update replaces. */
+/** Validates `spec.conversion`. `old` is the established CRD that an update replaces. */
 export function conversionErrors(
   conversion: Conversion,
   old: CustomResourceDefinition | undefined,
@@ -43,7 +43,7 @@ export function conversionErrors(
 }
 
 /**
- * A definition may be created with a placeholder for the bundle, but a valid bundle cannot
+ * A CRD may be created with a placeholder for the CA bundle, but a valid bundle cannot
  * be replaced by an invalid one.
  */
 function caBundleErrors(caBundle: string, old: CustomResourceDefinition | undefined): FieldError[] {

@@ -3,7 +3,7 @@ import { fieldErrors } from '../status-errors.js';
 import { childSchemas, isEmbedded, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
 import { resolveFieldPath } from './path.js';
 
-/** Checks that a definition's schema uses only the features of OpenAPI that Kubernetes supports. */
+/** Checks that a CRD's schema uses only the features of OpenAPI that Kubernetes supports. */
 
 const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 const listTypes = ['atomic', 'set', 'map'];
@@ -24,11 +24,11 @@ interface Place {
   readonly isRoot?: boolean;
   /** The schema describes the apiVersion, the kind or a part of the metadata of a resource. */
   readonly isMeta?: boolean;
-  /** Says where the schema is, if it may have no default there. */
+  /** Set if defaults are forbidden here. Describes the location for the error message. */
   readonly noDefaults?: string | undefined;
 }
 
-/** The structure of a schema with such a feature is not checked. */
+/** Whether the schema uses an unsupported keyword. If so, the structural checks are skipped. */
 export function hasUnsupported(schema: Schema): boolean {
   return (
     unsupported.some((name) => schema[name] !== undefined) ||

@@ -13,7 +13,7 @@ import {
   type Schema,
 } from './model.js';
 
-/** Checks that a definition's schema is structural: each field has a type outside of anyOf and the like. */
+/** Checks that a CRD's schema is structural: each field has a type outside of anyOf and the like. */
 
 type Level = 'root' | 'item' | 'field';
 

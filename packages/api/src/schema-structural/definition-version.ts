@@ -11,7 +11,9 @@ const warningBytesMax = 256;
 const partNames = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const;
 type Parts = Pick<Version, (typeof partNames)[number]>;
 
-/** Kubernetes moves a part that is equal in all versions up to `spec`, and reports its errors there. */
+/**
+ * Kubernetes moves a field that is equal in all versions of a CRD up to `spec`, and reports its errors there.
+ */
 export function splitShared(versions: readonly Version[]): { shared: Parts; own: Version[] } {
   const shared: Parts = { ...versions[0] };
   const own = versions.map((version) => ({ ...version }));

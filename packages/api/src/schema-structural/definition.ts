@@ -15,7 +15,7 @@ type Spec = CustomResourceDefinition['spec'];
 
 const scopes = ['Cluster', 'Namespaced'];
 
-/** Validates a definition, with Kubernetes' messages and order. The apiserver compiles its CEL rules. */
+/** Validates a CRD, with Kubernetes' messages and order. The apiserver compiles its CEL rules. */
 export function* definitionErrors(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,

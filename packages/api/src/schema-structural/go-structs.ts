@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '../json/json.js';
 
 /**
- * The fields of the Go structs that errors about definitions quote. The first character stands for a field's
+ * The fields of the Go structs that CRD validation errors print. The first character stands for a field's
  * zero value, and a name after a colon for its struct.
  */
 const layouts = {
@@ -27,7 +27,7 @@ type Layout = keyof typeof layouts;
 const zeros: JsonObject = { "'": '', '!': false, 0: 0, '*': null };
 const isLayout = (name: string): name is Layout => Object.hasOwn(layouts, name);
 
-/** Returns a part of a definition as Kubernetes prints it in an error. */
+/** Returns a part of a CRD as Kubernetes prints it in an error. */
 export function definitionPart(layout: Layout, part: object): JsonObject {
   const given = new Map(
     Object.entries(part).map(([name, value]) => [name.replace(/kubernetes|\W/g, '').toLowerCase(), value]),

@@ -12,7 +12,7 @@ function isSchema(value: unknown): value is Schema {
   return isObject(value);
 }
 
-/** The schema of an array's items. Validation rejects definitions with a list of schemas. */
+/** The schema of an array's items. Validation rejects CRDs with a list of schemas. */
 export function itemsOf(schema: Schema): Schema | undefined {
   return isSchema(schema.items) ? schema.items : undefined;
 }
@@ -90,8 +90,9 @@ export function allSchemas(root: Schema): Schema[] {
 }
 
 /**
- * Whether an update leaves a value as it is, so that it may keep its faults (KEP-4008). The order of a map
- * list does not count. An object with a field that the schema does not describe always counts as changed.
+ * Whether an update leaves a value as it is, so that its validation errors are ignored (ratcheting,
+ * KEP-4008). The order of a map list does not count. An object with a field that the schema does not describe
+ * always counts as changed.
  */
 export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): boolean {
   if (isObject(value) && isObject(old))

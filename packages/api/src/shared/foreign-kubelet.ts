@@ -1,6 +1,9 @@
 import type { Node } from '../generated/types.js';
 
-/** Whether the node's status comes from a kubelet that is not kubelab's. Such a kubelet has no wire port. */
+/**
+ * Whether the node's status comes from a kubelet that is not kubelab's. Such a kubelet does not serve
+ * kubelab's wire protocol.
+ */
 export function hasForeignKubelet({ status }: Node): boolean {
   const version = status?.nodeInfo?.kubeletVersion ?? '';
   return version !== '' && !version.includes('kubelab');

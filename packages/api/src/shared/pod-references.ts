@@ -44,7 +44,7 @@ export function namedBy({ metadata, spec }: Pod): string[] {
   return found;
 }
 
-/** Names a resource to which the pod refers. */
+/** Returns the first resource type that the pod refers to, such as `secrets`. */
 export function firstReference(pod: Pod): string | undefined {
   const named = namedBy(pod).map((reference) => reference.split('/')[0]);
   const ofVolumes = (pod.spec?.volumes ?? []).map(

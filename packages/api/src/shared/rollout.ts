@@ -35,8 +35,9 @@ export function rolloutProgress(workload: KubeObject): RolloutProgress {
 }
 
 /**
- * Judges a Deployment, StatefulSet or DaemonSet as `kubectl rollout status` does. kubectl has no rule for
- * the strategy OnDelete, which replaces no pods by itself, so then only availability counts.
+ * Returns the rollout stage of a Deployment, StatefulSet or DaemonSet as `kubectl rollout status` does.
+ * kubectl has no rule for the strategy OnDelete, which replaces no pods by itself, so then only availability
+ * counts.
  */
 export function rolloutStage(workload: KubeObject): RolloutStage {
   const { kind, spec, status }: Workload = workload;

@@ -2,8 +2,8 @@ import { DamagedDocumentError, decodeDocument, encodeDocument } from '@kubelab/w
 import { oldestVersion } from '../version.js';
 
 /*
- * The value of the key `/kubelab/format`, which apiservers write and a restore reads. It has the format of
- * the other keys. Format 2 adds the version of Kubernetes, and is written only above 1.34.
+ * The value of the key `/kubelab/format`, which apiservers write and a restore reads. It records the storage
+ * format version of all other keys. Format 2 adds the version of Kubernetes, and is written only above 1.34.
  */
 
 const format = 2;
@@ -14,7 +14,10 @@ export function storeRecord(minor: number): string {
     : encodeDocument(1, {});
 }
 
-/** Returns the minor version of a store. Throws NewerFormatError, whose message calls the store `name`. */
+/**
+ * Returns the Kubernetes minor version in the record. Throws NewerFormatError, whose message calls the store
+ * `name`.
+ */
 export function minorInRecord(name: string, value: Uint8Array | undefined): number {
   try {
     const minor = value && decodeDocument(name, value, format).kubernetesMinor;

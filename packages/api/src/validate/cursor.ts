@@ -19,7 +19,8 @@ const reportedCharacters = new WeakMap<FieldError[], number>();
 const none: readonly never[] = [];
 
 /**
- * A place in an object, with its value. Checks move from the root to the fields, and report errors there:
+ * A field of an object, with its path and value. Checks move from the root to the fields, and report errors
+ * there:
  *
  *     port.given('name')?.format(dnsLabel);   // only if it is set
  *     port.need('protocol')?.oneOf(protocols); // "Required value" if it is not
@@ -102,11 +103,13 @@ export class Cursor<T> {
     return outer.is === 'object' ? objectType(outer.name).get(String(this.#step))?.type : outer.of;
   }
 
+  /** Returns the cursor of a field, whether or not it is set. */
   at<K extends keyof T & string>(name: K): Cursor<Present<T, K>> {
     const value: T[K] | undefined = this.value?.[name];
     return new Cursor<Present<T, K>>(value ?? undefined, name, this);
   }
 
+  /** Returns the cursor of a field, or undefined if it is not set. */
   given<K extends keyof T & string>(name: K): Cursor<Present<T, K>> | undefined {
     const value: T[K] | undefined = this.value?.[name];
     return value === undefined ? undefined : new Cursor<Present<T, K>>(value ?? undefined, name, this);
@@ -139,7 +142,7 @@ export class Cursor<T> {
     ]);
   }
 
-  /** The same place with another value. */
+  /** Returns a cursor with the same path and another value. */
   holding<V>(value: V | undefined): Cursor<V> {
     const other = new Cursor(value, this.#step, this.#parent, this.errors);
     other.#alias = this.#alias;

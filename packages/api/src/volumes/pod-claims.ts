@@ -1,6 +1,6 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttachment } from '../generated/types.js';
 
-/** Returns the names of a pod's claims, with those of generic ephemeral volumes (KEP-1698). */
+/** Returns the names of a pod's PVCs, with those of generic ephemeral volumes (KEP-1698). */
 export function claimNamesOf({ metadata, spec }: Pod): string[] {
   return (spec?.volumes ?? []).flatMap(
     ({ name, persistentVolumeClaim, ephemeral }) =>
@@ -18,7 +18,7 @@ export function attributesClassesOf({ spec, status }: PersistentVolumeClaim): st
   return names.flatMap((name) => name || []);
 }
 
-/** The objects that lead from a pod to its data. */
+/** A pod's PVC, with its PersistentVolume and VolumeAttachments. */
 export interface ClaimChain {
   readonly name: string;
   readonly claim: PersistentVolumeClaim | undefined;

@@ -1,4 +1,4 @@
-/** Names the mistakes of YAML that was copied from a web page, a chat or a Helm chart. */
+/** Detects common mistakes in YAML that was copied from a web page, a chat or a Helm chart. */
 import { UserFileError } from '@kubelab/world/user-file';
 
 interface Mistake {

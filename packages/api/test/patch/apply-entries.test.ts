@@ -1,7 +1,7 @@
 import t from 'tap';
 import { applyIntent, configMapKind, defineSchemaTypes } from '../../src/index.js';
 
-t.test("an abandoned entry stays if another applier's stored fields lie inside it", async (t) => {
+t.test('a map that its manager omits stays if another manager has applied fields in it', async (t) => {
   t.teardown(defineSchemaTypes('free', { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }));
   const kind = { ...configMapKind, schema: 'free' };
   const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };

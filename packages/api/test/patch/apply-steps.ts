@@ -2,6 +2,7 @@ import type { KindInfo } from '../../src/index.js';
 
 /** One write. With `conflicts`, it must be rejected because of these fields, and change nothing. */
 export interface Step {
+  /** The name of the field manager. */
   readonly by: string;
   readonly apply?: object;
   readonly update?: object;

@@ -203,7 +203,7 @@ t.test('an atomic list has one owner and is replaced whole', async (t) => {
   });
 });
 
-t.test('each text of a set belongs to the manager that applied it', async (t) => {
+t.test('each value of a set belongs to the manager that applied it', async (t) => {
   const body = (...finalizers: string[]) => config({}, { finalizers });
   const first = apply(configMapKind, 'one', undefined, body('a/a'));
   const second = apply(configMapKind, 'two', first, body('b/b'));

@@ -64,7 +64,7 @@ t.test('an atomic list is replaced', async (t) => {
   });
 });
 
-t.test('a list of texts with a merge strategy is merged as a set', async (t) => {
+t.test('a list of strings with a merge strategy is merged as a set', async (t) => {
   const target = { metadata: { finalizers: ['a', 'b'] } };
   const finalizers = (patch: object) =>
     strategicMergePatch(podKind.schema, target, { metadata: patch }).metadata;

@@ -51,7 +51,7 @@ const version = (name: string, more: Partial<Version> = {}): Version => ({
   ...more,
 });
 
-t.test('a definition', async (t) => {
+t.test('validation of CRD names, versions and conversion', async (t) => {
   const cases: readonly (readonly [string, CustomResourceDefinition, readonly (string | RegExp)[]])[] = [
     ['is valid', definition(), []],
     [
@@ -170,7 +170,7 @@ t.test('a definition', async (t) => {
   for (const [what, made, wanted] of cases) t.equal(findings(made).length, wanted.length, what);
 });
 
-t.test('an established definition keeps its scope, its kind and its stored versions', async (t) => {
+t.test('an established CRD keeps its scope, its kind and its stored versions', async (t) => {
   const old = {
     ...definition(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { goDifference } from '../../src/go/difference.js';
 
-t.test('a difference has three lines of context, also in texts that are too long to search', async (t) => {
+t.test('a diff has three lines of context, for short and for very long values', async (t) => {
   for (const length of [20, 5_000]) {
     const old = Array.from({ length }, (_, at) => at);
     t.equal(goDifference(old, old), '');

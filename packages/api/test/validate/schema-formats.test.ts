@@ -1,7 +1,7 @@
 import t from 'tap';
 import { isOfFormat } from '../../src/index.js';
 
-/** The verdicts are those of Kubernetes 1.34. */
+/** For each format, a value that Kubernetes 1.34 accepts and one that it rejects. */
 const rows: readonly (readonly [format: string, valid: string, invalid: string])[] = [
   ['creditcard', '4111 1111 1111 1111', '4111111111111112'],
   ['creditcard', '3782x82246310005', '0000000000000000'],

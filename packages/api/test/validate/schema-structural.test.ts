@@ -147,7 +147,7 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [object({ constructor: text }), { toString: 1 }, []],
 ];
 
-t.test('values are validated with the texts of Kubernetes', async (t) => {
+t.test("values are validated with Kubernetes' error messages", async (t) => {
   for (const [schema, value, wanted] of values) {
     const found = schemaValueErrors(object({ x: schema }), { x: value });
     t.same(

@@ -82,7 +82,7 @@ t.test('owner references must be complete', async (t) => {
 
 const effects = 'supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"';
 
-t.test('validation of taints, ranges, addresses and quantities of nodes', async (t) => {
+t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', async (t) => {
   t.same(of(nodeKind, { spec: { taints: [{ key: 'a', value: 'b', effect: 'NoExecute' }] } }), []);
   t.same(
     of(nodeKind, {
@@ -123,7 +123,7 @@ t.test('validation of taints, ranges, addresses and quantities of nodes', async 
   );
 });
 
-t.test("a node's ranges and provider are set once", async (t) => {
+t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
   const spec = { podCIDR: '10.0.1.0/24', podCIDRs: ['10.0.1.0/24'], providerID: 'a' };
   t.same(of(nodeKind, { spec }, {}), []);
   t.same(of(nodeKind, { spec: { ...spec, unschedulable: true } }, { spec }), []);
@@ -164,7 +164,7 @@ t.test("the addresses in a Service's status", async (t) => {
   t.same(at([{ ip: 'x' }], { old: [{ ip: 'x' }] }), [], 'an invalid stored address may stay');
 });
 
-t.test('the numbers of a lease', async (t) => {
+t.test("validation of a Lease's duration and transitions", async (t) => {
   t.same(of(leaseKind, {}), []);
   t.same(of(leaseKind, { spec: { leaseDurationSeconds: 1, leaseTransitions: 0, holderIdentity: 'x' } }), []);
   t.same(of(leaseKind, { spec: { leaseDurationSeconds: 0, leaseTransitions: -1 } }), [

@@ -471,7 +471,7 @@ const kindOf = (name: string) => {
   return kind;
 };
 
-t.test('bodies with all kinds of errors', async (t) => {
+t.test('objects of each kind get the expected validation errors', async (t) => {
   for (const [name, body, wrong] of cases) {
     const found = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
     t.same(found.sort(), [...wrong].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);

@@ -40,7 +40,7 @@ t.test('an address is formatted like the host of a URL', async () => {
   fc.assert(fc.property(fc.ipV4(), (text) => formatIp(parseIp(text) ?? { version: 4, bits: 0n }) === text));
 });
 
-t.test('ranges', async (t) => {
+t.test('addresses and subnets are located within a CIDR', async (t) => {
   const [outer, inner, ipv6] = ['10.96.7.9/16', '10.96.255.0/24', 'fd00::/120'].map(parseCidr);
   if (outer === undefined || inner === undefined || ipv6 === undefined) throw new Error('CIDR not parsed');
   t.equal(addressInCidr(outer, 0), '10.96.0.0');
@@ -58,7 +58,7 @@ t.test('ranges', async (t) => {
     t.equal(parseCidr(text), undefined, text);
 });
 
-t.test('old spellings of addresses have a standard form', async (t) => {
+t.test('legacy IP address formats are converted to the standard form', async (t) => {
   t.same(['010.0.00.1', '::ffff:10.0.0.1', 'FD00:0::01', 'a b'].map(standardIp), [
     '10.0.0.1',
     '10.0.0.1',

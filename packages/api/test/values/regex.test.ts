@@ -2,7 +2,7 @@ import t from 'tap';
 import { compilePattern } from '../../src/index.js';
 
 /**
- * Patterns from widely used definitions: Gateway API, cert-manager, Cluster API, Istio,
+ * Patterns from widely used CRDs: Gateway API, cert-manager, Cluster API, Istio,
  * Argo, Strimzi and AWS controllers.
  */
 const everyday: readonly (readonly [pattern: string, matching: string])[] = [
@@ -20,7 +20,7 @@ const everyday: readonly (readonly [pattern: string, matching: string])[] = [
   ['^[\\p{L}\\p{N} ]{1,256}$', 'é 1'],
 ];
 
-t.test('common patterns of definitions are accepted', async (t) => {
+t.test('common CRD patterns are accepted', async (t) => {
   for (const [pattern, text] of everyday) t.ok(compilePattern(pattern).test(text), pattern);
 });
 

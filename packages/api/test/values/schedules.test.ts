@@ -4,7 +4,7 @@ import { findings } from '../support.js';
 
 const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 
-t.test('schedules', async (t) => {
+t.test('validation of CronJob schedules', async (t) => {
   const wrong = (schedule: string) =>
     findings(knownKind('batch', 'v1', 'CronJob'), {
       metadata: { name: 'x' },

@@ -54,7 +54,7 @@ t.test('Gt and Lt compare integers only', async (t) => {
   for (const value of ['', 'x', '0x10', '1.5', '1e3']) t.equal(selects('a<9999', { a: value }), false, value);
 });
 
-t.test('invalid label selectors are refused with the texts of Kubernetes', async (t) => {
+t.test("invalid label selectors are refused with Kubernetes' error messages", async (t) => {
   const requirement = (why: string) => `400 unable to parse requirement: ${why}`;
   const rows: [string, string][] = [
     ['a,', "400 found '', expected: identifier after ','"],

@@ -7,7 +7,7 @@ import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { list } from '../schema.js';
 
-/** Disturbs the answers of DNS servers. */
+/** Delays, drops or replaces DNS responses. */
 export interface DnsFault extends Lasting, DnsDisturbance {
   readonly kind: 'dns';
   /** `dns-0`, or `dns` for all. */

@@ -1,4 +1,4 @@
-// The three spellings of a fault between pods. Each becomes a LinkSegment.
+// The three kinds of a fault between pods. Each becomes a LinkSegment.
 import { ArgumentError, type FaultOptions } from '../arguments.js';
 import { linkSegmentOf } from '../composition.js';
 import type { FaultType } from '../fault-type.js';

@@ -12,7 +12,7 @@ import {
   uncutPodWarnings,
 } from '../site.js';
 
-/** The node goes silent, and then its processes die. Healing boots it. */
+/** The node stops responding, and then its processes are killed. Healing boots it. */
 export interface PowerOffFault extends Lasting {
   readonly kind: 'powerOff';
   readonly target: string;

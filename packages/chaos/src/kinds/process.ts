@@ -14,7 +14,7 @@ import {
   siteOf,
 } from '../site.js';
 
-/** kill and restart end when the process is back. stop and pause last until they are healed. */
+/** `kill` and `restart` end when the process is back. `stop` and `pause` last until they are healed. */
 export interface ProcessFault extends Lasting {
   readonly kind: 'kill' | 'stop' | 'pause' | 'restart';
   readonly target: string;

@@ -19,6 +19,7 @@ interface Bar {
   readonly from: number;
   /** Column of the return, or the last column when the response was lost. */
   readonly to: number;
+  /** The position in the order found, from 1. It is 0 if the operation was not placed. */
   readonly place: number;
   readonly isStuck: boolean;
 }

@@ -1,6 +1,7 @@
 /** A completed operation and the store revision in its response. */
 export interface RevisionEntry {
   readonly client: string;
+  /** A description of the operation, for error messages. */
   readonly what: string;
   readonly calledAtMs: number;
   readonly returnedAtMs: number;

@@ -24,6 +24,7 @@ export interface Workload {
    */
   readonly elements: number;
   readonly operationsPerGroup: number;
+  /** The longest pause between two operations of a client. */
   readonly thinkMsMax: number;
   readonly deadlineMs: number;
   /** Relative frequencies of the operations. */

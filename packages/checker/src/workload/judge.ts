@@ -36,7 +36,8 @@ export interface Judgement {
 }
 
 /**
- * Checks the record against everything that the store promises, and returns the most informative violation.
+ * Checks the recorded history against all of the store's guarantees, and returns the most informative
+ * violation.
  */
 export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOptions = {}): Judgement {
   const simple = (property: string, message: string | undefined): Finding | undefined =>

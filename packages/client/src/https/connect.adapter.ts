@@ -15,7 +15,7 @@ const warningMs = 30_000;
 
 export interface KubeconfigConnection {
   readonly transport: ApiTransport;
-  /** The authority of the server's certificate, if the kubeconfig names one. */
+  /** The CA of the server's certificate, if the kubeconfig names one. */
   readonly caPem: string | undefined;
 }
 

@@ -9,7 +9,7 @@ import { ObservedLease, type ObservedLeaseOptions } from './observed-lease.js';
 
 /** A program that fails at its start usually does so within this time. */
 const settleMs = 1_000;
-/** A program of the user that makes no request counts as ready after this time. */
+/** A custom program that makes no request counts as ready after this time. */
 const quietMs = 5_000;
 /** The number of output lines kept to explain the program's exit, and the maximum length of each. */
 const lastLinesMax = 8;

@@ -28,7 +28,7 @@ export interface ObservedLeaseOptions {
  */
 export class ObservedLease {
   readonly #options: ObservedLeaseOptions;
-  /** As the program last saw it. */
+  /** The Lease as the program last saw it. */
   #lease: Lease | undefined;
   #takesPart = false;
   #hasLed = false;
@@ -65,7 +65,7 @@ export class ObservedLease {
     return { ...response, body: (await this.#annotate(lease, holder)) ?? response.body };
   }
 
-  /** Ends the term, because the program ends. */
+  /** Ends the term, when the program exits. */
   stop(): void {
     this.#expiry?.cancel();
     this.#term?.ending.abort();

@@ -8,6 +8,7 @@ const responseTimeoutMs = 2_000;
 
 export interface Endpoint {
   readonly channel: GrpcChannel;
+  /** Tracks how long the member has left requests unanswered. */
   readonly silence: ResponseMonitor;
 }
 

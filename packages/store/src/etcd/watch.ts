@@ -24,6 +24,7 @@ export interface EtcdWatchSource {
   open(): Promise<{ readonly stream: Stream; readonly progress: ProgressCheck }>;
   /** The stream failed: another member is to be used. */
   failed(): void;
+  /** Called when the watch closes. */
   over(): void;
   readonly signal: AbortSignal | undefined;
 }

@@ -39,7 +39,7 @@ export interface HopStart {
   readonly protocol: 'TCP' | 'UDP' | 'HTTP';
   /** `NAMESPACE/NAME`, with `:PORT` if the port has a name. Empty if no rule of an Ingress matches. */
   readonly service: string;
-  /** Then `service` names a pod. */
+  /** True for a hostPort connection, whose `service` names a pod. */
   readonly isHostPort?: boolean | undefined;
   /** `HOST:PORT` of the client's socket. */
   readonly source: string;

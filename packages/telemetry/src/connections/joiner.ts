@@ -13,7 +13,7 @@ const queryWindowMs = 5_000;
 /** Limit of each table. The oldest entries are dropped. */
 const entriesMax = 16_384;
 const queriesPerNameMax = 32;
-/** From the pod to the client. */
+/** The roles of hops, ordered from the pod back to the client. */
 const roles: readonly Hop['role'][] = ['ingress', 'kube-proxy', 'load-balancer', 'endpoint'];
 
 type HopRecord = MessageRecord & { readonly hop: Hop };
@@ -126,7 +126,7 @@ export class ConnectionJoiner {
   }
 }
 
-/** A process of the node has the address that it connects to. */
+/** Returns `local` for a process on the node, whose source address equals its destination address. */
 function clientHostOf({ source, destination }: Hop): string {
   const [from = '', to] = [source, destination].map((socket) => socket.replace(/:\d+$/, ''));
   return from === to ? 'local' : from;

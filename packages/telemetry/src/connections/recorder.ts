@@ -27,7 +27,7 @@ export interface HopRecorderOptions {
     isWatched: boolean,
     searching: (search: Promise<unknown>) => void,
   ) => HopClient | Promise<HopClient>;
-  /** For a simulation, whose records must not depend on its spectators. */
+  /** For a simulation, whose records must not depend on whether anybody is watching. */
   readonly isAlwaysWatched?: boolean;
 }
 

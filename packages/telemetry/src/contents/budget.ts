@@ -6,7 +6,7 @@ const burstBytes = 3 * 2 ** 20;
 const refillBytes = 32 * 1024;
 /** A message costs its size, within these limits. Larger bodies are not parsed. */
 const costs = { bytesMin: 512, bytesMax: 512 * 1024 };
-/** A rank is only decoded while more than this is left. */
+/** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
 const reserves: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
 /** Limits of one body: characters in all, characters of a text, and items of a list. */
 const limits = { characters: 16 * 1024, text: 300, items: 20 };

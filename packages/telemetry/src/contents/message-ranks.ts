@@ -26,7 +26,10 @@ export function isRoutineMessage(record: Pick<MessageRecord, 'kind' | 'key'>): b
   return record.kind.startsWith('Heartbeat') || routineKeys.test(subjectOf(record));
 }
 
-/** Each rank has limits of its own, so that a flood of heartbeats or events pushes out no write or vote. */
+/**
+ * A message's retention priority. Each rank has its own limits, so heartbeats and events cannot evict writes
+ * or votes (`decisive`).
+ */
 export type Rank = 'routine' | 'ordinary' | 'decisive';
 
 export function rankOf(record: MessageRecord): Rank {

@@ -4,7 +4,7 @@ import { classifyField, type FieldPath } from './field-classes.js';
 
 export const hidden = '(hidden)';
 const hiddenAndChanged = '(hidden, new value)';
-/** Longer texts and deeper fields are hidden without a look, which bounds the work. */
+/** Longer texts and deeper fields are hidden without being inspected, which bounds the work. */
 const textLengthMax = 500;
 const depthMax = 20;
 
@@ -16,7 +16,7 @@ export interface Resource {
 
 /**
  * Only these resources show their values. All others show names of fields and the object's identity: Secrets,
- * reviews of tokens, signing requests, custom resources, and any resource that is added later.
+ * TokenReviews, CertificateSigningRequests, custom resources, and any resource that is added later.
  */
 const openResources = new Map(
   Object.entries({

@@ -7,7 +7,7 @@ import { findValues } from './value-search.js';
 const outputLengthMax = 16_384;
 const credentialsLengthMax = 262_144;
 
-/** The kubelet's introduction. Diagnosis selects Events by it. */
+/** The prefix that the kubelet adds to a program's output. Diagnosis selects Events by it. */
 const introduction =
   /^(\(combined from similar events\): )?((Readiness|Liveness|Startup) probe (failed|errored|warning): |Error: )?/;
 /** Phrases of the kernel, runtimes and probes. They explain most failures and contain no user data. */

@@ -12,7 +12,7 @@ const harmlessAnnotations = [
   'kubernetes.io/service-account.uid',
   'tracing.k8s.io/traceparent',
 ];
-/** Deeper fields are hidden unseen, which bounds the recursion. */
+/** Deeper fields are hidden without being inspected, which bounds the recursion. */
 const depthMax = 100;
 /** A `name` in JSON within a string, such as last-applied-configuration. */
 const quotedName = /"name": ?"([\w.-]{1,200})"/g;

@@ -81,6 +81,7 @@ function listen(server: Server, path: string): Promise<void> {
   });
 }
 
+/** `own` is the temporary name of this process's socket. */
 interface Taking {
   readonly directory: string;
   readonly folder: FileHandle;

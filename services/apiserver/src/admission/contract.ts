@@ -80,7 +80,7 @@ export interface AdmissionPlugin {
   reserve?(attributes: Attributes): Promise<Companions | undefined>;
   /**
    * Returns a key if concurrent writes would compete for the same reservation. This server runs
-   * writes with equal keys in turn.
+   * writes with equal keys one at a time.
    */
   turn?(attributes: Attributes): Promise<string | undefined>;
 }

@@ -130,7 +130,7 @@ function restrictPod(node: string, graph: NodeGraph, write: NodeWrite, refuse: R
 }
 
 /**
- * Checks mirror pods, which represent the pods of a kubelet's own files. They cannot
+ * Checks mirror pods, which represent a kubelet's static pods. They cannot
  * refer to secrets or other objects.
  */
 function restrictMirrorPod(node: string, graph: NodeGraph, pod: Pod, refuse: Refuse): void {

@@ -47,7 +47,7 @@ import { automanagedLabel, customPriority, isBuiltIn, localServices, nameOf } fr
 /** Servers are checked this often even if nothing changes, like in kube-aggregator. */
 const recheckMs = 30_000;
 const trustCheckMs = 60_000;
-/** Changes of definitions are collected for this time. */
+/** CRD changes are collected for this time. */
 const registerDelayMs = 200;
 const workers = 4;
 
@@ -332,7 +332,7 @@ export class ApiServices {
   }
 
   /**
-   * Creates the APIServices of all groups that this server serves, and deletes those of removed definitions.
+   * Creates the APIServices of all groups that this server serves, and deletes those of removed CRDs.
    */
   async #register(): Promise<undefined> {
     const { apiObjects, custom, context } = this.#dependencies;
@@ -350,7 +350,7 @@ export class ApiServices {
       return cache.all().filter(({ object }) => isOurs(object) && !names.has(object.metadata.name));
     };
     if (leftOver().length === 0) return undefined;
-    // Catches up before deleting: another apiserver may have registered a definition that this one has not
+    // Catches up before deleting: another apiserver may have registered a CRD that this one has not
     // seen yet.
     await apiObjects.storage.fresh(definitionKind);
     for (const { object } of leftOver()) {

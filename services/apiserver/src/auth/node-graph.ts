@@ -44,7 +44,7 @@ export class NodeGraph {
     this.#storage = storage;
   }
 
-  /** Whether a pod or attachment of the node leads to the object. */
+  /** Whether a pod or attachment of the node references the object, directly or through a PVC. */
   leads(node: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const { vertex, namespace, name } = to;
     if (vertex === 'pods') return this.pod(namespace, name)?.spec?.nodeName === node;

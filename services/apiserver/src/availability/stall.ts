@@ -1,10 +1,12 @@
 import type { Subject, Tracer } from '@kubelab/telemetry';
 
-/** A shorter wait is ordinary latency, unless the apiserver has just lost its member of the store. */
+/**
+ * A shorter wait is ordinary latency, unless the apiserver has just lost its connection to an etcd member.
+ */
 const stallMinMs = 300;
 const afterLossMinMs = 25;
 
-/** Records the periods in which requests of one sort wait or fail, and none succeeds. */
+/** Records the periods in which reads or writes wait or fail, and none succeeds. */
 export class Stall {
   readonly #tracer: Tracer;
   readonly #subject: Subject<'api'>;

@@ -10,7 +10,7 @@ type ColumnDefinition = NonNullable<CustomResourceDefinitionVersion['additionalP
 
 const types = ['string', 'integer', 'boolean', 'date'] as const;
 
-/** The columns that `kubectl get` prints for a custom resource: those of its definition, or its age. */
+/** The columns that `kubectl get` prints for a custom resource: those of its CRD, or its age. */
 export function customColumns({ additionalPrinterColumns = [] }: CustomResourceDefinitionVersion): Column[] {
   if (additionalPrinterColumns.length === 0) return [nameColumn, { ...ageColumn, type: 'date' }];
   return [nameColumn, ...additionalPrinterColumns.map(columnOf)];

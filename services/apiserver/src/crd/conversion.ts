@@ -26,7 +26,7 @@ const reviewLengthMax = 2 * 2 ** 20;
 const reviewGroup = 'apiextensions.k8s.io';
 
 /**
- * Returns the converter of a definition with the strategy Webhook
+ * Returns the converter of a CRD with the strategy Webhook
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#webhook-conversion).
  * Objects are pruned and get defaults by the schema of their own version before the conversion, and are
  * pruned by the wanted one after it. The webhook can change everything but the metadata, of which only

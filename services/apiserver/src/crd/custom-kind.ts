@@ -25,7 +25,7 @@ import type { Converter } from './conversion.js';
 import { type ScalePaths, scaleErrors, scaleOf } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
-/** A version of a definition, ready to be served. */
+/** A version of a CRD, ready to be served. */
 export interface ServedVersion {
   readonly kind: KindInfo;
   readonly version: CustomResourceDefinitionVersion;
@@ -58,7 +58,7 @@ const rulesSkippedError: FieldError = {
     'Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
 };
 
-/** Makes type names unique for each definition and each of its states. */
+/** Makes type names unique for each CRD and each of its states. */
 let typeSerial = 0;
 
 export function serveVersion(

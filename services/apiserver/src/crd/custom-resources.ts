@@ -31,7 +31,7 @@ import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
-/** Discovery lists only these while a definition is being deleted, although updates still work. */
+/** Discovery lists only these while a CRD is being deleted, although updates still work. */
 const terminatingVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch'];
 const retryMs = 500;
 const deleting = {
@@ -51,10 +51,10 @@ interface Entry {
 }
 
 /**
- * Serves the custom resources of all CustomResourceDefinitions. Each instance follows its own cache of
- * definitions, so kinds appear and disappear without a restart. Each instance also does the work of
- * Kubernetes' controllers for definitions: it accepts names, establishes definitions and cleans up. Its
- * decisions depend only on the content of the store, so all instances reach the same result.
+ * Serves the custom resources of all CustomResourceDefinitions. Each instance follows its own cache of CRDs,
+ * so kinds appear and disappear without a restart. Each instance also does the work of Kubernetes' CRD
+ * controllers: it accepts names, establishes CRDs and cleans up. Its decisions depend only on the content of
+ * the store, so all instances reach the same result.
  */
 export class CustomResources {
   readonly #world: World;
@@ -71,7 +71,7 @@ export class CustomResources {
   readonly #synced: Promise<void>;
   #unfollow = () => {};
   readonly #working = new Set<string>();
-  /** Definitions that have not been looked at since the last change. */
+  /** CRDs that have not been reconciled since the last change. */
   readonly #dirty = new Set<string>();
 
   readonly #webhook: WebhookDependencies;
@@ -310,7 +310,7 @@ export class CustomResources {
     });
   }
 
-  /** Deletes all objects before their definition. */
+  /** Deletes all custom resources before their CRD. */
   async #cleanUp(definition: CustomResourceDefinition): Promise<boolean> {
     const { name, finalizers = [] } = definition.metadata;
     if (!finalizers.includes(cleanupFinalizer)) return true;

@@ -13,7 +13,7 @@ import { cleanupFinalizer } from './custom-resources.js';
 
 /**
  * status.storedVersions lists every version in which objects may be stored, until a client removes it after
- * a migration. A finalizer keeps a deleted definition until its objects are deleted
+ * a migration. A finalizer keeps a deleted CRD until its objects are deleted
  * (crd/custom-resources.ts removes it).
  */
 export const definitionStrategy: Strategy = {

@@ -11,7 +11,7 @@ interface ServedGroup {
 }
 
 /**
- * The OpenAPI documents of custom resources. Large definitions produce megabytes, so a group's document is
+ * The OpenAPI documents of custom resources. Large CRDs produce megabytes, so a group's document is
  * rebuilt only if one of its kinds has changed, and the v2 document only if a client requests it.
  */
 export class MadeDocuments {

@@ -11,7 +11,7 @@ export function isTrue(definition: CustomResourceDefinition, type: string): bool
 }
 
 /**
- * Decides which names a definition gets and whether it is established, like the naming and establishing
+ * Decides which names a CRD gets and whether it is established, like the naming and establishing
  * controllers of apiextensions-apiserver. A name that another definition of the group uses is not accepted.
  * Without conflicts and with a valid caBundle, the definition is established, and it stays so.
  */
@@ -72,7 +72,7 @@ export function decideNames(
   };
 }
 
-/** A definition whose objects cannot be converted is not served, until its caBundle is corrected. */
+/** A CRD whose objects cannot be converted is not served, until its caBundle is corrected. */
 function establishedCondition({ spec }: CustomResourceDefinition, isNamed: boolean): Condition {
   const type = 'Established';
   if (!isNamed)
@@ -86,7 +86,7 @@ function establishedCondition({ spec }: CustomResourceDefinition, isNamed: boole
   return { type, status: 'True', reason: 'InitialNamesAccepted', message };
 }
 
-/** Definitions with accepted names come first, then older ones. All apiservers use the same order. */
+/** CRDs with accepted names come first, then older ones. All apiservers use the same order. */
 function goesBefore(definition: CustomResourceDefinition, other: CustomResourceDefinition): boolean {
   if (isTrue(definition, 'NamesAccepted') !== isTrue(other, 'NamesAccepted'))
     return isTrue(definition, 'NamesAccepted');

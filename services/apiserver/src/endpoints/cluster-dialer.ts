@@ -7,7 +7,7 @@ import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { type OpenConnection, openDirectly } from '../webhook/webhook-caller.adapter.js';
 import { serviceTarget, type Target, throughKubelet } from './subresources/proxy.js';
 
-/** Returns the way to an address. Rejects if the address belongs to the cluster, and nothing has it. */
+/** Resolves an address to a connection target. Rejects for a cluster address that no pod or Service has. */
 export type ClusterDialer = (address: Address) => Promise<Target>;
 
 interface ClusterDialerDependencies {
@@ -60,7 +60,7 @@ export function clusterDialer({
   };
 }
 
-/** Opens a connection on the way that a ClusterDialer has chosen. */
+/** Opens a connection to the target that a ClusterDialer has chosen. */
 export async function openTarget({ host, port, stream, done }: Target): ReturnType<OpenConnection> {
   const socket = stream === undefined ? await openDirectly({ host, port }) : new WireDuplex(stream);
   return socket.once('close', done);

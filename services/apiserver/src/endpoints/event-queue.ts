@@ -18,6 +18,7 @@ export class EventQueue {
   #bytes = 0;
   #wake: (() => void) | undefined;
   #finished = false;
+  /** Called after the queue has exceeded a limit and dropped its events. */
   overflow: () => void = () => {};
   /** Is offered each new event while drain() waits; see `ApiReply.offerChunks`. */
   take: (chunk: StreamChunk) => boolean = () => false;

@@ -3,8 +3,8 @@ import type { Release } from '../flow/priority-level.js';
 import type { StreamChunk, Upgrade } from '../request/contract.js';
 
 /**
- * Keeps the seats of a request until its long response has been read, or the client has disconnected, but at
- * most for `timeoutMs`: clients that read slowly must not take the seats of others.
+ * Keeps the flow control seats of a request until its long response has been read, or the client has
+ * disconnected, but at most for `timeoutMs`: clients that read slowly must not take the seats of others.
  */
 export function heldUntilRead(
   { timers }: Pick<World, 'timers'>,

@@ -161,7 +161,7 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   };
   const isTerminating =
     apiObjects.storage.cached(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
-  // Like Kubernetes, stop at the first refusal, unless the whole namespace is to go.
+  // Like Kubernetes, stop at the first refusal, unless the whole namespace is being deleted.
   if (isTerminating) await removeInBatches(chosen, remove);
   else for (const stored of chosen) await remove(stored);
   return listReply({ call, kind, form, metadata, ...turnsOf(apiObjects.storage) }, chosen);

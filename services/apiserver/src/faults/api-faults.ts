@@ -153,7 +153,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 }
 
-/** An unknown resource is no error, because its definition may be created later. */
+/** An unknown resource is not an error, because its CRD may be created later. */
 function resourceWarnings(fault: ApiFault, kinds: readonly KindInfo[]): string[] {
   const selected = kinds.filter(({ group, resource, subresources }) =>
     ['', ...subresources.map(({ name }) => name)].some((subresource) =>

@@ -84,7 +84,7 @@ export class Bootstrap {
   readonly #dependencies: BootstrapDependencies;
   readonly #objects: SystemObjects;
   readonly #instances: Instances;
-  /** Spares decoding all Events every minute. */
+  /** Caches when each Event last occurred, to avoid decoding all Events every minute. */
   readonly #eventTimesMs = new WeakMap<StoredObject, number>();
   readonly #timers: Timer[] = [];
   #stopped = false;

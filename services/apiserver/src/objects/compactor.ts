@@ -30,7 +30,7 @@ interface Mark {
 }
 
 /**
- * Compacts the store's history. Each turn compacts to the revision of the previous turn (like
+ * Compacts the store's history. Each round compacts to the revision of the previous round (like
  * kube-apiserver's compact_rev_key), so history is kept for one to two intervals. The watch caches drop
  * the same part of their history.
  */
@@ -38,7 +38,7 @@ export class Compactor {
   readonly #world: Pick<World, 'clock'>;
   readonly #storage: History;
   readonly #intervalMs: number;
-  /** The previous turn. The next turn compacts to its revision. */
+  /** The previous round. The next round compacts to its revision. */
   #last: Mark;
   /** The part of `writtenBytes` that is compacted. */
   #compactedBytes = 0;

@@ -27,7 +27,7 @@ export function planDeletion(
   const { graceSeconds = 0, held = false } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
   const next = withDeletionTime(scope, old, graceSeconds);
   const { metadata } = next;
-  // Namespaces and definitions are only marked, and have no grace period.
+  // Namespaces and CRDs are only marked, and have no grace period.
   if (held)
     Object.assign(metadata, { generation: old.metadata.generation, deletionGracePeriodSeconds: undefined });
   const policy = ignoresPolicy.has(`${old.apiVersion} ${old.kind}`)

@@ -45,7 +45,7 @@ export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVer
 
 /**
  * Like withVersions, but does not fail if the webhook does: as in Kubernetes, only an apply depends on the
- * owners. Fields of other versions are then compared by their names in this one.
+ * field managers. Fields of other versions are then compared by their names in this one.
  */
 export async function withVersionsIfPossible<T>(
   kind: KindInfo,

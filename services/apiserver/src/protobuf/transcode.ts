@@ -47,7 +47,7 @@ const layouts = new WeakMap<MessageSpec | KindInfo, Layout | undefined>();
 
 function layoutOfKind(kind: KindInfo): Layout | undefined {
   if (!layouts.has(kind)) {
-    // The schemas in a definition contain themselves, and integers that JSON.parse would round.
+    // CRD schemas are recursive, and contain integers that JSON.parse would round.
     const isSupported = kind.custom === undefined && kind.kind !== 'CustomResourceDefinition';
     const spec = isSupported ? messageOf(groupVersionOf(kind), kind.kind) : undefined;
     layouts.set(kind, spec && layoutOf(spec));

@@ -40,6 +40,7 @@ export class ChangeTraces {
     this.#perSecond = perSecond;
   }
 
+  /** Whether this request is traced regardless of the sampling rate. */
   keeps(request: BegunRequest): boolean {
     return isClientsChange(request) && this.#isWithinLimit();
   }

@@ -7,7 +7,7 @@ const blockBytesMin = 32 * 1024;
 /** Limit of the JSON that one call packs, because requests wait meanwhile. The rest waits for later calls. */
 const turnBytesMax = 2 ** 20;
 
-/** Compresses the cold objects of each cache into a block. */
+/** Compresses the rarely read objects of each cache into a block. */
 export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>>): void {
   let bytesLeft = turnBytesMax;
   for (const cache of caches) {

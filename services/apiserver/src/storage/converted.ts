@@ -9,7 +9,7 @@ import {
 import type { KeyValue } from '@kubelab/store';
 import { textOf } from './keys.js';
 
-/** A value with the object that a conversion webhook made of it. */
+/** A stored value, with the conversion webhook's result if it was converted. */
 export interface ConvertedValue extends KeyValue {
   readonly converted?: KubeObject;
 }

@@ -20,10 +20,12 @@ export class Pace {
     this.#begunMs = turns.monotonicMs();
   }
 
+  /** Whether the work has used up its turn and should yield. */
   get due(): boolean {
     return this.#turns.monotonicMs() - this.#begunMs >= turnMs;
   }
 
+  /** Yields to the event loop, then starts a new turn. */
   async rest(): Promise<void> {
     await this.#turns.turn();
     this.#begunMs = this.#turns.monotonicMs();

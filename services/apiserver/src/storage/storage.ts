@@ -257,7 +257,7 @@ export class Storage {
 
   /**
    * Whether writing back an object that was read would change nothing. False if it has changed since, and if
-   * its definition has another storage version, other defaults or fewer fields than at its last write.
+   * its CRD has another storage version, other defaults or fewer fields than at its last write.
    */
   async holds(kind: KindInfo, object: KubeObject): Promise<boolean> {
     const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);

@@ -15,13 +15,13 @@ export function isReadAsStored({ custom, kind }: KindInfo): boolean {
   return custom === undefined && kind !== 'PersistentVolumeClaim';
 }
 
-/** For other kinds: whether writing `object` would leave the stored value as it is. */
+/** For kinds that are not read as stored: whether writing `object` would leave the stored value as it is. */
 export async function isStoredAs(
   kind: KindInfo,
   object: KubeObject,
   { value, version }: KeyValue,
 ): Promise<boolean> {
-  // Kubernetes stores a new claim without its phase, so the first update is always a write.
+  // Kubernetes stores a new PVC without its phase, so the first update is always a write.
   if (kind.custom === undefined) return version > 1 || !isCurrentValue(value);
   const text = storedText(kind, isUnprunedValue(kind, value) ? object : await convertToStored(kind, object));
   return deepEqual(parseExact(text), parseExact(textOf(value)));

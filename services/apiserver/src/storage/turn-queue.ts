@@ -7,8 +7,8 @@ interface Waiting {
 
 /**
  * Lets long work continue piece by piece, with one piece in each turn of the event loop. So a short
- * request waits for one piece, no matter how many long ones run. The oldest work goes first: if all
- * took turns, all would end late.
+ * request waits for one piece, no matter how many long ones run. The oldest work goes first: with
+ * round-robin, every task would finish late.
  */
 export class TurnQueue {
   readonly #timers: World['timers'];

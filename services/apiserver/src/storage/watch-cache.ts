@@ -53,6 +53,7 @@ export class WatchCache implements FeedListener {
   readonly #log: Logger;
   readonly #prefix: string;
   readonly #objects = new SortedObjects();
+  /** This server's writes whose watch events have not arrived yet. */
   readonly own = new OwnWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
   readonly #undecodable = new Map<string, StoredObject | undefined>();
@@ -237,7 +238,7 @@ export class WatchCache implements FeedListener {
       try {
         if (this.#failure === undefined) this.#take(event.type, event.key, event.kv);
       } catch (error) {
-        // The value has a version that this state of the definition lacks.
+        // The value has a version that this generation of the CRD lacks.
         if (!(error instanceof ApiError)) throw error;
         this.#fail(error);
       }

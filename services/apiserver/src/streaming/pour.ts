@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 
-/** Sends a body at the speed of the server. An error of either side ends the request. */
+/** Writes a body to an outgoing request, with backpressure. An error of either side ends the request. */
 export async function pour(body: AsyncIterable<Uint8Array>, request: Writable): Promise<void> {
   try {
     for await (const chunk of body) {

@@ -43,7 +43,8 @@ export async function replyTo(
   const { method, body } = request;
   const { path, query, search } = request.target;
   const remoteHost = options.auditor && remoteHostOf(request.socket);
-  // Authenticate before waiting for the cohort: a socket that closes meanwhile loses its certificate.
+  // Authenticate before waiting for the cohort (the batch of concurrent requests): a socket that closes
+  // meanwhile loses its certificate.
   const user = await authenticated(options, request.socket, request.headers);
   await cohorts.join();
   const { headers, repeated } = callHeaders(request.shownHeaders);

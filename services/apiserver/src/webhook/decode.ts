@@ -111,7 +111,7 @@ function decodeStruct(value: JsonObject, type: string, { version, path }: Place)
   return decoded;
 }
 
-/** Bytes become their text. */
+/** Checks a value against its Go type. Byte slices are returned as UTF-8 strings. */
 function decode(value: unknown, type: string, place: Place): unknown {
   if (type === 'runtime.RawExtension') return value;
   if (type === '[]uint8' && typeof value === 'string') return fromBase64(value);

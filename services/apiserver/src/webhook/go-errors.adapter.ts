@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { checkServerIdentity, type TLSSocket } from 'node:tls';
 import { isIP, isObject, timestamp } from '@kubelab/api';
 
-/* Failed connections in the words of Go, because people search for Kubernetes' messages. */
+/* Translates connection errors to Go's wording, because people search for Kubernetes' messages. */
 
 const dialFaults = new Map([
   ['ECONNREFUSED', 'connection refused'],

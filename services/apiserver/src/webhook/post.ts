@@ -25,7 +25,10 @@ export interface WebhookDependencies {
 
 const redirectsMax = 10;
 
-/** Returns why no client can be made. Manifests often have a placeholder until a CA is injected. */
+/**
+ * Returns an error message if `caBundle` is not valid PEM. Manifests often have a placeholder until a CA is
+ * injected.
+ */
 export function bundleFault({ caBundle }: ClientConfig): string | undefined {
   return caBundle && !isCaBundle(caBundle)
     ? 'unable to load root certificates: unable to parse bytes as PEM block'

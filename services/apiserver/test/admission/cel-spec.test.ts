@@ -14,7 +14,7 @@ import t from 'tap';
 import { pick } from '../harness.js';
 
 /**
- * Runs the test data of the language (cel-spec). packages/api/src/cel/README.md says which
+ * Runs the CEL conformance tests (cel-spec). packages/api/src/cel/README.md says which
  * parts do not apply to Kubernetes.
  */
 
@@ -136,7 +136,7 @@ function problemOf(test: Json): string | undefined {
   }
 }
 
-t.test('the CEL evaluator passes the test data of the language', async (t) => {
+t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   let passed = 0;
   const failed: string[] = [];
   const visit = (suite: Suite, path: readonly string[]): void => {

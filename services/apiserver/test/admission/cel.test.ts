@@ -231,7 +231,7 @@ const pointed = (rule: string, column: number, why: string) =>
     `compilation failed: ERROR: <input>:1:${column}: ${why}\n | ${rule}\n | ${'.'.repeat(column - 1)}^`,
   );
 
-/** Invalid rules, which make the apiserver reject the definition. */
+/** Invalid rules, which make the apiserver reject the CRD. */
 const misspelled: readonly (readonly [rule: string, column: number, why: string])[] = [
   ['"x".matches("(")', 13, 'invalid matches argument'],
   [

@@ -19,7 +19,10 @@ const denied = (binding: string) => `403 policy '${binding}' with binding '${bin
 
 interface Row {
   readonly name: string;
-  /** Specs of the policies by their names. Each policy has one binding of the same name. */
+  /**
+   * Policy specs by name; `does` holds the mutation expressions. Each policy has one binding of the same
+   * name.
+   */
   readonly policies: Readonly<
     Record<string, { readonly does: string | readonly string[]; readonly [more: string]: unknown }>
   >;

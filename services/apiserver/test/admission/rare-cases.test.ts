@@ -3,7 +3,7 @@ import t from 'tap';
 import type { UserInfo } from '../../src/index.js';
 import { admin, eventually, readyServer } from '../harness.js';
 
-/** The responses are those of Kubernetes 1.34.3 in the comparison. */
+/** Admission edge cases. The expected responses come from Kubernetes 1.34.3. */
 
 const server = await readyServer();
 t.teardown(() => server.stop());

@@ -137,13 +137,16 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
   t.same(Object.keys(propertiesOf(decodeProtobuf(encodeProtobuf(own)).data)), ['__proto__']);
 });
 
-t.test('for a wrong type, the error names the field, and the next object is complete', async (t) => {
-  const wrong = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec: { replicas: 'x' } };
-  t.throws(() => encodeProtobuf(wrong), new ProtobufError('the field replicas is not an integer'));
-  t.throws(() => encodeProtobuf({ apiVersion: 'v1', kind: 'Nothing' }), ProtobufError);
-  const right = { ...wrong, spec: { replicas: 2 } };
-  t.same(pick(decodeProtobuf(encodeProtobuf(right)), 'spec.replicas'), 2);
-});
+t.test(
+  'for a wrong type, the error names the field, and the next object is still encoded correctly',
+  async (t) => {
+    const wrong = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec: { replicas: 'x' } };
+    t.throws(() => encodeProtobuf(wrong), new ProtobufError('the field replicas is not an integer'));
+    t.throws(() => encodeProtobuf({ apiVersion: 'v1', kind: 'Nothing' }), ProtobufError);
+    const right = { ...wrong, spec: { replicas: 2 } };
+    t.same(pick(decodeProtobuf(encodeProtobuf(right)), 'spec.replicas'), 2);
+  },
+);
 
 t.test('the sample of every kind keeps all fields', async (t) => {
   for (const kind of kinds) {

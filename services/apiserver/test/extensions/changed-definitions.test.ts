@@ -16,7 +16,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
   const applyAs = (fieldManager: string, path: string, body: object) =>
     call('PATCH', path, { headers: apply, query: { fieldManager }, body });
   let changes = 0;
-  /** A further version shows when the change is served. */
+  /** Applies the CRD with a new marker version, and waits until that version is served. */
   const define = async (properties: object) => {
     changes += 1;
     const schema = {

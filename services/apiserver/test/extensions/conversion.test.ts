@@ -4,7 +4,7 @@ import { startWebhook } from '../admission/webhook-server.js';
 import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
 
 /**
- * A definition whose version v1beta1 has `hostPort: "a:1"` and whose version v1
+ * Tests use a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1
  * has `host: a` and `port: "1"`.
  */
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';

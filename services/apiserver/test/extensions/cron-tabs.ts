@@ -1,4 +1,4 @@
-/** The definition of a custom resource, CronTab, that uses most features of schemas. */
+/** A CRD, CronTab, that uses most features of schemas. */
 
 export const text = { type: 'string' };
 const whole = { type: 'integer' };

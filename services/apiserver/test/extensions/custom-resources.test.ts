@@ -352,7 +352,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   t.equal(
     (await server.call('GET', path)).code,
     200,
-    'a finalizer keeps the object, and the object keeps the definition',
+    'a finalizer keeps the object, and the object keeps the CRD',
   );
   t.equal(
     outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),

@@ -131,7 +131,7 @@ export async function startExtension(
   };
 }
 
-/** Sends an event immediately, and a second one when the first has been read. */
+/** Sends an event immediately, and a second one after 200 ms. */
 function watch(response: ServerResponse): void {
   response.writeHead(200, { 'content-type': 'application/json' });
   response.write('{"type":"ADDED"}\n');

@@ -107,7 +107,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
     await holds(t, 'a field', property, runs);
   });
 
-  t.test(`${groupVersionOf(kind)} ${kind.kind}: through protobuf, too`, async (t) => {
+  t.test(`${groupVersionOf(kind)} ${kind.kind}: a protobuf round trip keeps every field`, async (t) => {
     const same = (body: Record<string, unknown>) => {
       const { object: wanted } = decodeQuietly(kind, body);
       if (wanted === undefined) return;

@@ -57,7 +57,7 @@ t.test('servers with an outdated cache neither lose nor invent changes', async (
   t.equal((await change(deaf, { d: '4' })).code, 404);
 });
 
-t.test('an apply that starts again owns only the fields that it sent', async (t) => {
+t.test('a retried apply owns only the fields that it sent', async (t) => {
   const deaf = await readyServer();
   t.teardown(() => deaf.stop());
   const other = await readyServer(deaf.store, 'apiserver-1');

@@ -26,6 +26,7 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 class CountingStore extends FaultyStore {
   ranges: string[] = [];
   watches = 0;
+  /** Responses to range requests wait for this promise. */
   held: Promise<void> = Promise.resolve();
   /**
    * Loses the response to the next transaction, which may be executed or not, and

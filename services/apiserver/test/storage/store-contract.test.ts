@@ -39,12 +39,14 @@ class Chance {
     this.#prefix = prefix;
   }
 
+  /** Picks one of the choices at random. */
   of<T>(choices: readonly T[]): T {
     const chosen = choices[this.#random.int(choices.length)];
     if (chosen === undefined) throw new Error('nothing to choose from');
     return chosen;
   }
 
+  /** Returns true with a probability of 1 in `outOf`. */
   yes(outOf: number): boolean {
     return this.#random.int(outOf) === 0;
   }
@@ -63,6 +65,7 @@ class Chance {
     return { key, rangeEnd: this.of([prefixEnd(key), this.key(), prefixEnd(bytes(this.#prefix))]) };
   }
 
+  /** Returns a random revision close to the current one. */
   near(): number {
     return Math.max(0, this.revision - this.#random.int(12) + this.of([0, 0, 0, 2]));
   }

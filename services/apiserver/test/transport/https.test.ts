@@ -216,7 +216,7 @@ t.test('HTTPS', async (t) => {
   });
 
   t.test(
-    'any response can be traced; people get indented JSON, and large responses are compressed',
+    'any response can be traced; `pretty` indents JSON, and large responses are compressed',
     async (t) => {
       if (pair === undefined) throw new Error('no certificate');
       const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';

@@ -30,6 +30,7 @@ const text = (data: Uint8Array) => new TextDecoder().decode(data);
 class Client {
   readonly #codec = new HeaderCodec();
   readonly #reader = new FrameReader();
+  /** The bytes that the client sends to the server. */
   readonly up = new Pipe<Uint8Array>();
   readonly frames: Frame[] = [];
   closed = false;

@@ -43,6 +43,7 @@ export interface ExerciseDependencies {
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
   readonly dataDirectory: string;
+  /** Opens the cluster connections that the steps use. The caller must close them. */
   readonly surroundings: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
 }
 

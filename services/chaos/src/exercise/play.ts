@@ -9,7 +9,7 @@ interface Repair {
   readonly isRight: boolean;
 }
 
-/** The time for a repair to take effect. A wrong one always uses all of it. */
+/** The time for a repair to take effect. The check of a wrong repair always waits for the whole time. */
 const timeouts = { right: '150s', wrong: '20s' };
 
 export function repairsOf({ solution, repairs }: Exercise): Repair[] {
@@ -23,7 +23,10 @@ export function repairsOf({ solution, repairs }: Exercise): Repair[] {
   return [{ title: 'the solution', lines: solution, isRight: true }, ...further];
 }
 
-/** Types a repair of the open exercise. Returns the problem, or undefined if the check judges it rightly. */
+/**
+ * Runs the commands of a repair for the open exercise. Returns the problem, or undefined if the check accepts
+ * a right repair or rejects a wrong one.
+ */
 export async function playRepair(
   type: TypeLine,
   { title, lines, isRight }: Repair,

@@ -30,7 +30,7 @@ export interface ReportSpan {
    * store's leaders were observed.
    */
   readonly judgedToMs: number | undefined;
-  /** The number of pods that each owner currently wants. */
+  /** The number of pods that each workload currently wants. */
   readonly wanted: ReadonlyMap<string, number>;
 }
 
@@ -73,7 +73,7 @@ export function failoverReport(
 }
 
 /**
- * Returns the time from the end of the leader's process, or from `cutOffMs`, until the election. Returns
+ * Returns the time from the exit of the leader's process, or from `cutOffMs`, until the election. Returns
  * undefined unless there was exactly one election and the time of the loss is known, which it is not with
  * lossy links. The caller then uses the polls.
  */

@@ -2,6 +2,7 @@
 const gapsMax = 2_000;
 
 export interface Gap {
+  /** The name of the interrupted watch. */
   readonly who: string;
   readonly fromMs: number;
   /** Infinity: the gap continues. */

@@ -11,8 +11,9 @@ interface Change {
 export interface Loss {
   readonly owner: string;
   readonly before: number;
+  /** The lowest number of ready pods during the period. */
   readonly least: number;
-  /** Infinity: it has not recovered yet. */
+  /** When the owner had all its ready pods again, or Infinity if it has not recovered yet. */
   readonly wholeAtMs: number;
 }
 

@@ -3,7 +3,10 @@ import type { World } from '@kubelab/world';
 import type { ScenarioDependencies } from './dependencies.js';
 import type { Step } from './scenario.js';
 
-/** Does for a scenario's webhooks what cert-manager does in many clusters, so that no file contains a key. */
+/**
+ * Issues certificates for a scenario's webhooks and injects their CA bundles, like cert-manager, so that no
+ * file contains a key.
+ */
 export class Certificates {
   /** The authorities in base64, by `NAME.NAMESPACE` of their Service. */
   readonly #bundles = new Map<string, string>();

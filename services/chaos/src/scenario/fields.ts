@@ -51,7 +51,7 @@ export function requiredText(map: YamlMap, field: string): string {
   return text;
 }
 
-/** The first value is the default. */
+/** Reads a field that must be one of `values`. The first value is the default. */
 export function choice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T {
   const node = fieldOf(map, field);
   if (node === undefined) return values[0];

@@ -11,8 +11,9 @@ const kinds = {
 } as const;
 
 /**
- * Reports a scenario's outage to history-0, which cannot see all of them, such as a page that returns 503.
- * Times and observations are measured. The causes are the author's, so they count as inferred.
+ * Reports a scenario's outage to history-0, which cannot detect every outage itself, such as an application
+ * that returns 503. Times and observations are measured. The causes come from the scenario file, so they are
+ * marked as inferred.
  */
 export class IncidentReporter {
   readonly #tracer: ScenarioDependencies['tracer'];
@@ -25,6 +26,7 @@ export class IncidentReporter {
     this.#leftovers = leftovers;
   }
 
+  /** Records a step that has passed, if the step has a role in the incident. */
   async passed(step: Step, startedMs: number, saw: string): Promise<void> {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;

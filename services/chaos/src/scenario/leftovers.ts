@@ -21,10 +21,10 @@ export type Leftover =
 
 const format = 1;
 
-/** An object is noted before it is created, and gets its uid afterwards. */
+/** The key ignores the uid: an object is recorded before it is created, and gets its uid afterwards. */
 const keyOf = (entry: Leftover) => JSON.stringify({ ...entry, uid: undefined });
 
-/** A scenario notes each change here before it makes it, so that chaos-0 can undo it after a crash. */
+/** A scenario records each change here before it makes it, so that chaos-0 can undo it after a crash. */
 export class Leftovers {
   readonly #file: { readonly disk: Disk; readonly path: string } | undefined;
   #entries = new Map<string, Leftover>();

@@ -1,4 +1,4 @@
-/** Parses the parts of a scenario that are for people. */
+/** Parses the explanatory fields of a scenario: lessons, dashboard hints and incident roles. */
 import type { YamlMap } from '@kubelab/api';
 import type { Stage } from '@kubelab/chaos';
 import { errorAt, fieldOf, onlyFields, requiredText, textOf, textsOf } from './fields.js';

@@ -48,7 +48,7 @@ export class ObjectWriter {
           throw new StepFailure(
             `${target.kind.kind} ${target.name} already exists, and a scenario can borrow permissions only for objects that it creates`,
           );
-        // An object of the user is changed, but never noted for deletion.
+        // An object of the user is changed, but never recorded for deletion.
         await withRetry(world, send, mayPass);
         return;
       }
@@ -71,7 +71,9 @@ export class ObjectWriter {
     }
   }
 
-  /** A lent object stays noted, because a finalizer may keep it. */
+  /**
+   * An object that was created with a temporary grant stays in the undo log, because a finalizer may keep it.
+   */
   async delete(target: ObjectName): Promise<void> {
     await deleteObject(this.#dependencies, target);
     await this.#leftovers.remove({ is: 'object', target });
@@ -102,7 +104,7 @@ export class ObjectWriter {
   }
 }
 
-/** Whether the authorizer refused a request. Admission refuses with 403 too, but in other words. */
+/** Whether the authorizer refused a request. Admission refuses with 403 too, but with another message. */
 export function isDenied(error: unknown): boolean {
   return error instanceof ApiError && error.code === 403 && / cannot \w+ resource /.test(error.message);
 }

@@ -79,7 +79,7 @@ export function describeRight({ verb, resource, name, namespace }: Permission): 
   return `${verb} ${resource}${name ? `/${name}` : ''}${namespace ? ` in ${namespace}` : ''}`;
 }
 
-/** Faults and the store need no right in the API: they are open to every operator. */
+/** Fault and store steps need no API permission: they are open to every operator. */
 export function permissionsOf(step: Step): Permission[] {
   switch (step.do) {
     case 'apply':

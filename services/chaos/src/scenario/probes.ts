@@ -18,7 +18,7 @@ export async function serviceMeets(
   return { holds: (failure === undefined) === answers, saw: failure ?? `${name} responds through each node` };
 }
 
-/** It needs no controller of Ingresses, which a tab does not have. */
+/** Evaluates the Ingress rules itself, because a cluster in a browser tab has no Ingress controller. */
 export async function ingressMeets(
   { namespace, name, host }: Condition & { is: 'ingress' },
   dependencies: Dependencies,

@@ -14,6 +14,7 @@ export interface Scenario {
   readonly hasVerdict: boolean;
   /** The caller measures its own client during the steps, so each of them must take full effect. */
   readonly hasClient: boolean;
+  /** Whether the scenario works in the cluster that runs in a browser tab. */
   readonly runsInTab: boolean;
   readonly steps: readonly Step[];
 }
@@ -31,7 +32,7 @@ interface Placed {
 
 export const incidentRoles = ['change', 'effect', 'symptom', 'recovery'] as const;
 
-/** `limit` lowers the quota of each member to its present size and `roomBytes`, until `unlimit`. */
+/** `limit` lowers the quota of each member to its current size plus `roomBytes`, until `unlimit`. */
 export type StoreAction =
   | { readonly action: 'compact' | 'defragment' | 'disarm' | 'unlimit' }
   | { readonly action: 'limit'; readonly roomBytes: number };
@@ -201,6 +202,7 @@ export type FieldTest =
 /** The result of a condition. */
 export interface Seen {
   readonly holds: boolean;
+  /** A description of what was observed. */
   readonly saw: string;
   /** The result will not change anymore. */
   readonly isFinal?: boolean;

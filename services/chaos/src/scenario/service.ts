@@ -20,6 +20,7 @@ interface ServiceDependencies {
   readonly log: Logger;
   readonly labsDirectory: string;
   readonly dataDirectory: string;
+  /** Opens the cluster connections that the steps use. The caller must close them. */
   readonly surroundings: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
 }
 

@@ -18,7 +18,7 @@ const loadKey = 'load';
 
 /**
  * Offers the provider's disks as a StorageClass. The controllers for them (`volumes/`) and the driver are
- * loaded with the first claim or volume of that driver.
+ * loaded with the first PVC or PV of that driver.
  */
 export function volumeController(disks: Disks): CloudController {
   return {

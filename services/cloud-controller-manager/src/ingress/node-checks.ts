@@ -24,6 +24,7 @@ export class NodeChecks {
     this.#names = names;
   }
 
+  /** Updates the list of checked nodes, and calls the callback once their health is known. */
   whenKnown(then: () => void): void {
     this.#checks.follow(
       currentOf(this.#names).flatMap((name) => {

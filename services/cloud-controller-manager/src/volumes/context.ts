@@ -25,7 +25,7 @@ export function recorderFor({ events }: CloudContext, object: KubeObject, { trac
     events.record(object, { type, reason, message, trace });
 }
 
-/** Translates the spec of a claim or a volume to a CSI VolumeCapability. */
+/** Translates the spec of a PVC or a PV to a CSI VolumeCapability. */
 export function capabilityOf(spec: {
   readonly accessModes?: readonly string[];
   readonly volumeMode?: string;

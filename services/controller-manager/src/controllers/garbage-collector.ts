@@ -72,7 +72,10 @@ class Graph {
   readonly #queue: WorkQueue;
   readonly #nodes = new Map<string, Node>();
   readonly #dependents = new Map<string, Set<string>>();
-  /** The kinds of deleted objects that still have dependents. A kind may go together with its objects. */
+  /**
+   * The kinds of deleted objects that still have dependents. A custom kind may be removed together with its
+   * objects.
+   */
   readonly #deleted = new Map<string, KindInfo>();
 
   constructor(context: ControllerContext, queue: WorkQueue) {
@@ -249,7 +252,7 @@ async function stateOf(
 function kindOf(context: ControllerContext, { apiVersion, kind }: OwnerReference): KindInfo | undefined {
   const [first = '', second] = apiVersion.split('/');
   const group = second === undefined ? '' : first;
-  // Kubernetes also knows each kind by its name in small letters.
+  // Kubernetes also knows each kind by its name in lowercase.
   const name = kinds.find((known) => known.kind.toLowerCase() === kind)?.kind ?? kind;
   return findKind({ group, version: second ?? first, kind: name }) ?? findCustomKind(context, group, kind);
 }

@@ -193,7 +193,7 @@ function Content() {
   );
 }
 
-/** The views of the current entry. A guide's own path shows the topology, which needs the room. */
+/** The views of the current entry. They are hidden on a guide's route, to leave room for the topology. */
 function ViewTabs({ current }: { readonly current: View | undefined }) {
   const entry = currentEntry.value;
   if (entry === undefined || entry.views.length === 1 || isAtGuide.value) return null;

@@ -12,7 +12,7 @@ import { storeDifferences } from './store-differences.js';
 export interface HistorySources {
   readonly world: World;
   readonly store: Pick<Store, 'range' | 'status'>;
-  /** Calls `history.METHOD` on behalf of the visitor. */
+  /** Calls `history.METHOD` on behalf of the user. */
   query(method: string, request: object): Promise<unknown>;
 }
 

@@ -22,7 +22,7 @@ const collectionPath = /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+
 
 /**
  * Handles the requests below /dashboard/last-known/, which replace API reads during an outage. history-0
- * checks the visitor's permissions.
+ * checks the user's permissions.
  * - `table` { path, labelSelector?, fieldSelector? } -> a Table with whole objects, and LastKnownFacts
  * - `kinds` -> { kinds }
  */

@@ -199,6 +199,7 @@ class Proxying {
     upstream.end(body);
   }
 
+  /** Forwards an upgrade request, then pipes the two sockets together. */
   join(request: IncomingMessage, socket: Duplex, head: Buffer, target: Target): void {
     const upstream = this.#open(request, target, request.headers.upgrade ?? '');
     watchDial(upstream);

@@ -1,8 +1,8 @@
 /**
- * The input of refusal(). The server protects itself against foreign pages that make a browser send requests
- * here, in three ways: browsers send the session only from the page's own scripts (credentials.adapter.ts);
- * requests that change something must have the page's own Origin; and over plain HTTP only names of this
- * machine are accepted, which prevents DNS rebinding.
+ * The input of rejectionReason(). The server protects itself against foreign pages that make a browser send
+ * requests here, in three ways: browsers send the session only from the page's own scripts
+ * (credentials.adapter.ts); requests that change something must have the page's own Origin; and over plain
+ * HTTP only names of this machine are accepted, which prevents DNS rebinding.
  */
 export interface RequestFacts {
   readonly method: string;
@@ -51,7 +51,7 @@ export const pageHeaders: Readonly<Record<string, string>> = {
 
 /**
  * Headers for responses of apiservers, which may include pages of pods. The browser treats them as data and
- * runs no scripts with the visitor's permissions.
+ * runs no scripts with the user's permissions.
  */
 export const dataHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': "sandbox; default-src 'none'; frame-ancestors 'none'",

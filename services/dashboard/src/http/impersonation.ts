@@ -1,8 +1,8 @@
 import { headerValue, type Identity, survivesHeader } from '@kubelab/world';
 
 /**
- * Returns the headers that tell an apiserver the visitor's identity, one per group, because names of groups
- * may contain commas. Returns undefined if a name cannot be sent unchanged, because the visitor must not be
+ * Returns the headers that tell an apiserver the user's identity, one per group, because names of groups
+ * may contain commas. Returns undefined if a name cannot be sent unchanged, because the user must not be
  * mistaken for another user or for dashboard-0.
  */
 export function impersonationHeaders({

@@ -32,7 +32,7 @@ const bodyBytesMax = 1 << 20;
 const apiPaths = /^\/(apis?|openapi|version|readyz|livez|healthz|metrics)(\/|\?|$)/;
 const notBuilt = 'The dashboard is not built: run `npm run build` and restart dashboard-0.\n';
 
-/** The page's own service for visitors that are signed in. Paths are relative to /dashboard/. */
+/** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
 export interface PageService {
   /** Returns undefined if there is no such path. A WireError is reported to the page. */
   answer(path: string, body: unknown, visitor: Identity): Promise<unknown>;

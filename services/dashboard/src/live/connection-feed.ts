@@ -9,7 +9,7 @@ import {
 import type { Clock } from '@kubelab/world';
 import { RecentConnections } from '../../page/src/model/recent-connections.js';
 
-/** Joins the hops among the components' messages to connections, for the pages. */
+/** Assembles the hops that components report into connections, for the dashboard. */
 export class ConnectionFeed {
   readonly recent = new RecentConnections();
   readonly #joiner = new ConnectionJoiner();

@@ -9,14 +9,14 @@ import { type ComponentState, pollStatus } from './status-polls.js';
 import { Viewers } from './viewers.js';
 
 /**
- * The live data of the page. Streams are open only while a page is connected. The components' states are
+ * The dashboard's live data. Streams are open only while a page is connected. The components' states are
  * always polled, but less often without a page, so that restarts are counted.
  */
 export interface Live {
   states(): readonly ComponentState[];
   /** Returns current states, even if no page was connected for a while. */
   freshStates(): Promise<readonly ComponentState[]>;
-  /** Called when a visitor uses the page, even without live data. */
+  /** Called when the dashboard is used, even without live data. */
   used(): void;
   /** Connects the WebSocket on which a page receives all live data. */
   join(): SocketHandler;

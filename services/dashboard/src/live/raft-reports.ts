@@ -42,7 +42,7 @@ export class RaftReports {
 
   async poll(states: readonly ComponentState[]): Promise<void> {
     const configured = states.filter(({ component }) => component === 'etcd-raft');
-    // The states decide who responds. A second opinion from these polls would make members flicker.
+    // Only the status polls decide whether a member responds. Two sources would make its state flicker.
     const names = configured.filter(isResponding).map(({ name }) => name);
     await this.#query(names);
     // The connection of a killed member ends immediately. This is reported before another leader is elected.

@@ -6,7 +6,7 @@ import type { Calls } from '../calls.js';
 const pollMs = 1_000;
 /** The interval while no page is in use, when only restarts are counted. */
 const restMs = 15_000;
-/** The page counts as in use for this long after its last request. */
+/** The dashboard counts as in use for this long after its last request. */
 const usedForMs = 30_000;
 /** On a busy machine, the query extends this timeout. */
 const timeoutMs = 800;

@@ -3,7 +3,9 @@ import type { Address } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { backupMethods, type NewStore, type RestorableMember } from './contract.js';
 
-/** Only this group has access. Other operators, such as chaos-0 and the page, must not replace the store. */
+/**
+ * Only this group has access. Other operators, such as chaos-0 and the dashboard, must not replace the store.
+ */
 const administrators = 'system:masters';
 
 /** Serves the steps of a restore, for a command that cannot see the member's folder. */

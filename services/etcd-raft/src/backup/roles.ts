@@ -6,7 +6,10 @@ export const fencedRole = 'restoring';
 /** The role of a member whose data is missing or damaged. It does not vote, and only serves a restore. */
 export const lostRole = 'lost';
 
-/** Reports such a member in its incident, after it has started or, if it cannot stand by, exited. */
+/**
+ * Returns the incident step for a member that has lost its data, after it has started or, if it cannot stand
+ * by, exited.
+ */
 export function dataLossStep(name: string, after: 'component.started' | 'component.exited'): Step {
   const subject = `component/${name}` as const;
   return {

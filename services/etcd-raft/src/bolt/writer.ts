@@ -90,7 +90,7 @@ function headPages({ root, pages }: BoltPlan): Buffer {
   return target;
 }
 
-/** The entries of the bucket of buckets. */
+/** The entries of the root bucket, which lists all other buckets. */
 function bucketsPiece(buckets: readonly PlannedBucket[]): EntryPiece {
   const names = buckets.map(({ name }) => Buffer.from(name));
   return {

@@ -11,8 +11,8 @@ const noEnd = '\u0100';
 
 /**
  * Finds all intervals that contain a name, in O(log n + found). It is an augmented tree in a sorted list (see
- * Cormen et al., Interval trees): the middle of each stretch is its root, and `maxHigh` there is the largest
- * end in the stretch. Changes only mark the index as unsorted. It is sorted at the next lookup, so thousands
+ * Cormen et al., Interval trees): the middle of each slice is its root, and `maxHigh` there is the largest
+ * end in the slice. Changes only mark the index as unsorted. It is sorted at the next lookup, so thousands
  * of changes in one turn cost a single sort.
  */
 export class IntervalIndex<T extends Interval> {

@@ -23,7 +23,10 @@ export class Slab {
   live = 0;
   #content: Uint8Array | PackedBytes;
   #mayPack: boolean;
-  /** Held while the slab is read. Otherwise each unpacking would hasten the collection that undoes it. */
+  /**
+   * The decompressed copy. It is held while the slab is read, so that it is not garbage collected and
+   * decompressed again and again.
+   */
   #unpacked: Uint8Array | undefined;
   #wasRead = false;
 
@@ -48,7 +51,10 @@ export class Slab {
     return isCold;
   }
 
-  /** Compresses a full slab, if that halves it. Returns false if the slab is small, or has been tried. */
+  /**
+   * Compresses a full slab, if that halves it. Returns false if the slab is small, or if compression was
+   * already tried.
+   */
   pack(): boolean {
     if (!this.#mayPack) return false;
     this.#mayPack = false;
@@ -60,6 +66,7 @@ export class Slab {
 
 export interface Placed {
   slab: Slab | undefined;
+  /** Offset of the body in the slab. */
   at: number;
   readonly bodyLength: number;
 }

@@ -40,6 +40,7 @@ export class Version implements VersionFields {
   supersededAt = 0;
   /** Undefined if the backend has the body. */
   slab: Slab | undefined = undefined;
+  /** Offset of the body in the slab. */
   at = 0;
 
   constructor(fields: VersionFields) {

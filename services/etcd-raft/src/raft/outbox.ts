@@ -2,7 +2,7 @@ import type { MemberId } from '@kubelab/store';
 import type { RaftMessage, ReadState } from './types.js';
 
 /**
- * "Promises": messages that vouch for durable state. They are sent only after the corresponding write to
+ * Messages that confirm durable state. They are sent only after the corresponding write to
  * disk.
  */
 const promises: ReadonlySet<RaftMessage['type']> = new Set([
@@ -25,14 +25,14 @@ export class Outbox {
   #readStates: ReadState[] = [];
   #snapshotsWanted: MemberId[] = [];
 
-  /** `diskFree`: no write is in progress, so promises may be taken too. */
+  /** `diskFree`: no write is in progress, so messages that wait for a write may be taken too. */
   isEmpty(diskFree: boolean): boolean {
     const promised = diskFree ? this.#afterPersist.length : 0;
     return this.#messages.length + promised + this.#readStates.length + this.#snapshotsWanted.length === 0;
   }
 
   /**
-   * `termDurable`: the sender's term is on its disk. A heartbeat reply promises nothing else, so it need not
+   * `termDurable`: the sender's term is on its disk. A heartbeat reply confirms nothing else, so it need not
    * wait for entries that are being written. That keeps reads fast.
    */
   send(message: RaftMessage, termDurable: boolean): void {
@@ -53,8 +53,8 @@ export class Outbox {
   }
 
   /**
-   * Takes the collected messages. While a write is in progress, promises stay: the state that they
-   * promise is part of the next write.
+   * Takes the collected messages. While a write is in progress, messages that confirm durable state stay,
+   * because that state is part of the next write.
    */
   take(diskFree: boolean): Outgoing {
     const outgoing = {

@@ -160,6 +160,7 @@ export async function startMember(
   });
   raftMetrics(telemetry.metrics, node);
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: namesOf(record, state, peers) });
+  /** Additional services for the member's listener. */
   const more = [debugRaft, ...services];
   return serve({ context, config, record, state, node, receiver, running, peers, leader, more, failed });
 }

@@ -252,6 +252,7 @@ class SnapshotReader {
   #checksum = 0;
   /** Length of the valid frames read so far. */
   wholeBytes = 0;
+  /** Set once the whole file has been read and verified. */
   whole: SnapshotFile | undefined;
 
   private constructor(file: DiskFile, path: string, bytes: number) {

@@ -20,7 +20,7 @@ async function hashKv(store: MvccStore, revision: number): Promise<number | stri
 
 // The expected hashes come from Debian's etcd 3.4.23 (etcdctl endpoint hashkv) after the same requests.
 for (const kind of kinds)
-  t.test(`${kind.name}: hashKv is etcd's, also after compactions and of an empty store`, async (t) => {
+  t.test(`${kind.name}: hashKv matches etcd, also after compaction and when empty`, async (t) => {
     const { store, end } = kind.open();
     for (let at = 0; at < 200; at += 1)
       store.txn(request(put(`key-${at % 40}`, 'v'.repeat(at), at % 3 === 0 ? 7n : 0n)), undefined);

@@ -21,45 +21,42 @@ function* recut(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Uint
 
 for (const from of kinds)
   for (const to of kinds)
-    t.test(
-      `${from.name} to ${to.name}: a snapshot is the state, whatever happens while it is read`,
-      async (t) => {
-        const steps = fc.array(step, { maxLength: 40 });
-        const property = fc.asyncProperty(
-          steps,
-          steps,
-          fc.integer({ min: 1, max: 500 }),
-          async (first, then, cut) => {
-            const source = from.open();
-            let target = to.open();
-            for (const action of first) take(source.store, action);
-            source.store.meta.put('member/1', bytes('me'));
-            source.store.commit(first.length + 1);
-            const hash = source.store.hashNow();
-            const reading = source.store.snapshot();
-            // The restore must remove everything that the target contained.
-            for (const action of then) take(target.store, action);
-            target.store.meta.put('member/2', bytes('you'));
-            target.store.commit(1000);
-            for (const action of then) take(source.store, action);
-            source.store.meta.put('member/1', bytes('other'));
-            source.store.commit(first.length + 2);
-            await target.store.restore(recut(reading, cut));
-            const restored = target.store;
-            if (JSON.stringify(restored.hashNow()) !== JSON.stringify(hash)) throw new Error('another state');
-            if (restored.appliedIndex !== first.length + 1) throw new Error('another applied index');
-            if (to.isDurable) {
-              target = await target.reopen();
-              if (JSON.stringify(target.store.hashNow()) !== JSON.stringify(hash))
-                throw new Error('another state after reopening');
-            }
-            await Promise.all([source.end(), target.end()]);
-          },
-        );
-        const numRuns = from.isDurable || to.isDurable ? 12 : 100;
-        await t.resolves(fc.assert(property, { numRuns }));
-      },
-    );
+    t.test(`${from.name} to ${to.name}: a snapshot is not affected by writes while it is read`, async (t) => {
+      const steps = fc.array(step, { maxLength: 40 });
+      const property = fc.asyncProperty(
+        steps,
+        steps,
+        fc.integer({ min: 1, max: 500 }),
+        async (first, then, cut) => {
+          const source = from.open();
+          let target = to.open();
+          for (const action of first) take(source.store, action);
+          source.store.meta.put('member/1', bytes('me'));
+          source.store.commit(first.length + 1);
+          const hash = source.store.hashNow();
+          const reading = source.store.snapshot();
+          // The restore must remove everything that the target contained.
+          for (const action of then) take(target.store, action);
+          target.store.meta.put('member/2', bytes('you'));
+          target.store.commit(1000);
+          for (const action of then) take(source.store, action);
+          source.store.meta.put('member/1', bytes('other'));
+          source.store.commit(first.length + 2);
+          await target.store.restore(recut(reading, cut));
+          const restored = target.store;
+          if (JSON.stringify(restored.hashNow()) !== JSON.stringify(hash)) throw new Error('another state');
+          if (restored.appliedIndex !== first.length + 1) throw new Error('another applied index');
+          if (to.isDurable) {
+            target = await target.reopen();
+            if (JSON.stringify(target.store.hashNow()) !== JSON.stringify(hash))
+              throw new Error('another state after reopening');
+          }
+          await Promise.all([source.end(), target.end()]);
+        },
+      );
+      const numRuns = from.isDurable || to.isDurable ? 12 : 100;
+      await t.resolves(fc.assert(property, { numRuns }));
+    });
 
 for (const kind of kinds)
   t.test(
@@ -101,7 +98,7 @@ for (const kind of kinds)
 
 for (const kind of kinds)
   t.test(
-    `${kind.name}: a damaged, cut or foreign snapshot is refused, and leaves an empty store`,
+    `${kind.name}: a damaged, truncated or foreign snapshot is refused, and leaves an empty store`,
     async (t) => {
       const source = kind.open();
       for (let at = 0; at < 50; at += 1) source.store.txn(request(put(`k${at}`, `${at}`)), undefined);

@@ -4,7 +4,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
 
 /** Limit of components, and of mentions, in a summary. A trace may reach thousands of hollow nodes. */
 const namesMax = 50;
-/** Writers lose races all the time, and simply try again. */
+/** Write conflicts are common and are retried, so they do not count as errors. */
 const races = /^(a condition did not hold|Operation cannot be fulfilled)/;
 const aboutAttributes = ['k8s.object', 'url.path', 'k8s.pod.name', 'kubelab.store.key'];
 

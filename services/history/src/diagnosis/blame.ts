@@ -17,7 +17,7 @@ export interface Suspect extends Scope {
   readonly sinceMs?: number | undefined;
   /** Later edits came after the failure, and may be attempts to fix it. */
   readonly untilMs?: number | undefined;
-  /** An edit is cleared if its workload has worked for longer than this afterwards. Default: 0. */
+  /** An edit is ruled out if its workload has worked for longer than this afterwards. Default: 0. */
   readonly clearedAfterMs?: number;
   /** Every object was created once, so by default a creation counts only if nothing else is found. */
   readonly creation?: 'counts' | 'never';
@@ -78,7 +78,7 @@ function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): bo
   );
 }
 
-/** Latest first. */
+/** Returns the edits that match the suspect, latest first. */
 function fitting(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
   const { fields: wanted = /./, only = () => true, did = () => true, isInferred = false } = suspect;
   const found: ObjectChange[] = [];

@@ -3,7 +3,7 @@ import type { Edit } from '@kubelab/history/changes';
 import type { ObservedPod } from '@kubelab/history/sockets';
 import type { Attempt } from '@kubelab/telemetry/connections';
 
-/** The kinds whose present objects the reasoning reads. Secrets and ConfigMaps are not among them. */
+/** The kinds whose current objects a diagnosis reads. Secrets and ConfigMaps are not among them. */
 export interface Objects {
   CronJob: api.CronJob;
   DaemonSet: api.DaemonSet;
@@ -156,7 +156,7 @@ export interface Finding {
   readonly remedy?: string | undefined;
   /** Replaces the suggestion to undo the change. */
   readonly fix?: string | undefined;
-  /** The class of the failure, for logic. `unexplained`: connections fail, and no object shows why. */
+  /** The machine-readable class of the failure. `unexplained`: connections fail, and no object shows why. */
   readonly symptom?:
     | 'deniedClients'
     | 'deniedDns'

@@ -7,7 +7,9 @@ import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.
 export function editsIn(records: readonly ChangeRecord[], nowMs: number): Edit[] {
   const states = new Map<number | undefined, KubeObject | undefined>();
   const latest = new Map<string, KubeObject>();
-  /** Writes of the status that show another spec: an edit before them is lost. */
+  /**
+   * Revisions of status updates whose spec has changed, which means that an earlier edit was not recorded.
+   */
   const afterLoss = new Set<number>();
   for (const { revision, previous, uid, object } of records) {
     // A heartbeat has no object, and leaves it as it was.

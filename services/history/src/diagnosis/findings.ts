@@ -34,7 +34,10 @@ export function because(
   };
 }
 
-/** Appends an inferred cause to a symptom. It displaces the changes that only fitted by their time. */
+/**
+ * Appends an inferred cause to a symptom. Drops the symptom's changes that were suspected only because of
+ * their timing.
+ */
 export function probablyBecause(symptom: Finding, cause: Finding): Finding {
   const symptomChanges = symptom.changes.filter(
     ({ type, timeMs, isCircumstantial }) =>

@@ -18,7 +18,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   [/free ports/, 'hostPort|hostNetwork|^spec\\.replicas'],
 ];
 
-/** Scaling down never makes room scarce. */
+/** Scaling down cannot cause a shortage of resources. */
 export const isNoScaleDown: NonNullable<Suspect['only']> = (change) =>
   change.field !== 'spec.replicas' || Number(change.new) > Number(change.old ?? 1);
 

@@ -284,7 +284,10 @@ async function blamePort(given: PortCase, isUndeclared: boolean): Promise<Object
   return weigh((await blame(evidence, ...suspects)).slice(-1), ({ field }) => !field.includes('.env'));
 }
 
-/** Looks for a port that was taken from its clients. Their connections no longer reach a kube-proxy. */
+/**
+ * Looks for a Service port that was removed while clients were using it. Their connections no longer reach a
+ * kube-proxy.
+ */
 export async function diagnoseClosedPort(
   evidence: Evidence,
   service: Service,

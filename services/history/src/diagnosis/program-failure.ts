@@ -9,7 +9,7 @@ import { sourceOf } from './workload-state.js';
 export interface ContainerCase {
   readonly evidence: Evidence;
   readonly pod: Pod;
-  /** The object in which people edit the pod. */
+  /** The object that defines the pod: its workload, or the pod itself. */
   readonly source: Ref;
   readonly container: Container;
   readonly status: ContainerStatus;

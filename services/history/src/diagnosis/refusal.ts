@@ -52,7 +52,7 @@ const missing = (kind: string, isNamespaced: boolean) => (source: Ref, name: str
   referenceTo(source, name),
 ];
 
-/** The messages of admission. The first group is the name of the object that decides. */
+/** Patterns of admission errors. The first capture group names the object that caused the rejection. */
 const refusals: readonly (readonly [RegExp, (source: Ref, name: string) => Suspect[]])[] = [
   [/admission webhook "([^"]+)"/, (source, name) => [...webhooks(name), template(source)]],
   [

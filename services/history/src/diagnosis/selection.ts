@@ -85,7 +85,7 @@ async function diagnoseSelector(
   const near = similar ?? (unexposed.length === 1 ? unexposed[0] : undefined);
   const hint =
     near && `; ${near.kind} ${near.metadata.name} has ${labelSelectorText({ matchLabels: labelsOf(near) })}`;
-  // Without pods that it could mean, the selector is not to blame.
+  // The selector is blamed only if there are pods that it was probably meant to match.
   const change = last ?? (near && own);
   const behind = former !== undefined && isWorkload(former) ? [await diagnoseWorkload(evidence, former)] : [];
   return [

@@ -84,7 +84,7 @@ export function controllerOf({ metadata }: KubeObject) {
   return metadata.ownerReferences?.find(({ controller }) => controller);
 }
 
-/** Returns the object in which people edit a pod: its Deployment, for example, or the pod itself. */
+/** Returns the object that defines a pod: its Deployment, for example, or the pod itself. */
 export async function sourceOf(evidence: Evidence, object: KubeObject, levels = 2): Promise<KubeObject> {
   const { kind: wanted, name = '' } = controllerOf(object) ?? {};
   const kind = [...workloadKinds, 'CronJob' as const].find((known) => known === wanted);

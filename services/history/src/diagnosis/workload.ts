@@ -119,7 +119,7 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   return found && (isRepeated && evicted.length > 1 ? found : { ...found, state: 'waiting' });
 }
 
-/** In a good rollout, new pods may have to wait for the room of old ones. */
+/** In a good rollout, new pods may have to wait until old pods release their resources. */
 function isMakingRoom({ links }: Finding, pods: readonly Pod[], nowMs: number): boolean {
   const lacksRoom = /exceeded quota|Insufficient|Too many|free ports|anti-affinity/.test(
     links.at(-1)?.text ?? '',

@@ -13,9 +13,12 @@ export class Downtime {
   readonly #context: RecorderContext;
   readonly #last: LastRun;
   readonly #record: RecordStep;
-  /** The ends of components that have a new process. After `down` and `up` they are never recorded. */
+  /**
+   * The exits of components that have restarted. They are not recorded after `kubelab down` and `kubelab up`.
+   */
   readonly #ends = new Map<string, Step>();
   #hasClusterStopped = false;
+  /** Whether the cluster kept running while history-0 was down. */
   hasClusterRunOn = false;
 
   constructor(context: RecorderContext, last: LastRun, record: RecordStep) {

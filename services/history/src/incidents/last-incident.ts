@@ -3,8 +3,8 @@ import { isOpen } from './archive.js';
 import { recurrenceMs, timeoutsMs } from './model/tolerances.js';
 
 /**
- * Returns the incident that `last` stands for. That is the newest one, unless it is an overload or an
- * unexplained symptom that followed an identified failure. `all` is sorted by start time.
+ * Returns the incident that the incident ID `last` refers to. That is the newest one, unless it is an
+ * overload or an unexplained symptom that followed an identified failure. `all` is sorted by start time.
  */
 export function lastIncident(all: readonly IncidentSummary[]): IncidentSummary | undefined {
   const newest = all.at(-1);

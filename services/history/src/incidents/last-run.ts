@@ -1,7 +1,7 @@
 import type { DiskFile } from '@kubelab/world';
 import type { RecorderContext } from '../recorder.js';
 
-/** history-0 notes this often that it runs, so that it can date its own end afterwards. */
+/** How often history-0 writes a timestamp, from which the next process learns when this one exited. */
 export const aliveEveryMs = 1_000;
 
 /** How the previous process of history-0 exited. */
@@ -9,7 +9,10 @@ export interface LastRun {
   readonly isOrderly: boolean;
   /** When it was last known to run. Earlier versions did not note this. */
   readonly aliveMs: number | undefined;
-  /** It did not end by `down`, which stops history-0 in order, and in compose removes its container. */
+  /**
+   * It was not stopped by `kubelab down`, which stops history-0 gracefully and, in Compose, removes its
+   * container.
+   */
   readonly isWithoutDown: boolean;
 }
 

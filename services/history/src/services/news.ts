@@ -32,7 +32,7 @@ export interface Measurements {
   readonly watch: OutageWatch;
 }
 
-/** Good news only matters for a Service that is in doubt. */
+/** Schedules a check of the Service. A sign of health matters only if the Service is already suspected. */
 function report(watch: OutageWatch, service: string, timeMs: number, mayBeBad: boolean): void {
   const [namespace = '', name = ''] = service.split('/');
   const target: Target = { kind: 'Service', namespace, name };

@@ -3,7 +3,7 @@ import { keepsFailing, sameMomentMs, staleMs } from '../diagnosis/observed-traff
 import { nameOf } from '../diagnosis/words.js';
 import type { Outage } from './outage-steps.js';
 
-/** Pods that are merely on their way have this long, if no client is known to wait for them. */
+/** Starting pods may take this long, if no client is known to wait for them. */
 const waitTimeoutMs = 60_000;
 /** Clients may wait this long for the normal replacement of a pod, as in a rollout with `Recreate`. */
 const replacementMs = 10_000;
@@ -16,7 +16,7 @@ const restartMs = 30_000;
 export interface Circumstances {
   readonly target: Ref;
   readonly nowMs: number;
-  /** Since then history-0 doubts that the target works. */
+  /** When history-0 first suspected that the target is failing. */
   readonly doubtedMs: number;
   /** When a Service lost its last endpoint. Absent if it has one, or never had. */
   readonly lostMs: number | undefined;

@@ -45,7 +45,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
         remedy: `An exercise is open, so the cause is hidden. To reveal it, run 'kubelab why ${argumentsOf(target)}'.`,
       },
     ];
-  // A step can name only one change of each object. With the first, the trouble began.
+  // A step can name only one change of each object. The first is used, because the failure began with it.
   const changes = finding.changes.filter(
     (change, at, all) => all.findIndex((other) => subjectOf(other) === subjectOf(change)) === at,
   );

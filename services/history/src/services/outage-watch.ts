@@ -24,14 +24,14 @@ const confirmMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
 const stalledMs = 2_000;
 /** A Service that seems to work is examined once more after this time, when its connections are known. */
 const trafficMs = 5_000;
-/** The pause between two examinations is a fifth of the time since the last news, up to this. */
+/** The pause between two examinations is a fifth of the time since the target last changed, up to this. */
 const pauseMsMax = 60_000;
-/** Limits of doubted objects, and of those in one round. Further doubts are dropped. */
+/** Limits on suspected objects: in total, and per round. Further ones are dropped. */
 const doubtsMax = 2_000;
 const roundMax = 50;
 /**
  * The next round waits for this multiple of the shorter of the last two, up to `restMsMax`. A single slow
- * round has probably waited for a failover, and a rest after it could miss a whole outage.
+ * round has probably waited for a failover, and a backoff after it could miss a whole outage.
  */
 const restFactor = 3;
 const restMsMax = 10_000;
@@ -56,11 +56,13 @@ interface Told {
 export interface OutageRecord {
   readonly timeMs: number;
   readonly target: Target;
+  /** The outage that has been reported and is still open. */
   readonly told?: Told | undefined;
 }
 
 interface Doubt {
   readonly target: Target;
+  /** When the target was first suspected. */
   readonly doubtedMs: number;
   /** When the target last changed. */
   newsMs: number;
@@ -106,7 +108,7 @@ export class OutageWatch {
     else this.doubt(target, this.#nowMs()).told = told;
   }
 
-  /** Has the target examined soon, because of something that happened at `timeMs`. */
+  /** Schedules an examination of the target, because of something that happened at `timeMs`. */
   doubt(target: Target, timeMs: number): Doubt {
     const dueMs = this.#nowMs() + tickMs;
     const doubt = this.#doubts.get(subjectOf(target)) ?? { target, doubtedMs: timeMs, newsMs: timeMs, dueMs };
@@ -129,7 +131,7 @@ export class OutageWatch {
     this.doubt(target, timeMs);
   }
 
-  /** Has the Ingresses of a Service examined, or all of them. */
+  /** Schedules an examination of a Service's Ingresses, or of all Ingresses. */
   doubtIngresses(timeMs: number, service?: string): void {
     for (const { target, backends } of this.#ingresses.values()) {
       if (service === undefined || backends.includes(service)) this.doubt(target, timeMs);
@@ -237,7 +239,7 @@ export class OutageWatch {
         hasExamined = true;
       } catch (error) {
         if (stopping.aborted) break;
-        // An odd object must not end the history. It is examined again after its pause.
+        // An unexpected object must not crash history-0. It is examined again after its pause.
         log[error instanceof ApiError ? 'debug' : 'warn'](
           { object: subjectOf(doubt.target), reason: String(error) },
           'an object cannot be examined',
@@ -309,7 +311,7 @@ export class OutageWatch {
     const isExercise = (await evidence.list('Namespace')).some(
       ({ metadata }) => metadata.labels?.[exerciseLabel],
     );
-    // Symptoms of one change share a report, which needs the way to the cause only once.
+    // Symptoms of one change share a report, which needs the causal chain only once.
     const isKnown =
       changes.length > 0 &&
       [...this.#doubts.values()].some(({ told }) => told?.causes.includes(causeOf(outage)));

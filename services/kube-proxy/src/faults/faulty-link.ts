@@ -32,7 +32,7 @@ export class FaultyLink implements Link {
   readonly #openedMs: number;
   readonly #hitBy = new WeakSet<ActivePodFault>();
   #clientAddress: string | undefined;
-  /** The latest result of #unknownForMs(). */
+  /** The latest result of #unknownClientWaitMs(). */
   #unknownMs = 0;
 
   constructor(dependencies: LinkDependencies, connection: ProxiedConnection) {

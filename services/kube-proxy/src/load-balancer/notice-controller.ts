@@ -3,7 +3,10 @@ import { type ControllerBase, type ControllerOf, type ControllerRun, keyOf } fro
 import { noticeOf, publishedAnnotation } from './notice.js';
 import type { PublishedPorts } from './published-ports.js';
 
-/** Maintains the annotation of each Service. When it changes, ports that are not published get an Event. */
+/**
+ * Maintains each Service's `kubelab.dev/published` annotation. When it changes, ports that are not published
+ * get an Event.
+ */
 export function noticeController(published: PublishedPorts): ControllerOf<ControllerBase & ControllerRun> {
   return {
     name: 'published-ports',

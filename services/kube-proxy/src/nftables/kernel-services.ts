@@ -39,7 +39,7 @@ export class KernelServices {
   #lastError = '';
   /** The endpoints of each port of a Service in the kernel. */
   #endpoints: ReadonlyMap<string, string> = new Map();
-  /** The UDP endpoints for which the connection table was cleared last. */
+  /** The UDP endpoints for which stale conntrack entries were last removed. */
   #clearedFor = '';
 
   constructor(options: KernelServicesOptions) {

@@ -32,7 +32,7 @@ export type KnownServices = Pick<RulesInput, 'services' | 'slices' | 'servesExte
 /** Keeps the kernel's rules for the Services of a node (`--proxy-mode nftables`). */
 export class NodeServices {
   readonly #options: NodeServicesOptions;
-  /** By the node's addresses: each IP family has a table of its own. */
+  /** Each IP family has its own table. */
   readonly #kernels: ReadonlyMap<string, KernelServices>;
   #warned = false;
 
@@ -129,7 +129,7 @@ export class NodeServices {
   }
 }
 
-/** Removes the rules that a kube-proxy in the other mode has left. */
+/** Removes the rules that a kube-proxy in nftables mode left behind. */
 export async function removeServiceTable(options: NodeServicesOptions): Promise<void> {
   try {
     for (const address of addressesOf(options))

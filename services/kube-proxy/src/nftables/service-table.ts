@@ -196,7 +196,7 @@ function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
   };
 }
 
-/** The address of a listener for all addresses of the node. */
+/** Whether `host` is a wildcard address. */
 export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::';
 
 interface Parts {

@@ -1,6 +1,9 @@
 import type { NftTable } from './table.js';
 
-/** Elements in one command. Longer lists are split, because nft reads a line into memory. */
+/**
+ * The maximum number of set elements per command. Longer lists are split, because nft reads a line into
+ * memory.
+ */
 const elementsPerCommandMax = 1_000;
 const nothing: NftTable = { sets: new Map(), chains: new Map(), hooks: new Map() };
 

@@ -31,8 +31,8 @@ export class TableWriter {
   }
 
   /**
-   * Replaces the contents in one transaction; undefined removes the table. Rejects with the text of `nft`.
-   * Then the table is as before, and the next call writes it as a whole.
+   * Replaces the contents in one transaction; undefined removes the table. Rejects with the error message of
+   * `nft`. Then the table is as before, and the next call writes it as a whole.
    */
   async write(next: NftTable | undefined): Promise<void> {
     try {

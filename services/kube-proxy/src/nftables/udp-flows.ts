@@ -1,7 +1,7 @@
 import type { DesiredListener } from '../rules/rules.js';
 import { isAnyAddress } from './service-table.js';
 
-/** UDP datagrams of the kernel's connection table that share target and endpoint. */
+/** The UDP conntrack entries that have the same destination and endpoint. */
 export interface UdpFlows {
   /** The address and port to which the clients send. */
   readonly host: string;

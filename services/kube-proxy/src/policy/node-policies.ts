@@ -18,6 +18,7 @@ export interface NodePoliciesOptions {
   /** Contains the object of this node. */
   readonly nodes: Informer<Node>;
   readonly watch: TableWatch;
+  /** This node's name and addresses. */
   readonly place: NodeAddresses & { readonly nodeName: string };
 }
 

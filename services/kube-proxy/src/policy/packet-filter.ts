@@ -16,8 +16,7 @@ import { filterTable } from './filter-table.js';
 /** Changes within this time are applied together. */
 const delayMs = 20;
 /**
- * After a long calculation there is a pause that is this many times as long, so
- * that other work gets its turn.
+ * The next sync waits this many times as long as the last rule calculation took, to limit CPU use.
  */
 const pauseFactor = 4;
 const retryMs = 1_000;
@@ -34,7 +33,7 @@ export interface PacketFilterOptions {
 }
 
 /**
- * Enforces the NetworkPolicies between this node's pods and everybody else with nftables, if the node's
+ * Enforces the NetworkPolicies between this node's pods and their peers with nftables, if the node's
  * kubelet reports that its pods have a network of their own. The rules stay when this process exits; the
  * kubelet's runtime removes them with the node. Without policies there is no table.
  */
@@ -54,7 +53,7 @@ export class PacketFilter {
     options.nodes.handle({ changed: () => this.soon() });
   }
 
-  /** Applies the present policies within a short time. To be called after each change. */
+  /** Schedules a sync of the rules. Call it after each change. */
   soon(waitMs = Math.max(delayMs, this.#calculationMs * pauseFactor)): void {
     if (this.#stopped) return;
     this.#timer ??= this.#options.world.timers.setTimeout(() => {

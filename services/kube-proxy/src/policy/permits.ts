@@ -25,8 +25,8 @@ export interface LocalClients {
   /** Finds the pod to which such a process belongs. */
   readonly owners?: Pick<SocketOwners, 'podAddress'>;
   /**
-   * The addresses of this node, if its pods are in networks of their own and other nodes on other machines:
-   * then these processes are the node's. Otherwise they may be those of any node.
+   * This node's addresses. Set only if every local process belongs to this node, which requires pod network
+   * namespaces and one node per machine.
    */
   readonly nodeIps?: readonly string[] | undefined;
 }

@@ -19,7 +19,7 @@ export interface SocketEnds {
  * skipped.
  */
 const searchesPerSecondMax = 50;
-/** Processes that opened connections before are looked at first. */
+/** The number of recent client processes that are checked first. */
 const recentMax = 16;
 /** Limit of links that are read at once. */
 const linksMax = 64;
@@ -35,7 +35,7 @@ const readers = {
 
 /**
  * Yields the paths that it needs, and gets their contents. Files of processes that have exited, or that
- * belong to others, count as absent.
+ * belong to other users, count as absent.
  */
 type Search = Generator<[keyof typeof readers, ...string[]], string | undefined, string[]>;
 

@@ -2,7 +2,10 @@ import { failureOf, type Logger, type Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { Neighbours } from './neighbours.js';
 
-/** The retry interval if there are no neighbours that report when an address becomes free. */
+/**
+ * The retry interval if there are no neighbours (other kube-proxies on this machine) that report when an
+ * address becomes free.
+ */
 const retryMs = 250;
 /** With neighbours, the interval doubles from `firstRetryMs` to `lastRetryMs`. */
 const firstRetryMs = 10;

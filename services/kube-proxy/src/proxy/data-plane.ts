@@ -25,6 +25,7 @@ export interface DataPlaneOptions {
   readonly openLink: OpenLink;
   /** The hosts at which the healthCheckNodePorts of Services respond, one of each IP family. */
   readonly healthHosts: readonly string[];
+  /** The TCP address through which the kube-proxies of one machine notify each other. */
   readonly meetingAddress: Address | undefined;
   /** Called for a Service with a port at which this process may not listen. */
   readonly denied: (service: string) => void;

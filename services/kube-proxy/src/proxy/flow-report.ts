@@ -13,7 +13,7 @@ export class FlowReport {
   trace: HopTrace | undefined;
   /** The backend that gets the datagrams. */
   backend: Backend | undefined;
-  /** Another backend has failed the flow, or would have. */
+  /** Whether the proxy switched from a failing backend, or avoided one. */
   isRetried = false;
 
   constructor(timers: Timers, trace: HopTrace | undefined, settled: (outcome: CountedOutcome) => void) {

@@ -151,7 +151,9 @@ export class HandleStream implements TcpStream {
     this.close();
   }
 
-  /** Returns the memory for the next read if it is a different one. */
+  /**
+   * Handles a completed read. Returns the buffer for the next read, or undefined to reuse the current one.
+   */
   #read(): Uint8Array | undefined {
     const count = this.#node.state[this.#node.readBytesOrError] ?? 0;
     const buffer = this.#buffer;

@@ -9,9 +9,10 @@ const neighboursMax = 1_024;
 const signal = Buffer.from('.');
 
 /**
- * The kube-proxy that listens at the meeting address is connected to all others. When one of them exits, the
- * system closes its connection immediately. The connections carry only signals that an address is free, which
- * the listening kube-proxy passes on. When it exits itself, another one takes its place.
+ * Connects the kube-proxies of one machine. The first to bind a shared TCP address becomes the hub, and the
+ * others connect to it. When one of them exits, the system closes its connection immediately. The connections
+ * carry only signals that an address is free, which the hub relays. When the hub exits, another kube-proxy
+ * takes its place.
  */
 export class LocalNeighbours implements Neighbours {
   readonly #world: World;

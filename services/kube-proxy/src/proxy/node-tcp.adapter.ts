@@ -20,7 +20,7 @@ export interface NodeTcp {
 /** Methods with a number as their result return 0, or a negative error code. */
 export interface TcpHandle {
   readonly fd: number;
-  /** Called after each read. Returns the memory for the next one, or undefined for the same. */
+  /** Called after each read. Returns the buffer for the next read, or undefined to reuse the current one. */
   onread: () => Uint8Array | undefined;
   /** To be called once. The caller keeps a reference to `buffer` until the handle is closed. */
   useUserBuffer(buffer: Uint8Array): void;
@@ -49,7 +49,7 @@ export interface ConnectRequest {
 
 export interface WriteRequest {
   oncomplete: (status: number) => void;
-  /** Keeps the memory until the write is complete. */
+  /** Keeps the buffer from being garbage-collected until the write is complete. */
   buffer?: Uint8Array;
 }
 

@@ -1,6 +1,6 @@
 import type { KernelSocket } from '@kubelab/launcher/sockets';
 
-/** A peer that has acknowledged something within this time is reachable, however much it loses. */
+/** A peer that has acknowledged something within this time is reachable, regardless of packet loss. */
 const unresponsiveMsMin = 400;
 
 /** Decides from successive readings of a TCP socket whether its peer has stopped responding. */
@@ -26,6 +26,7 @@ export class PeerState {
     this.#sinceAckMs = sinceAckMs;
   }
 
+  /** Called when the proxy starts to drop the peer's packets, which must not count against the peer. */
   muted(): void {
     this.update(undefined);
     this.#excusedRetries = Number.POSITIVE_INFINITY;

@@ -1,7 +1,7 @@
 /** Most requests and short responses fit into a small buffer. */
 const smallBytes = 2_048;
 const largeBytes = 65_536;
-/** Limits of the buffers that wait for their next use. */
+/** The maximum number of idle buffers in each pool. */
 const freeSmallMax = 1_024;
 const freeLargeMax = 64;
 const free = { small: [] as Buffer[], large: [] as Buffer[] };
@@ -16,7 +16,7 @@ export class ReadBuffer {
     used += 1;
   }
 
-  /** Chooses the memory for the next read, when `count` bytes have been read and used. */
+  /** Chooses the buffer for the next read, when `count` bytes have been read and used. */
   next(count: number): Buffer {
     const { length } = this.bytes;
     if (length === smallBytes && count === length) this.#replace(take(free.large, largeBytes));

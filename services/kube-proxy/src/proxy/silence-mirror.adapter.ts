@@ -71,7 +71,7 @@ class Side {
 interface Entry {
   /** The client, then the backend if it is connected. */
   readonly sides: Side[];
-  /** Most connections close before their second check, and cost no system call. */
+  /** True after the first check. Only such connections are probed, so short ones cost no system call. */
   isLasting: boolean;
 }
 
@@ -135,7 +135,7 @@ export class SilenceMirror {
     for (const { side, mode } of changes) {
       side.mode = mode;
       if (mode !== 'muted') continue;
-      // A probe would be a sign of life.
+      // Stop keepalives, which would show the peer that this socket is still reachable.
       side.probe(false);
       side.peer.muted();
     }

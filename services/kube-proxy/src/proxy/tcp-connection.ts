@@ -15,7 +15,10 @@ import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 const connectTimeoutMs = 2_000;
 /** A new connection waits for the end of a partition for this time. Then it is reset. */
 const partitionedMsMax = 30_000;
-/** A brief client would be gone before its process is found. Its bytes wait at most this long for that. */
+/**
+ * Data is held for up to this long, so that a short-lived client does not exit before its process is
+ * identified.
+ */
 const searchMsMax = 100;
 
 export interface TcpConnectionOptions {
@@ -187,7 +190,7 @@ export class TcpConnection implements MirroredConnection {
     };
     const isRetried = this.#refused.length > 0 || this.#options.avoidedFailure?.(client) === true;
     const success = isRetried ? 'retried' : 'succeeded';
-    // Under such a fault, the connection is reset before it has carried a request and a response.
+    // Under a reset fault, the connection is reset before it has carried a request and a response.
     const isDoomed = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
     this.#options.settled(isDoomed ? 'failed' : success, this.#openedMs);
     this.#options.mirror?.add(this, backend);

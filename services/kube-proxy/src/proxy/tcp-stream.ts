@@ -25,13 +25,13 @@ export interface TcpStream {
   reset(): void;
 }
 
-/** After `ended` or `broken`, nothing follows. */
+/** After `ended` or `broken`, the reader gets no more calls. */
 export interface StreamReader {
   /** `bytes` are valid until this returns, or if it pauses the stream, until the stream is resumed. */
   data(bytes: Uint8Array): void;
   /** The other side sends nothing more, but can still receive. */
   ended(): void;
-  /** The connection is of no further use. The stream has to be closed. */
+  /** The connection was reset or has failed. The stream has to be closed. */
   broken(): void;
 }
 

@@ -37,6 +37,7 @@ export interface UdpFlowOptions {
   readonly choose: (refused: readonly Backend[]) => Backend | undefined;
   /** Returns undefined while there are no faults between pods. */
   readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
+  /** Sends the backend's response to the client. */
   readonly answer: (data: Uint8Array, flow: UdpFlow) => void;
   /** No backend is left. The owner closes the flow. */
   readonly failed: (flow: UdpFlow) => void;

@@ -2,7 +2,9 @@ import { type Cidr, containsIp, parseIp } from '@kubelab/api';
 import type { Backend } from './endpoints.js';
 import type { DesiredListener } from './rules.js';
 
-/** Returns the backends that a client of a listener may use. None: the client is refused. Pure. */
+/**
+ * Returns the backends that a client of a listener may use. If there are none, the client is refused. Pure.
+ */
 export function backendsFor(listener: DesiredListener, client: string): readonly Backend[] {
   const { backends, bySource, sourceRanges } = listener;
   if (bySource === undefined && sourceRanges === undefined) return backends;

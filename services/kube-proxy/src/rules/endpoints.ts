@@ -24,7 +24,7 @@ export interface NodePlace {
 
 /** The endpoints of one port of a Service. */
 export interface PortEndpoints {
-  /** For the traffic policy Cluster: all ready endpoints, or the near ones if there are hints. */
+  /** For the traffic policy Cluster: all ready endpoints, or those that topology hints select. */
   readonly cluster: readonly Backend[];
   /** For the traffic policy Local: the endpoints on this node. */
   readonly local: readonly Backend[];
@@ -92,8 +92,8 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
 
 /**
  * Returns the endpoints whose hints name this node, or else its zone (KEP-2433, KEP-3015). Hints apply
- * only if all endpoints have them, because otherwise they are just being changed. If none is meant for
- * this node or zone, returns all.
+ * only if all endpoints have them, because partial hints mean that an update is in progress. If none is meant
+ * for this node or zone, returns all.
  */
 function hinted(ready: readonly Candidate[], { nodeName, zone }: NodePlace): readonly Candidate[] {
   const hintedFor = (kind: 'forNodes' | 'forZones', name: string | undefined) => {

@@ -35,7 +35,7 @@ export interface DesiredListener {
   readonly port: number;
   /** `default/echo:http` */
   readonly service: string;
-  /** Then `service` names a pod. */
+  /** Set for a hostPort, in which case `service` names a pod. */
   readonly isHostPort?: true;
   /** Without backends, nothing listens at the address, so the system refuses connections. */
   readonly backends: readonly Backend[];
@@ -44,8 +44,7 @@ export interface DesiredListener {
    */
   readonly serving?: readonly Backend[];
   /**
-   * For clients with these addresses, if they may use other backends than
-   * everybody else. The first match counts.
+   * Overrides `backends` for clients with certain source addresses. The first match counts.
    */
   readonly bySource?: readonly SourceBackends[] | undefined;
   /** Backends that are tried before the others, for clients in `sources` (default: all). Only for TCP. */
@@ -77,8 +76,8 @@ export interface RulesInput extends NodePlace {
    */
   readonly ownHosts?: readonly string[] | undefined;
   /**
-   * All nodes, for the addresses that they share: there, the endpoints depend on the node of the client's
-   * pod. Clients that are not pods count as local to every node.
+   * The zone and pod CIDRs of every node. At an address that nodes share, the endpoints depend on the node of
+   * the client's pod. Clients that are not pods count as local to every node.
    */
   readonly places?: readonly ClientPlace[] | undefined;
   /** Selects which externalIPs this node serves. Default: all. */

@@ -1,13 +1,13 @@
 /**
- * The data of claims, for backups (docs/tasks/backup.md). A volume is named by its place in the archive:
- * `volumes/NAME` for the local provisioner's, `disks/ID` for a disk of the cloud provider.
+ * Reads and restores PVC data for backups (docs/tasks/backup.md). A volume is named by its path in the
+ * archive: `volumes/NAME` for the local provisioner's, `disks/ID` for a disk of the cloud provider.
  *
  * Data travels as the entries of a tar archive, without the end-of-archive blocks. The first entry is the
  * volume's folder, and each folder is followed by all that it contains.
  */
 export interface VolumeFolders {
   /**
-   * Yields the entries, and a remark wherever they differ from the folder. Yields nothing if the volume has
+   * Yields the entries, and a warning wherever they differ from the folder. Yields nothing if the volume has
    * no folder, because no pod has used it. `recordedPath` is the path in the PersistentVolume.
    */
   read(volume: string, recordedPath?: string): AsyncIterable<Uint8Array | Remark>;
@@ -32,7 +32,7 @@ export interface Remark {
 
 /** The methods of a kubelet's wire port, for system:masters. Each takes { volume }. */
 export const volumeMethods = {
-  /** Also takes { recordedPath }. A stream from the kubelet: payloads, and heads that are remarks. */
+  /** Also takes { recordedPath }. A stream from the kubelet: payloads, and heads that are warnings. */
   read: 'volumes.read',
   /** A stream of payloads from the caller. After the last one, the kubelet replies with { notOwned }. */
   stage: 'volumes.stage',

@@ -23,7 +23,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   return {
     read: async function* (volume, recordedPath) {
       const { folder } = pathsOf(volume);
-      // Pods follow a link in the place of the folder, too.
+      // If the folder is a symbolic link, follow it, as pods do.
       const real = await resolved(folder);
       if (real !== undefined) yield* packFolder(real, volume);
       else if (recordedPath !== undefined && (await resolved(recordedPath)) !== undefined)

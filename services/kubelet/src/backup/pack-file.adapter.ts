@@ -25,7 +25,7 @@ export const gapAt = (path: string, what: string): Remark => ({
 const isUnchanged = (before: Stats, after: Stats) =>
   before.size === after.size && before.mtimeMs === after.mtimeMs;
 
-/** Yields the entry of a file, and then a remark if the file never had that content. */
+/** Yields the entry of a file, and then a warning if the file changed while it was read. */
 export async function* packFile(
   handle: FileHandle,
   path: string,

@@ -4,8 +4,7 @@ import { type VolumeFolders, volumeMethods } from './contract.js';
 import type { VolumeRoots } from './folders.adapter.js';
 
 /**
- * Only this group has access. Other operators, such as history-0 and the dashboard, must not read the data of
- * claims.
+ * Only this group has access. Other operators, such as history-0 and the dashboard, must not read PVC data.
  */
 const administrators = 'system:masters';
 

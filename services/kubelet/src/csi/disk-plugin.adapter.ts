@@ -14,7 +14,7 @@ interface DiskPluginOptions {
 
 /**
  * Returns the node plugin for the disks of the cloud provider (`@kubelab/api/machine-disks`). A target path
- * is a link to the node's device, which needs no right to mount. Runtimes make mounts read-only themselves.
+ * is a link to the node's device, which needs no mount privileges. Runtimes make mounts read-only themselves.
  */
 export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
   return {

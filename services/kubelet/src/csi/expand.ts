@@ -15,7 +15,7 @@ interface ExpandDependencies {
 }
 
 /**
- * Expands the file system if the driver's controller has made the volume larger than its claim reports. A
+ * Expands the file system if the driver's controller has made the volume larger than its PVC reports. A
  * failure is an Event, and the pod runs with the old size.
  */
 export async function expandIfDue(

@@ -15,6 +15,7 @@ export interface CutNode {
   readonly controlPorts: readonly number[];
 }
 
+/** A network partition: packets between `addresses` and `peers` are dropped. */
 export interface Cut {
   readonly id: string;
   /** Pod addresses. Undefined: the whole node. */

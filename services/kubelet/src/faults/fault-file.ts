@@ -7,7 +7,7 @@ import { readRecord } from '../runtime/process/files.js';
  */
 export interface FaultFile {
   readonly faults: readonly NodeFault[];
-  /** The nftables table may exist. */
+  /** Whether the nftables table for network partitions may exist. */
   readonly hasCuts: boolean;
 }
 

@@ -53,7 +53,9 @@ export class NodeFaults implements FaultableNode {
     grpc: (target, timeoutMs) => socketProbes.grpc(this.#fromNode(target), timeoutMs),
   };
 
-  /** Continues the faults of the previous kubelet. This start ends a power-off and a pause of the node. */
+  /**
+   * Continues the faults of the previous kubelet. A power-off or a node pause ends when the kubelet starts.
+   */
   async resume(): Promise<void> {
     const { world, log, dataDirectory } = this.#options;
     this.#file = await readFaultFile(world, dataDirectory);

@@ -15,7 +15,10 @@ export async function removeCuts(world: World, dataDirectory: string): Promise<v
   await nft(world, removal(tableOf(dataDirectory)));
 }
 
-/** Keeps a node's cuts in one nftables table, which outlives the kubelet. Calls must not overlap. */
+/**
+ * Keeps a node's cuts (network partitions) in one nftables table, which outlives the kubelet. Calls must not
+ * overlap.
+ */
 export class PacketCuts {
   readonly #world: World;
   readonly #table: string;

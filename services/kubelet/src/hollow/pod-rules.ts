@@ -38,6 +38,7 @@ export interface ParsedRule {
 }
 
 interface FieldType {
+  /** Describes the valid values, for error messages. */
   readonly wanted: string;
   accepts(value: unknown): boolean;
 }

@@ -111,7 +111,10 @@ export class LineJoiner {
     this.place = { part, offset: offset + bytes };
   }
 
-  /** Passes on the unfinished lines that began by this time, as parts unless it is infinite. */
+  /**
+   * Emits the unfinished lines that began by `untilMs`. They are marked as partial unless `untilMs` is
+   * infinite.
+   */
   flush(untilMs = Number.POSITIVE_INFINITY): void {
     for (const [stream, line] of this.#unfinished)
       if (line.timeMs <= untilMs) this.#finish(stream, line, Number.isFinite(untilMs));

@@ -23,7 +23,7 @@ const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 /** Kubernetes' defaults of containerLogMaxSize and containerLogMaxFiles. */
 const logPartBytesMax = 10 * 2 ** 20;
 export const logPartsMax = 5;
-/** The interval of checks whether the node's folder still exists. The writer ends when it is removed. */
+/** The interval of checks whether the node's folder still exists. The writer exits when it is removed. */
 const checkEveryMs = 1_000;
 const countedBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];

@@ -17,6 +17,7 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
   readonly log: Logger;
   /** The pods as read from the API. */
   readonly pods: () => readonly Pod[];
+  /** Terminates the pod within this grace period. */
   readonly end: (pod: Pod, graceMs: number) => void;
   /** Returns the number of running containers of the pod. */
   readonly running: (pod: Pod) => Promise<number>;

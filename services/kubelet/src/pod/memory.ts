@@ -18,6 +18,7 @@ export interface PodMemory extends PodTrace {
   sources?: LastKnownSources;
   /** A status write that the pod's worker no longer waits for. */
   slowWrite?: StatusWrite | undefined;
+  /** The last status that the kubelet wrote, as JSON. */
   written?: string;
   /** The pod's resourceVersion after the kubelet's last status write, whose content is `written`. */
   writtenVersion?: string | undefined;
@@ -25,6 +26,7 @@ export interface PodMemory extends PodTrace {
   wroteReady?: boolean;
   /** The incident step of the latest container start. Kept until the pod is ready. */
   lastStart?: StepCause | undefined;
+  /** True once the `Killing` Events for the pod's deletion are recorded. */
   ending?: boolean;
   /** The round in which containers are started (restart-all.ts). Absent: 0. */
   round?: number;
@@ -82,10 +84,11 @@ export interface ContainerMemory {
   /** The same for the pod's own resources (KEP-5419). */
   actuatedOfPod?: ResourceRequirements;
   resizeError?: string | undefined;
-  /** For container-steps.ts: the ids of the last run that failed a probe, and of the last that crashed. */
+  /** The id of the last run that failed a probe. */
   unhealthyRun?: string;
   /** The time of the last exit that the back-off has considered. */
   lastExitMs?: number;
+  /** The id of the last run that crashed. */
   crashedRun?: string;
   /** The time of the call that started the latest run, by the tracer's clock. */
   startMs?: number | undefined;

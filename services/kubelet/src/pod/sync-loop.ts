@@ -23,7 +23,7 @@ import type { CsiVolumes } from './volumes/csi-contract.js';
 import { NodeLogs } from './volumes/node-logs.adapter.js';
 
 /**
- * A pod that is ending occupies its worker for its grace period, so there are more
+ * A terminating pod occupies its worker for its grace period, so there are more
  * workers than the 110 pods of a node.
  */
 const workers = 128;

@@ -1,6 +1,6 @@
 import type { InterfaceUse } from '../machine/interfaces.adapter.js';
 
-/** The part of the runtime's interface (cri.ts) that measures. A figure that is not measured is undefined. */
+/** The statistics part of the runtime interface (cri.ts). A value that is not measured is undefined. */
 
 export interface StatsRequest {
   /** Absent: all running containers. */

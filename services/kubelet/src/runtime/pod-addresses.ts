@@ -11,7 +11,7 @@ export class PodAddresses {
     this.#podCidr = podCidr;
   }
 
-  /** `inUse` returns the addresses of one runtime's sandboxes. */
+  /** Registers a runtime. `inUse` returns the addresses of its sandboxes. */
   join(inUse: () => readonly string[]): void {
     this.#users.push(inUse);
   }

@@ -9,7 +9,7 @@ export interface SecondFamily {
 }
 
 /**
- * Returns the second address of a pod. It has the same offset in its range as the first address, so it needs
+ * Returns the IPv6 address of a pod. It has the same offset in its range as the IPv4 address, so it needs
  * no record of its own: 10.64.1.7 in 10.64.1.0/24 is fd00:1::7 in fd00:1::/64.
  */
 export function secondAddress(ip: string, podCidr: string, second: SecondFamily): string | undefined {

@@ -1,7 +1,7 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ContainerRuntime } from './cri.js';
 
-/** Returns the runtime with some of its calls replaced. */
+/** Returns the runtime with some of its methods replaced. */
 export function withCalls(runtime: ContainerRuntime, calls: Partial<ContainerRuntime>): ContainerRuntime {
   return new Proxy(runtime, {
     get: (target, name) => {

@@ -1,8 +1,8 @@
 import type { ContainerStats } from '../runtime/cri-stats.js';
 
 /**
- * The resource use of a node at one moment, from which its pages and metrics.k8s.io are generated.
- * Times are wall-clock milliseconds.
+ * The resource use of a node at one moment, from which the kubelet's stats endpoints and metrics.k8s.io are
+ * generated. Times are wall-clock milliseconds.
  */
 export interface StatsSnapshot {
   readonly nodeName: string;

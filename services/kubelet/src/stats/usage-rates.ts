@@ -162,7 +162,9 @@ function trafficOf(
   return { received: rate('received'), sent: rate('sent') };
 }
 
-/** Counts by the runtime's attempts, because the pods' statuses are not updated while the node is cut off. */
+/**
+ * Counts by the runtime's attempts, because the pods' statuses are not updated while the node is partitioned.
+ */
 function restartsOf(before: Counters | undefined, now: Counters): Map<string, number> {
   const attemptsOf = (containers: readonly ContainerStatus[]) => {
     const latest = containers.toSorted((a, b) => a.attempt - b.attempt);

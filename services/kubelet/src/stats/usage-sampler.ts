@@ -24,7 +24,7 @@ export class UsageSampler {
   #firstLooks: FirstLook[] = [];
   /**
    * The pods' names by uid. They are kept here because a deleted pod leaves the API before its containers
-   * end.
+   * exit.
    */
   #names = new Map<string, PodNames>();
 
@@ -33,7 +33,7 @@ export class UsageSampler {
     this.#podNetworks = podNetworks(dependencies);
   }
 
-  /** Measures containers that have just started, so that they have a data point even if they end soon. */
+  /** Measures containers that have just started, so that they have a data point even if they exit soon. */
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#dependencies;
     if (!journal.isKept || this.#firstLooks.length >= firstSamplesMax) return;

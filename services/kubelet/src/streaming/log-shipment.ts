@@ -46,7 +46,10 @@ export function logShipmentService(dependencies: ShipmentDependencies): WireServ
   };
 }
 
-/** Reads only logs that have changed. They take turns, so a flood delays the others by one step. */
+/**
+ * Reads only logs that have changed. They are read round-robin, so a very busy log delays the others by only
+ * one step.
+ */
 class Shipment {
   readonly #dependencies: ShipmentDependencies;
   readonly #stream: WireStream;

@@ -2,7 +2,10 @@ import type { StreamHandler } from '@kubelab/wire';
 
 type Handlers = Readonly<Record<string, StreamHandler>>;
 
-/** An apiserver names a static pod by the uid of its mirror, but the runtime knows only the pod's own. */
+/**
+ * An apiserver names a static pod by the uid of its mirror pod, but the runtime knows only the static pod's
+ * uid.
+ */
 export function withRuntimeUids(handlers: Handlers, runtimeUid: (uid: string) => string): Handlers {
   const translating =
     (handler: StreamHandler): StreamHandler =>

@@ -8,7 +8,7 @@ import type { StatsSnapshot } from '../stats/snapshot.js';
 const plain = 'text/plain; charset=utf-8';
 const exposition = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** The names in a folder, in which those of folders end with a slash, or the content of a file. */
+/** A folder listing (subfolder names end with a slash), or the content of a file. */
 type LogEntry = readonly string[] | Uint8Array;
 /** Returns the entry at a path below the node's /var/log. */
 export type LogReader = (path: string) => Promise<LogEntry | undefined>;

@@ -120,6 +120,7 @@ class Pump {
   readonly #stream: WireStream;
   readonly #channel: number | undefined;
   readonly #output: AsyncIterable<Uint8Array>;
+  /** The number of chunks read so far. */
   turns = 0;
   reading = true;
   done = false;

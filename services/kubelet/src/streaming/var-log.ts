@@ -2,7 +2,7 @@ import { DiskError, type World } from '@kubelab/world';
 import { ownFolders } from '../pod/volumes/node-logs.adapter.js';
 import type { LogReader } from './pages.js';
 
-/** A page is a single message of at most 8 MiB, so a longer file loses its beginning. */
+/** A response is a single message of at most 8 MiB, so a longer file loses its beginning. */
 const fileBytesMax = 7 * 2 ** 20;
 
 /** Reads a node's /var/log. A requested path is only looked up in `list`, and never reaches the disk. */

@@ -30,7 +30,7 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
   t.end();
 });
 
-t.test('containerd writes shorter times, or times in another zone', (t) => {
+t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
   const rows = [
     ['2026-01-02T03:04:05.678Z', '2026-01-02T03:04:05.678000000Z'],
     ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05.000000000Z'],

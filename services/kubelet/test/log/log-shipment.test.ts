@@ -220,7 +220,7 @@ t.test('the backlog of a pod that floods its log does not delay other pods', asy
   t.equal(collector.lines('flood').length, 4_000);
 });
 
-t.test('a watch reports the first write to a real log, and not its reading', async (t) => {
+t.test('a watch reports the first write to a real log, but no reads', async (t) => {
   const folder = t.testdir({ 0: '' });
   t.equal(
     watchOnce(`${folder}/absent`, () => t.fail('changed')),

@@ -32,7 +32,7 @@ const core = 'io.k8s.api.core.v1.';
 const scheduler = 'services/scheduler/src';
 const admission = 'services/apiserver/src/admission/plugins';
 
-/** Fields that another component carries out, with everything below them, and the file that reads them. */
+/** Fields that another component implements, including their subfields, and the file that reads them. */
 const elsewhere: Readonly<Record<string, string>> = {
   'PodSpec.affinity': `${scheduler}/framework/pod-info.ts`,
   'PodSpec.automountServiceAccountToken': `${admission}/token-volume.ts`,
@@ -79,7 +79,10 @@ const otherVolumes = [...objectType(`${core}Volume`).keys()].filter(
   (name) => name !== 'name' && !supportedVolumes.includes(name),
 );
 
-/** Fields that a pod runs without, with everything below them: a pod that has the field, and its event. */
+/**
+ * Fields that are not enforced, including their subfields. Each has an example pod and the expected Event
+ * text.
+ */
 const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
   'ResourceRequirements.claims': [container({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
@@ -95,7 +98,9 @@ const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> 
   ],
 };
 
-/** Fields that are refused, with everything below them: a pod that has the field, and its event. */
+/**
+ * Fields that are refused, including their subfields. Each has an example pod and the expected Event text.
+ */
 const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'Container.volumeDevices': [

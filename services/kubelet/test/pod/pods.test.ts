@@ -4,7 +4,7 @@ import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world
 
 const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
-t.test('the actions of a kubelet for a pod continue the trace of the causing write', async (t) => {
+t.test('the actions of a kubelet for a pod continue the trace of the write that caused them', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

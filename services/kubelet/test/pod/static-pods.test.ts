@@ -53,7 +53,7 @@ async function setUp() {
 }
 
 t.test(
-  'a manifest file is a pod of the node, with and without an apiserver, which gets a mirror pod',
+  'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
     const { api, pods, statics, changes, pass, write } = await setUp();
     api.refuse = () => 503;
@@ -196,19 +196,22 @@ t.test(
   },
 );
 
-t.test('a reference to the API is refused if the user has named a version', async (t) => {
-  const { options, write, pass, warnings } = await setUp();
-  await write('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
-  for (const [minor, isStrict, pods, warned] of [
-    [34, false, 1, 1],
-    [34, true, 0, 2],
-    [37, false, 1, 3],
-    [37, true, 0, 4],
-  ] as const) {
-    const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
-    const read = new StaticPodFolder({ ...options, world }).read('/manifests');
-    await pass(1_000);
-    t.same([(await read).size, warnings.length], [pods, warned]);
-  }
-  t.match(warnings[1], 'static pods may not reference secrets');
-});
+t.test(
+  'a static pod that references a Secret is refused if the user has chosen a Kubernetes version',
+  async (t) => {
+    const { options, write, pass, warnings } = await setUp();
+    await write('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
+    for (const [minor, isStrict, pods, warned] of [
+      [34, false, 1, 1],
+      [34, true, 0, 2],
+      [37, false, 1, 3],
+      [37, true, 0, 4],
+    ] as const) {
+      const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
+      const read = new StaticPodFolder({ ...options, world }).read('/manifests');
+      await pass(1_000);
+      t.same([(await read).size, warnings.length], [pods, warned]);
+    }
+    t.match(warnings[1], 'static pods may not reference secrets');
+  },
+);

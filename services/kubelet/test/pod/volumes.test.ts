@@ -162,7 +162,7 @@ t.test('volumes can be mounted inside a ConfigMap volume, also after it has chan
   );
 });
 
-t.test('items, file modes, missing keys', async (t) => {
+t.test('items select keys and set file modes; a missing key or source is an error', async (t) => {
   const { sources, mount } = await setUp(t);
   sources.objects.set('secret/db', { user: bytes('u'), password: bytes('p') });
   const items = [
@@ -291,7 +291,7 @@ t.test('PVCs are bound to a volume of this machine, or the reason is reported', 
   t.equal(await mount(volume), directory);
 });
 
-t.test('PVCs of the local provisioner are open to pods and closed to other host users', async (t) => {
+t.test('PVCs of the local provisioner are accessible to pods, but not to other host users', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const mode = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
   const claim = (path: string) => {
@@ -337,29 +337,32 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
   t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
 });
 
-t.test('links in the node’s /var/log follow rotation and are removed with the last collector', async (t) => {
-  const { directory, sandbox: plain } = await setUp(t);
-  const sandbox = { ...plain, directory: `${directory}/pods/u` };
-  const logPath = `${sandbox.directory}/log`;
-  await mkdir(logPath, { recursive: true });
-  const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
-  const collector = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
-  const logs = new NodeLogs();
-  for (const part of ['9', '10']) {
-    await writeFile(`${logPath}/${part}`, part);
-    await logs.update([collector], [sandbox], [run]);
-    t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), part);
-  }
-  t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
-  await new NodeLogs().update([], [sandbox], [run]);
-  t.same((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
-  const read = varLogReader(world, () => logFiles([sandbox], [run]));
-  t.same(await read('pods'), ['default_web_u/'], 'the page /logs needs no collector');
-  t.same(await read(''), ['containers/', 'pods/']);
-  t.equal(await read('pods/default_web'), undefined);
-  await writeFile(`${logPath}/11`, `${'x'.repeat(8 * 2 ** 20)}\nlast\n`);
-  t.same([...((await read('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
-});
+t.test(
+  'links in the node’s /var/log follow rotation and are removed with the last log collector pod',
+  async (t) => {
+    const { directory, sandbox: plain } = await setUp(t);
+    const sandbox = { ...plain, directory: `${directory}/pods/u` };
+    const logPath = `${sandbox.directory}/log`;
+    await mkdir(logPath, { recursive: true });
+    const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
+    const collector = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
+    const logs = new NodeLogs();
+    for (const part of ['9', '10']) {
+      await writeFile(`${logPath}/${part}`, part);
+      await logs.update([collector], [sandbox], [run]);
+      t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), part);
+    }
+    t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
+    await new NodeLogs().update([], [sandbox], [run]);
+    t.same((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
+    const read = varLogReader(world, () => logFiles([sandbox], [run]));
+    t.same(await read('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
+    t.same(await read(''), ['containers/', 'pods/']);
+    t.equal(await read('pods/default_web'), undefined);
+    await writeFile(`${logPath}/11`, `${'x'.repeat(8 * 2 ** 20)}\nlast\n`);
+    t.same([...((await read('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
+  },
+);
 
 t.test('modes of volumes do not depend on the umask', async (t) => {
   const { directory, sources, mount } = await setUp(t);

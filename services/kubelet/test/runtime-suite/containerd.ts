@@ -9,7 +9,7 @@ import { writeOciLayout } from './oci-layout.js';
 const startWaitMs = 30_000;
 const plugins = '/usr/lib/cni';
 const busybox = '/bin/busybox';
-/** Programs that the test needs, by their packages of Debian. */
+/** Programs that the test needs, with their Debian packages. */
 const needed = {
   '/usr/bin/containerd': 'containerd',
   [`${plugins}/ptp`]: 'containernetworking-plugins',
@@ -35,7 +35,7 @@ export interface Containerd {
 }
 
 /**
- * Starts a containerd of the test's own, whose pods get addresses of `podCidr`, with the images of the suite.
+ * Starts a dedicated containerd, whose pods get addresses of `podCidr`, with the images of the suite.
  */
 export async function startContainerd(directory: string, podCidr: string): Promise<Containerd> {
   const at = (name: string) => join(directory, name);

@@ -2,7 +2,7 @@ import t from 'tap';
 import { missingForContainerd } from './containerd.js';
 import { runSuite } from './suite.js';
 
-t.test('containerd, by the Container Runtime Interface', async (t) => {
+t.test('the runtime suite passes with containerd through CRI', async (t) => {
   const missing = missingForContainerd();
   if (missing.length > 0) t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   else await runSuite(t, 'cri');

@@ -123,12 +123,12 @@ export class Node {
     return new Node(this, this.#octet);
   }
 
-  /** Ends and removes the pods. */
+  /** Deletes the pods without a grace period. */
   async dropPods(): Promise<void> {
     await Promise.all(this.pods.filter(({ pod }) => pod !== undefined).map((testPod) => testPod.delete(0)));
   }
 
-  /** Restarts the kubelet as after the end of its process. */
+  /** Restarts the kubelet as if its process had exited. */
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
     const open = (at: string) => openers[this.name](at, this.#octet, ociRuntime);
@@ -271,6 +271,7 @@ export class TestPod {
     return output;
   }
 
+  /** Starts an interactive exec session in the container `main`. */
   async talk(command: readonly string[], tty = false): Promise<CommandStreams> {
     return this.node.kubelet.runtime.Exec(await this.containerId(), command, { tty });
   }

@@ -8,7 +8,7 @@ import { world } from '../cluster.js';
 import { endHosts, networkOf, startMachine } from './network-lab.js';
 import { runScript } from './run-script.js';
 
-/** Everything that a node leaves in the network of its machine. */
+/** Lists the addresses, routes and firewall rules of a machine. */
 const everything = `ip -o addr show scope global; ip route show table all; nft list ruleset
   iptables -S 2>/dev/null; iptables -t nat -S 2>/dev/null; :`;
 

@@ -100,7 +100,11 @@ for (const parent of [tmpdir(), '/dev/shm']) {
       build([base, top('six')], [base, top('one')].map(digestOf));
       await t.rejects(run(), /does not match the image configuration/);
       rmSync(trees, { recursive: true });
-      t.strictSame(factsOf(again.root), ['one', 70, false], 'an eviction takes nothing from a store');
+      t.strictSame(
+        factsOf(again.root),
+        ['one', 70, false],
+        'a cache eviction does not affect the image store',
+      );
       t.strictSame(factsOf(changed.root), ['two', 70, false]);
     },
     parent,

@@ -168,7 +168,7 @@ t.test('all nodes of a machine share images', async (t) => {
     for (const name of ['busybox:1.36', `busybox@${digest}`])
       t.match(await pull(name), { isStandIn: true, unreachable: /connection refused/ });
     await t.rejects(pull('nginx'), /connection refused/);
-    t.notOk((await pull('kubelab/echo')).unreachable, 'the catalogue’s own');
+    t.notOk((await pull('kubelab/echo')).unreachable, 'a built-in image needs no registry');
 
     setHosts(`server = ${closed}\n[host.${open}]`);
     t.same(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');

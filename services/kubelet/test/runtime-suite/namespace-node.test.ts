@@ -232,7 +232,7 @@ t.test('a node of the namespace runtime', async (t) => {
     await node.dropPods();
   });
 
-  await t.test('a link in a volume cannot make a start create anything on the machine', async (t) => {
+  await t.test('a link in a volume cannot make a starting container create files on the host', async (t) => {
     const outside = `${node.directory}/untouched`;
     mkdirSync(outside);
     // These are the descriptors and the working directory of the process that makes the mounts.

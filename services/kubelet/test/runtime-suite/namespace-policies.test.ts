@@ -60,7 +60,7 @@ const podOf = (key: string, at: number): Pod => {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace, labels: { pod: name } },
-    // The port `http` has another number in the pods `c`.
+    // The port `http` has a different number in the pods named `c`.
     spec: {
       nodeName,
       containers: [{ name: 'main', ports: [{ name: 'http', containerPort: name === 'c' ? 81 : 80 }] }],

@@ -55,7 +55,7 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   kubelet.stop();
 });
 
-t.test('a stand-in is used only after a pull was tried, and an event says so', async (t) => {
+t.test('a built-in stand-in image is used only after a pull was tried, and an event says so', async (t) => {
   const kubelet = virtualKubelet();
   const standIn = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
   kubelet.runtime.ImageStatus = async () => standIn;
@@ -117,30 +117,33 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
   kubelet.stop();
 });
 
-t.test('Always checks the registry each time, and a failure delays the next attempt', async (t) => {
-  let fails = true;
-  const { kubelet, pulls } = setUp(async () => {
-    if (fails) throw new RuntimeError('no such host');
-  });
-  kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
-  await kubelet.pass(5_000);
-  t.same(waiting(kubelet, 'a'), {
-    reason: 'ImagePullBackOff',
-    message: 'Back-off pulling image "web": ErrImagePull: no such host',
-  });
-  t.equal(pulls.length, 1);
-  fails = false;
-  await kubelet.pass(10_000);
-  t.ok(main(kubelet.pod('a'))?.ready);
-  kubelet.add('b', image('web', { imagePullPolicy: 'Always' }));
-  kubelet.add('c', image('web', { imagePullPolicy: 'Never' }));
-  await kubelet.pass(1_000);
-  t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
-  t.ok(main(kubelet.pod('c'))?.ready);
-  kubelet.stop();
-});
+t.test(
+  'imagePullPolicy Always checks the registry each time, and a failure delays the next attempt',
+  async (t) => {
+    let fails = true;
+    const { kubelet, pulls } = setUp(async () => {
+      if (fails) throw new RuntimeError('no such host');
+    });
+    kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
+    await kubelet.pass(5_000);
+    t.same(waiting(kubelet, 'a'), {
+      reason: 'ImagePullBackOff',
+      message: 'Back-off pulling image "web": ErrImagePull: no such host',
+    });
+    t.equal(pulls.length, 1);
+    fails = false;
+    await kubelet.pass(10_000);
+    t.ok(main(kubelet.pod('a'))?.ready);
+    kubelet.add('b', image('web', { imagePullPolicy: 'Always' }));
+    kubelet.add('c', image('web', { imagePullPolicy: 'Never' }));
+    await kubelet.pass(1_000);
+    t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
+    t.ok(main(kubelet.pod('c'))?.ready);
+    kubelet.stop();
+  },
+);
 
-t.test('invalid names and images', async (t) => {
+t.test('an invalid image name or a corrupt image is reported without a pull', async (t) => {
   const { kubelet, pulls } = setUp(async () => undefined);
   kubelet.runtime.ImageStatus = async () => {
     throw new RuntimeError('blob sha256:12 is damaged');
@@ -162,7 +165,7 @@ t.test('durations have the format of Go', async (t) => {
   t.same([532.4, 2_100, 45_000, 62_500].map(duration), ['532ms', '2.1s', '45s', '1m2.5s']);
 });
 
-t.test('a present private image needs its credentials, in a named version from 1.35 on', async (t) => {
+t.test('a cached private image needs credentials if the user chose Kubernetes 1.35 or later', async (t) => {
   const auth = { username: 'ann', password: 'p' };
   const data = { '.dockerconfigjson': btoa(JSON.stringify({ auths: { 'r.io': auth } })) };
   for (const [minor, isStrict, runs, warns] of [

@@ -71,7 +71,7 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
   t.equal(stdout.startsWith('nameserver 10.96.0.10\nsearch shop.svc.cluster.local '), isAllowed);
 });
 
-/** Knows one name. Responses have the address 127.0.0.77. */
+/** Starts a DNS server that resolves one name, to 127.0.0.77. */
 async function startServer(t: { teardown(after: () => void): void }, known: string): Promise<string> {
   const socket = createSocket('udp4');
   socket.on('message', (message, { port, address }) => {

@@ -63,29 +63,32 @@ const eventsOf = (api: PodApi, pod: string) =>
   api.events.flatMap(({ name, reason, message }) => (name === pod ? [`${reason}: ${message}`] : []));
 const isRunning = (api: PodApi, name: string) => () => main(api.pod(name))?.state?.running !== undefined;
 
-t.test('a pod whose RuntimeClass has an unknown handler waits, with the event of Kubernetes', async (t) => {
-  const api = apiWith('process', 'runc', 'kata');
-  const kubelet = await startKubeletOn(open('process'), freshDirectory(), api);
-  t.teardown(() => kubelet.destroy());
-  t.same(handlers, ['', 'process', 'runc']);
-  for (const runtimeClassName of ['process', 'runc', 'kata', 'gone'])
-    api.putPod(shellPod(runtimeClassName, 'exec sleep 60', { runtimeClassName }));
-  await eventually('the pod with a known handler runs', isRunning(api, 'process'));
-  await eventually("the pod with containerd's default runs", isRunning(api, 'runc'));
-  const refused = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
-  const unknown =
-    'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
-  await eventually('an event', () => eventsOf(api, 'kata').includes(`${refused}${unknown}`));
-  const gone = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
-  await eventually('an event', () => eventsOf(api, 'gone').includes(`${refused}${gone}`));
-  t.equal(main(api.pod('kata'))?.state?.running, undefined);
-});
+t.test(
+  'a pod whose RuntimeClass has an unknown handler waits, with the same Event as in Kubernetes',
+  async (t) => {
+    const api = apiWith('process', 'runc', 'kata');
+    const kubelet = await startKubeletOn(open('process'), freshDirectory(), api);
+    t.teardown(() => kubelet.destroy());
+    t.same(handlers, ['', 'process', 'runc']);
+    for (const runtimeClassName of ['process', 'runc', 'kata', 'gone'])
+      api.putPod(shellPod(runtimeClassName, 'exec sleep 60', { runtimeClassName }));
+    await eventually('the pod with a known handler runs', isRunning(api, 'process'));
+    await eventually("the pod with containerd's default runs", isRunning(api, 'runc'));
+    const refused = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
+    const unknown =
+      'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
+    await eventually('an event', () => eventsOf(api, 'kata').includes(`${refused}${unknown}`));
+    const gone = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
+    await eventually('an event', () => eventsOf(api, 'gone').includes(`${refused}${gone}`));
+    t.equal(main(api.pod('kata'))?.state?.running, undefined);
+  },
+);
 
 /** Probes reset their connections, which must not crash the server. */
 const handler = '(s) => s.on("error", () => {}).end("hello")';
 const server = `require("net").createServer(${handler}).listen(8080, process.env.POD_IP)`;
 
-/** Uses the pods of both runtimes as clients do. */
+/** Checks exec, stats, logs and port-forward for the pods of both runtimes. */
 async function check(t: Test, runtime: ContainerRuntime): Promise<void> {
   const hostNamespace = readlinkSync('/proc/self/ns/pid');
   const stats = await runtime.ListContainerStats();

@@ -131,6 +131,7 @@ export class SchedulerCache {
     return changed;
   }
 
+  /** Removes all assumed pods. Bound pods and nodes stay. */
   clear(): void {
     for (const pod of [...this.#pods.values()]) if (pod.assumed) this.#take(pod);
   }

@@ -18,6 +18,7 @@ const termKinds: readonly TermKind[] = ['required', 'requiredAnti', 'preferred',
  * cycle has to match only once. Updated only for nodes that changed.
  */
 export class TermIndex {
+  /** The terms of existing pods, by kind and then by text. */
   readonly held: Readonly<Record<TermKind, TermsByText>> = {
     required: new Map(),
     requiredAnti: new Map(),

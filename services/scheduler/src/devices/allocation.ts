@@ -36,7 +36,7 @@ export function allocationOf(claim: ResourceClaim, all: readonly Choice[]): Allo
   return { devices: { results, config }, ...(nodeSelector && { nodeSelector }) };
 }
 
-/** Undefined: all nodes reach the devices. */
+/** Returns undefined if all nodes can access the devices. */
 function nodesReaching(choices: readonly Choice[]): NodeSelector | undefined {
   const slices = choices.map(({ offered }) => offered.slice);
   const nodeName = slices.find((slice) => slice.nodeName)?.nodeName;

@@ -79,7 +79,10 @@ export function requestsOf(
   return requests;
 }
 
-/** Whether a constraint or configuration concerns the alternative. Without names, it concerns all. */
+/**
+ * Whether a constraint or configuration applies to the alternative. If it names no requests, it applies to
+ * all.
+ */
 export function concerns(
   { requests = [] }: { readonly requests?: string[] },
   { name }: Alternative,

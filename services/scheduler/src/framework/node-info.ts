@@ -30,6 +30,7 @@ export class NodeInfo {
   memoryBytes = 0;
   ephemeralBytes = 0;
   scalars: Map<string, number> | undefined;
+  /** Total CPU requests for scoring, with defaults for containers that request nothing. */
   scoredMilliCpu = 0;
   scoredMemoryBytes = 0;
   /** The number of pods with any affinity or anti-affinity to other pods. */
@@ -37,7 +38,7 @@ export class NodeInfo {
   hostPorts: HostPort[] = [];
   /** Sizes in bytes, by each name of the image. */
   images: ReadonlyMap<string, number>;
-  /** The number of the node's pods that use each claim. */
+  /** The number of the node's pods that use each PVC. */
   claims: Map<string, number> | undefined;
   /** Increases with every change of any node. A copy is up to date if its number is equal. */
   generation = 0;

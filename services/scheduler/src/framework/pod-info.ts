@@ -27,7 +27,7 @@ export interface PodInfo {
   readonly affinities: PodAffinities;
   /** Undefined: any node is allowed. */
   readonly requiredNodes: NodeMatcher | undefined;
-  /** The claims of its volumes, as `default/data`, including those of ephemeral volumes. */
+  /** The PVCs of its volumes, as `default/data`, including those of ephemeral volumes. */
   readonly claims: readonly string[];
   readonly terminating: boolean;
   /** Milliseconds since the epoch, or Infinity if the pod has not started. */

@@ -271,6 +271,7 @@ class Search {
     for (const { filter } of this.#filters) filter.removePod?.(removed, node);
   }
 
+  /** Returns the state of the cycle for postFilter plugins. */
   failed(): FailedCycle {
     return {
       pod: this.#pod,

@@ -8,7 +8,9 @@ const name = 'TaintToleration';
 /** A thousand nodes may have the same taint, so statuses are cached. The cache is cleared when it is full. */
 const statusesMax = 1_000;
 const statuses = new Map<string, Status>();
-/** Like Kubernetes, the message does not name the taint: a pod's owner may have no right to read Nodes. */
+/**
+ * Like Kubernetes, the message does not name the taint: a pod's owner may have no permission to read Nodes.
+ */
 const tainted = unresolvable(name, 'node(s) had untolerated taint(s)');
 
 function refusal({ key, value, effect }: Taint): Status {

@@ -140,8 +140,8 @@ class Binder {
   }
 
   /**
-   * Returns for each class the percentage that the claims would take of the volumes that they get on the
-   * node, or else of its reported capacity (KEP-4049).
+   * Returns, for each StorageClass, the PVCs' requests as a percentage of the matched volumes' size or, for
+   * new volumes, of the node's reported capacity (KEP-4049).
    */
   utilizations(claims: readonly PersistentVolumeClaim[], node: Node): number[] {
     const plan = this.plan(claims, node);

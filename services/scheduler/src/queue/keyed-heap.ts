@@ -4,6 +4,7 @@ interface Entry<T> {
   readonly key: string;
   readonly sequence: number;
   item: T;
+  /** The entry's index in the heap. */
   at: number;
 }
 

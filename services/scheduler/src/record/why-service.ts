@@ -6,6 +6,7 @@ import type { DecisionRecord } from './decision-record.js';
 
 /** The scheduler's methods for operators. */
 export interface WhySource {
+  /** Whether this scheduler is the leader. */
   readonly leads: boolean;
   /** Its informers have listed the objects. */
   readonly synced: boolean;

@@ -158,7 +158,10 @@ export function imageNames(): string[] {
   return [...entries.keys()];
 }
 
-/** Tutorials break rollouts with tags such as `1.161`, `1.91` and `lates`, so those must not exist. */
+/**
+ * Tutorials deliberately break rollouts with tags such as `1.161`, `1.91` and `lates`, so those must not
+ * exist.
+ */
 const tagPart =
   /^(v?\d{1,2}(\.\d{1,2}){0,2}|latest|stable|mainline|slim|perl|musl|glibc|alpine[\d.]*|uclibc|bullseye|focal|bookworm|trixie|jammy|noble)$/;
 

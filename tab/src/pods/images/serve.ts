@@ -6,7 +6,10 @@ import { containerOf, onAbort, pathOf } from '../system/task.js';
 
 export const mebibyte = 2 ** 20;
 
-/** Listens until the task is killed or calls the result. Throws ProgramError for a bad or busy port. */
+/**
+ * Listens until the task is killed or calls the returned function. Throws ProgramError for a bad or busy
+ * port.
+ */
 export function listen(task: Task, port: number, server: Server): () => void {
   task.signal.throwIfAborted();
   if (!Number.isInteger(port) || port < 1 || port > 65_535)

@@ -16,7 +16,7 @@ export interface Server {
 export interface HttpRequest {
   readonly client: string;
   readonly method: string;
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly body?: string;
   /** Keyed by lower-case name. */

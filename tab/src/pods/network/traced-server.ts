@@ -2,7 +2,7 @@ import type { HopTrace } from '@kubelab/telemetry/connections';
 import type { Timers } from '@kubelab/world';
 import type { Server } from './contract.js';
 
-/** Counts the bytes of a connection's request and response, and then ends its hop. */
+/** Counts the bytes of a connection's request and response, and then ends the connection's trace. */
 export function tracedServer(server: Server, trace: HopTrace, timers: Timers): Server {
   const { http, dns, redis } = server;
   // Simulated clients do not close connections. They send their request immediately, or none.

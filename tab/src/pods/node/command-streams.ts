@@ -9,7 +9,10 @@ async function* bytesOf(pipe: Pipe): AsyncGenerator<Uint8Array> {
 
 export type OutputPipes = Readonly<Record<'stdout' | 'stderr', Pipe>>;
 
-/** Presents a run as the streams of `exec` or `attach`. `killer` aborts when the client leaves. */
+/**
+ * Exposes a running command as the streams of `exec` or `attach`. `killer` aborts when the client
+ * disconnects.
+ */
 export function commandStreams(
   stdin: Pick<Pipe, 'write' | 'end'>,
   run: (output: OutputPipes, killer: AbortController) => Promise<number>,

@@ -30,7 +30,7 @@ const idleCores = 0.001;
  * cost nothing.
  */
 const requestCpuMs = 10;
-/** Further requests are reset. This also ends the chain of a server that is its own upstream. */
+/** Further requests are reset. This also stops the loop of a server that proxies to itself. */
 const openRequestsMax = 64;
 
 /** One run of a container: its first program, and the commands that run alongside it. */

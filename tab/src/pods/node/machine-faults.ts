@@ -6,6 +6,7 @@ import type { Machine } from './machine.js';
 
 interface ActiveFault extends NodeFault {
   readonly frozen: readonly Container[];
+  /** The number of connections that the fault has dropped. */
   hits: number;
 }
 

@@ -2,12 +2,14 @@ import { ProgramError, UnsupportedError } from './errors.js';
 
 /** A command line, parsed like getopt does it. */
 export class Options {
+  /** The positional arguments. */
   readonly words: string[] = [];
   readonly #values = new Map<string, string[]>();
 
   /**
    * `known` is like `q|quiet O=`: `|` separates the spellings of an option, and `=` marks one with a value.
-   * Options are read by their first spelling. With `endAtWord`, the first other word begins a command.
+   * Options are read by their first spelling. With `endAtWord`, option parsing stops at the first positional
+   * argument.
    */
   constructor(args: readonly string[], known: string, { endAtWord = false } = {}) {
     const options = known

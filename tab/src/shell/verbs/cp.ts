@@ -5,7 +5,9 @@ import { Pipe } from '../../pods/system/pipe.js';
 import { runProgram } from '../../pods/system/task.js';
 import type { TabVerb } from '../session.js';
 
-/** Returns the path of `[[NAMESPACE/]POD:]PATH`, and a function that runs a command at that place. */
+/**
+ * Returns the path of `[[NAMESPACE/]POD:]PATH`, and a function that runs a command in that pod, or locally.
+ */
 function placeOf({ args, namespace: current }: KubectlSession, task: Task, word: string) {
   const [, namespace = current, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
   const prefix =

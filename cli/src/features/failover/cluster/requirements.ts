@@ -1,4 +1,7 @@
-/** Checks this machine before a temporary cluster starts, so that a test does not stop at its sixth fault. */
+/**
+ * Checks this machine before a temporary cluster starts, so that a test does not fail halfway for lack of a
+ * feature.
+ */
 import type { Fault } from '@kubelab/chaos';
 import { findProgram, neededPackages } from '@kubelab/kubelet';
 import { UsageError } from '@kubelab/terminal';

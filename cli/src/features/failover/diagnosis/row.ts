@@ -16,6 +16,7 @@ export interface Attempt extends Period {
   readonly message: string;
 }
 
+/** One test case (a row of the report), with its evidence and its parsed client log. */
 export interface Row extends Evidence {
   readonly result: CaseResult;
   readonly log: ClientLog;

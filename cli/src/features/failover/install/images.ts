@@ -63,7 +63,7 @@ export class TestImages {
     await this.#pull(name);
   }
 
-  /** Removes the copies that no pod uses any more. Describes a failure. */
+  /** Removes the copies that no pod uses any more. Returns the error message if that fails. */
   async remove(): Promise<string | undefined> {
     if (this.#local.pinned.size === 0) return undefined;
     try {

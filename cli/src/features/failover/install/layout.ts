@@ -1,4 +1,4 @@
-/** Recognizes what a path holds. */
+/** Detects whether a path is a manifest, a folder, a chart or a kustomization. */
 import { basename, dirname, join } from 'node:path';
 import { isObject, parseDocuments } from '@kubelab/api';
 import { type Disk, DiskError, readPemFile, UserFileError } from '@kubelab/world';

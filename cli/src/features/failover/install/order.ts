@@ -1,4 +1,4 @@
-/** The order of `helm install` (https://helm.sh/docs/topics/charts_hooks/). */
+/** Orders objects like `helm install` (https://helm.sh/docs/topics/charts_hooks/). */
 import type { KubeObject } from '@kubelab/api';
 import { annotationWords, builtInKind, hooksOf } from '../file/manifests.js';
 

@@ -76,7 +76,7 @@ export class Installation {
     }
   }
 
-  /** Waits until the objects are gone, so that the test can run again. Describes what is left. */
+  /** Waits until the objects are gone, so that the test can run again. Returns the reason if some remain. */
   async remove(): Promise<string | undefined> {
     const session = uninterruptible(this.#session);
     // In reverse, one by one: an operator has to outlive the custom resources that it finalizes.

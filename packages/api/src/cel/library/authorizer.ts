@@ -33,6 +33,7 @@ export class AuthorizerValue extends Step {
 
 class PathCheck extends Step {
   override readonly typeName = 'kubernetes.authorization.PathCheck';
+  /** The authorizer and user for the check. */
   readonly by: AuthorizerValue;
   readonly path: string;
   constructor(by: AuthorizerValue, path: string) {

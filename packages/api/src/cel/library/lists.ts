@@ -17,7 +17,7 @@ const ordered = ['int', 'uint', 'double', 'bool', 'string', 'bytes', 'timestamp'
 const holds = (a: readonly Value[], b: readonly Value[]) =>
   b.every((element) => a.some((other) => isEqual(element, other)));
 
-/** Kubernetes' lists, and cel-go's sets extension. */
+/** Kubernetes' list functions, and cel-go's sets extension. */
 export const listLibrary: Library = [
   ...ordered.flatMap((type) => [
     declare(`list<${type}>->isSorted(): bool`, isSorted, listCost),

@@ -8,7 +8,7 @@ const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const cidrText = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 export const protocols = ['SCTP', 'TCP', 'UDP'];
 
-/** Old fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
+/** Legacy IP fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
 const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [ipText] : []);
 export const legacyCidr: Format = (text) => (parseCidr(standardCidr(text)) === undefined ? [cidrText] : []);
 
@@ -34,7 +34,7 @@ export const strictIp: Format = (text) =>
 export const strictCidr: Format = (text) =>
   [...unambiguousCidr(text), ...canonicalDetails(text, standardCidr(text))].slice(0, 1);
 
-/** Checks an old field, and returns whether it is valid. */
+/** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: Cursor<string>): boolean {
   return address.format(isEnforced(address, 'StrictIPCIDRValidation') ? unambiguousIp : legacyIp);
 }

@@ -14,7 +14,7 @@ const sysctlName = new RegExp(sysctlForm);
 const ipcSysctls = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
-/** Checks the number of a user or group. */
+/** Checks a user or group ID. */
 export function checkId(id: Cursor<number>): void {
   id.between(0, 2 ** 31 - 1);
 }

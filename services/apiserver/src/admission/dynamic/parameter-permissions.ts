@@ -74,7 +74,7 @@ async function bindingError(
   return fieldErrors.forbidden('spec.paramRef', `${lacks} on the object referenced by paramRef`);
 }
 
-/** An unknown part needs the right for all of its values. */
+/** If the kind, namespace or name is unknown, the user needs permission for all of them (`*`). */
 function mayRead(
   dependencies: PluginDependencies,
   user: UserInfo,

@@ -47,7 +47,7 @@ function checkBlocking(
     .groupVersions()
     .find((served) => served.group === group && served.version === version)
     ?.kinds.find((served) => served.kind === owner.kind);
-  // An owner of an unknown kind needs the right for all kinds.
+  // An owner of an unknown kind requires permission for all kinds.
   const isAllowed = dependencies.authorizer.allows(scope.user, {
     verb: 'update',
     group: ownerKind?.group ?? '*',

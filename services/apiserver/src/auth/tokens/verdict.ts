@@ -1,8 +1,8 @@
 import type { UserInfo } from '../../request/scope.js';
 
 /**
- * The result of authenticating a token: its user and audiences, or the reason for its rejection
- * (which never contains the token).
+ * The result of authenticating a token. `holds` says whether it is valid. It has the token's user and
+ * audiences, or the reason for its rejection (which never contains the token).
  */
 export type Verdict =
   | { readonly holds: true; readonly user: UserInfo; readonly audiences: readonly string[] }

@@ -60,7 +60,7 @@ interface Node {
 }
 
 export interface CompiledRules {
-  /** Errors in the rules themselves. A definition with such errors is rejected. */
+  /** Errors in the rules themselves. A CRD with such errors is rejected. */
   readonly errors: readonly FieldError[];
   /** Errors about rules that could take too long. Only new rules are rejected for them. */
   readonly costErrors: readonly FieldError[];
@@ -74,7 +74,7 @@ export interface CompiledRules {
   validate(object: unknown, old: unknown, warn?: (text: string) => void): FieldError[];
 }
 
-/** Compiles all x-kubernetes-validations of a schema. `path` is the schema's position in its definition. */
+/** Compiles all x-kubernetes-validations of a schema. `path` is the schema's position in its CRD. */
 export function compileRules(schema: Schema, path: string): CompiledRules {
   const compiler = new Compiler(schema);
   const place = { path, name: 'object', isResource: true, count: 1 };
@@ -110,7 +110,7 @@ interface Place {
   readonly keylessList?: string | undefined;
 }
 
-/** Adds the schemas that have rules, or contain one with rules. Most schemas of a large definition do not. */
+/** Adds the schemas that have rules, or contain one with rules. Most schemas of a large CRD do not. */
 function findRuled(schema: Schema, found: Set<Schema>): boolean {
   let isRuled = (schema['x-kubernetes-validations'] ?? []).length > 0;
   const { properties = {} } = schema;

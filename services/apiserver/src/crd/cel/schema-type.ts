@@ -37,7 +37,7 @@ const formats: Readonly<Record<string, readonly [Type, bytesMin: number, sizeMax
 
 /**
  * Derives the types of schemas, with the largest sizes that they allow. Types of nested schemas are shared by
- * all rules of a definition, so each schema must always be passed with the same name.
+ * all rules of a CRD, so each schema must always be passed with the same name.
  */
 export class SchemaTypes {
   readonly #known = new Map<Schema, SchemaType | undefined>();

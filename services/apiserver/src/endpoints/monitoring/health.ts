@@ -6,6 +6,7 @@ import { textReply } from '../negotiate.js';
 /** A check behind /livez, /readyz and /healthz. */
 interface HealthCheck {
   readonly name: string;
+  /** Returns whether the check passes. */
   readonly holds: () => boolean;
 }
 

@@ -29,7 +29,7 @@ export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: num
   return Date.parse(startTime) + spec.activeDeadlineSeconds * 1000 - nowMs;
 }
 
-/** Returns whether and how the job ends. An earlier verdict stays, and failures come before successes. */
+/** Returns whether and how the job ends. An earlier outcome stays, and failures come before successes. */
 export function verdictOf(
   job: Job,
   pods: readonly Pod[],

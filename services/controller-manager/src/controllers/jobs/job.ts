@@ -40,7 +40,7 @@ import { failureStep } from './job-steps.js';
 const thisController = 'kubernetes.io/job-controller';
 const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? thisController) === thisController;
 
-/** Runs pods to completion. Their number stays correct after crashes; see job-accounting.ts. */
+/** Runs pods to completion. The pod counts stay correct after a controller crash; see job-accounting.ts. */
 export const jobController: Controller = {
   name: 'job',
   workers: 4,

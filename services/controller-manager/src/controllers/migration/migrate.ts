@@ -17,7 +17,7 @@ import type { ControllerContext } from '../../controller.js';
 import { customKind } from '../../custom-kinds.js';
 import { migrationKind } from '../../kinds.js';
 
-/** A definition may be applied together with its migration, so a missing resource gets this long. */
+/** How long to wait for a missing resource. A CRD may be applied together with its migration. */
 const missingMsMax = 60_000;
 const retryMs = 2_000;
 
@@ -66,7 +66,7 @@ export async function migrate(
   );
   if (definition) await reportInDefinition(context, definition, running, call);
   const outcome = await rewrite(context, kind, items, call);
-  // The definition comes first, so that a client which waits for the migration may remove old versions.
+  // Update the CRD first, so that a client which waits for the migration may remove old versions.
   if (definition) await reportInDefinition(context, definition, outcome, call);
   await report(context, begun, outcome, call);
   return undefined;
@@ -108,7 +108,7 @@ function report(
   return client.for<StorageVersionMigration>(migrationKind).updateStatus({ ...migration, status }, call);
 }
 
-/** Old versions leave `storedVersions` only if the definition is still the one of the migration's start. */
+/** Old versions leave `storedVersions` only if the CRD has not changed since the migration started. */
 async function reportInDefinition(
   { client, world }: ControllerContext,
   { metadata: atStart }: CustomResourceDefinition,

@@ -4,7 +4,10 @@ import type { Controller } from '../../controller.js';
 import { migrationKind } from '../../kinds.js';
 import { migrate } from './migrate.js';
 
-/** Carries out StorageVersionMigrations (KEP-4192). One worker, so that two of a resource never overlap. */
+/**
+ * Carries out StorageVersionMigrations (KEP-4192). One worker, so that two migrations of a resource never
+ * overlap.
+ */
 export const storageVersionMigrator: Controller = {
   name: 'storage-version-migrator',
   feature: 'StorageVersionMigrator',

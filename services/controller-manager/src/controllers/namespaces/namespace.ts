@@ -163,7 +163,7 @@ async function deleteAll(
     await unlessGone(client.delete(metadata, { propagationPolicy: 'Background' }, call));
 }
 
-/** Whether a custom kind no longer exists. Its lists may also fail with 404 while its definition changes. */
+/** Whether a custom kind no longer exists. Its lists may also fail with 404 while its CRD changes. */
 async function isRemoved(
   { client }: ControllerContext,
   { resource, group }: KindInfo,

@@ -91,7 +91,7 @@ export class NodeHeartbeats {
   }
 
   /**
-   * A kubelet's last heartbeat passes through the store, so it can arrive after the news of its end. It is
+   * A kubelet's last heartbeat passes through the store, so it can arrive after its exit was detected. It is
    * not from a new kubelet if the port is still closed.
    */
   async #backdateIfLate(name: string, heartbeat: Heartbeat): Promise<void> {
@@ -145,7 +145,7 @@ export class NodeHeartbeats {
   #watch(node: Node): ProcessWatch | undefined {
     if (this.#stopped) return undefined;
     const { name } = node.metadata;
-    // Kubernetes' kubelet has no wire port, so only its Lease counts.
+    // Kubernetes' kubelet does not serve kubelab's wire protocol, so only its Lease counts.
     if (hasForeignKubelet(node)) {
       this.#unwatch(name);
       return undefined;

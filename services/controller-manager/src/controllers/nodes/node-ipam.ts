@@ -22,7 +22,7 @@ const partsMax = 4_096;
 const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
 
 /**
- * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search goes round, and begins after
+ * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search wraps around, and begins after
  * `last`, so the addresses of a deleted node are used again as late as possible.
  */
 export function freePodCidr(range: string, taken: readonly string[], last = ''): string | undefined {

@@ -26,6 +26,7 @@ export class NodeSteps {
     return this.#tracer?.nowMs();
   }
 
+  /** Records that the node's kubelet has exited. */
   ended(node: string): void {
     this.#tracer?.step({
       kind: 'node.missed',

@@ -59,6 +59,7 @@ const unreadable = {
 export interface Proposal {
   readonly replicas: number;
   readonly status: MetricStatus;
+  /** Describes the metric in Events and conditions. */
   readonly what: string;
 }
 

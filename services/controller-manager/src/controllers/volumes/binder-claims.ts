@@ -31,7 +31,7 @@ const legacyProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provision
 
 type Claim = PersistentVolumeClaim;
 
-/** Takes the next step from a claim to its volume. */
+/** Binds a PVC to a volume, or checks its existing binding. */
 export function reconcileClaim(context: ControllerContext, claim: Claim, call: CallContext): Promise<void> {
   const binder = new ClaimBinder(context, claim, call);
   if (claim.metadata.annotations?.[bindCompleted] !== undefined) return binder.checkBinding();
@@ -103,7 +103,7 @@ class ClaimBinder {
       const lost = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
       return this.#lose('ClaimLost', `Bound claim has lost ${lost}. Data on the volume is lost!`);
     }
-    // isFor() also accepts a claimRef without a uid: the informer may have the volume from before the
+    // isReservedFor() also accepts a claimRef without a uid: the informer may have the volume from before the
     // binding.
     if (
       volume.spec?.claimRef === undefined ||

@@ -28,7 +28,7 @@ export function Slide(props: {
   );
 }
 
-/** The number of a page, and of its commands that have no tick yet, which may be out of sight. */
+/** Shows the page number, and how many of the page's commands are not done yet. */
 export function Place({ page, pages }: { readonly page: number; readonly pages: number }) {
   const { length } = openSteps.value;
   return (

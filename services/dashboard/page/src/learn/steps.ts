@@ -56,7 +56,10 @@ function stateAfter(step: Step, run: CommandRun): StepState {
   return run.code === undefined ? 'running' : 'missed';
 }
 
-/** Offers the tools until the returned function is called. A typed command counts like a clicked one. */
+/**
+ * Makes the tools available to guides until the returned function is called. A typed command counts like a
+ * clicked one.
+ */
 export function offerTools(offered: Tools): () => void {
   tools.value = offered;
   let lastId = offered.transcript.peek().at(-1)?.id ?? -1;

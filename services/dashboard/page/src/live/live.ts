@@ -8,7 +8,9 @@ import { onRewind, tab } from '../tab/tab.js';
 import { type Socket, transport } from '../transport.js';
 import { takeConnections } from './connections.js';
 
-/** The page's connection for live data. It reconnects after an interruption and keeps the previous data. */
+/**
+ * The dashboard's connection for live data. It reconnects after an interruption and keeps the previous data.
+ */
 export interface ComponentState {
   readonly name: string;
   readonly component: string;

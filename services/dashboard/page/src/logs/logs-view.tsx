@@ -16,7 +16,7 @@ import { useLog } from './use-log.js';
 const followsLog = ({ paused, untilMs }: LogAddress) => paused === undefined && untilMs === undefined;
 
 /**
- * Each change is a new address, so the browser's Back undoes it. Reads location.hash instead of the route,
+ * Each change is a new URL, so the browser's Back undoes it. Reads location.hash instead of the route,
  * because two changes may happen before the view is redrawn.
  */
 function change(changes: LogAddress): void {

@@ -21,6 +21,7 @@ export interface MemberMoment {
 /** The text and the style of a component's card. */
 export interface Card {
   readonly title: string;
+  /** The status line below the title. */
   readonly words: string;
   readonly look: 'client' | 'running' | 'learner' | 'starting' | 'unready' | 'silent' | 'down';
   /** The component is the etcd leader, or the active instance of its kind. */

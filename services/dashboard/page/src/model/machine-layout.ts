@@ -38,7 +38,7 @@ export interface MachineContents {
   /** Undefined in a recording, which has no pods. */
   readonly rows: readonly RowShape[] | undefined;
   readonly hasVisitors: boolean;
-  /** The load balancer, which stands between the visitors and the machines. */
+  /** The load balancer, which stands between the external clients and the machines. */
   readonly balancer: string | undefined;
   readonly hasLargePods: boolean;
   /** A small scene on a phone, which shrinks instead of scrolling. */

@@ -64,7 +64,7 @@ export class Playback {
     return this.#statuses[lastAt(this.#statuses, t)]?.value ?? [];
   }
 
-  /** Returns the leader of the store and the active instances at a wall-clock time. */
+  /** Returns the etcd leader and the active instances at a wall-clock time. */
   elected(atMs: number): string[] {
     return this.states(atMs - this.clock(0))
       .filter(({ role, state }) => alive.has(state) && (role === 'leader' || role === 'active'))

@@ -39,7 +39,7 @@ export interface RoleSpan {
 }
 
 /**
- * The states that the store's members reported over time. Returns the latest state of each at any stored
+ * The states that the etcd members reported over time. Returns the latest state of each at any stored
  * moment. Limited to the latest `samplesMax` changes per member.
  */
 export class RaftHistory {

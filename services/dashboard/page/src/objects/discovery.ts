@@ -10,7 +10,7 @@ const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 export const kinds = signal<readonly Kind[] | undefined>(undefined);
 export const kindsError = signal('');
 
-/** Loads the kinds when a view opens, because definitions may change, and when the API fails or recovers. */
+/** Loads the kinds when a view opens, because CRDs may change, and when the API fails or recovers. */
 export function useKinds(): void {
   useEffect(() => {
     const closed = new AbortController();

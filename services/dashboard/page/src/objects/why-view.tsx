@@ -182,6 +182,7 @@ function DecisionCard({
   isQuestion,
 }: {
   readonly decision: Decision;
+  /** Whether the decision is a dry run. */
   readonly isQuestion: boolean;
 }) {
   const { node, outcome, nominatedNode, message, feasible, looked, nodes, attempt, profile, tookMs, timeMs } =

@@ -22,7 +22,7 @@ export const tab = signal<Tab | undefined>(undefined);
 const rewinds = new EventTarget();
 
 /**
- * A rewind closes all views and sockets. Modules that keep facts about the cluster beyond that forget them in
+ * A rewind closes all views and sockets. Modules that keep other cluster state clear it in
  * `forget`.
  */
 export function onRewind(forget: () => void): void {

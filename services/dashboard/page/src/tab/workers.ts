@@ -49,7 +49,7 @@ export class Workers {
     this.#spares = placed;
   }
 
-  /** Replaces the active worker by the one that has the shortest way to this time. */
+  /** Replaces the active worker by the one that has the least to replay to reach this time. */
   rewind(toMs: number): void {
     this.active.end();
     const spare = this.#takeSpare(toMs)?.worker;

@@ -14,7 +14,7 @@ import { type Mark, marksOf } from './model/charts.js';
 const slowRefreshMs = 60_000;
 
 export interface Usage {
-  /** The address that the response belongs to. The page's address may have changed since. */
+  /** The view state that the response belongs to. The URL may have changed since. */
   readonly address: Address;
   readonly answer: UsageResponse;
   readonly marks: readonly Mark[];
@@ -45,7 +45,7 @@ async function load(address: Address, signal: AbortSignal): Promise<Usage> {
   return { address, answer, marks, marksProblem };
 }
 
-/** Keeps the curves of an address up to date. The last curves remain visible while history-0 is down. */
+/** Keeps the curves of a view state up to date. The last curves remain visible while history-0 is down. */
 export function useUsage(address: Address): {
   usage: Usage | undefined;
   error: ApiError | TypeError | undefined;

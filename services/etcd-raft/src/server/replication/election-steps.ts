@@ -49,7 +49,7 @@ export class ElectionSteps {
     this.#term = dependencies.raft.term;
   }
 
-  /** Call it before the core handles the message. */
+  /** Collects granted votes. Call it before the core handles the message. */
   heard(message: RaftMessage): void {
     if (message.type !== 'preVoteReply' && message.type !== 'requestVoteReply') return;
     const isPreVote = message.type === 'preVoteReply';
@@ -60,7 +60,10 @@ export class ElectionSteps {
     if (!this.#grants.some((known) => known.subject === subject)) this.#grants.push({ kind, subject });
   }
 
-  /** Call it for each Ready, before its messages are sent. */
+  /**
+   * Records outgoing votes and a new leader's first commit. Call it for each Ready, before its messages are
+   * sent.
+   */
   passed(ready: Ready): void {
     this.look();
     if (this.#role === 'leader') {

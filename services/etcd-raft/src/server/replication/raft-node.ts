@@ -422,7 +422,7 @@ class Node implements RaftNode, RaftReceiver {
     for (const listener of this.#listeners) listener(status);
   }
 
-  /* ------------------------------------------------------------ the end */
+  /* ------------------------------------------------------------ shutdown */
 
   /**
    * After a failed write the content of the disk is unknown. This member stops;

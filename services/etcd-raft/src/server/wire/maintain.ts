@@ -4,7 +4,10 @@ import type { Caller, EtcdServer } from '../../etcd-server.js';
 import { noMember } from '../../state/members.js';
 import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
 
-/** `store.maintain` { action, roomBytes? } -> { dbBytes }: a scenario's step `store`, for this member. */
+/**
+ * `store.maintain` { action, roomBytes? } -> { dbBytes }: runs a chaos scenario's `store` step on this
+ * member.
+ */
 export async function maintain(
   { server, quota }: RunningEtcdServer,
   head: unknown,

@@ -17,7 +17,9 @@ export interface TargetStates extends Omit<Timeline, 'intervals'> {
 
 const notObserved = { state: 'not-observed', evidence: [] } as const;
 
-/** Returns the states for all times. Any failure means `down`, and no claim at all means `not-observed`. */
+/**
+ * Returns the states for all times. Any failure means `down`, and no observation at all means `not-observed`.
+ */
 export function statesFrom(claims: readonly Claim[]): StateSpan[] {
   const edges = claims
     .flatMap((claim) =>

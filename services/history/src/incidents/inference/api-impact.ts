@@ -12,6 +12,7 @@ export interface ApiImpact {
   readonly writes: Span[];
   readonly reads: Span[];
   readonly slow: ApiOutages['slow'][number][];
+  /** The write stalls of individual apiservers. */
   readonly ofServers: (Span & { readonly server: string })[];
 }
 

@@ -42,7 +42,7 @@ export interface ObservedService extends Pick<MeasuredService, 'service' | 'port
   readonly retried: number;
 }
 
-/** All conclusions about one incident. The report adds only words. */
+/** All conclusions about one incident. The report only formats them as text. */
 export interface Assessment extends Impact {
   readonly state: IncidentState;
   /** The events that would close its conditions cannot be stored. */

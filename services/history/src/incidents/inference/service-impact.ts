@@ -77,7 +77,10 @@ export function attributeServiceOutages(
   return impacts;
 }
 
-/** The owner is the incident that disturbed the last pod, removed its endpoint, or reported the outage. */
+/**
+ * Attributes the span to the incident that disturbed the last pod, removed its endpoint, or reported the
+ * outage.
+ */
 function withOwner(span: Span, measured: MeasuredService, { graphs, ownerOf }: Context): Owned {
   const distance = ({ timeMs }: Event) => Math.abs(timeMs - span.fromMs);
   const [report] = graphs

@@ -9,8 +9,8 @@ export interface Membership extends Span {
 }
 
 /**
- * Returns the instances of a kind over time, oldest first, by undoing the reshapes in `events`, which are
- * sorted by time. Pure.
+ * Returns the instances of a kind over time, oldest first, by undoing the additions and removals in `events`,
+ * which are sorted by time. Pure.
  */
 export function membershipsOf(
   kind: string,

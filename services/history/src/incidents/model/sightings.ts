@@ -43,7 +43,7 @@ const sawExit = (event: Event) =>
   is(event, 'component.exited') || (suspects(event) && event.causes[0]?.inferred !== true);
 const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs, toMs: latestMs });
 
-/** The state is the last event that was accepted. */
+/** Merges the events of one component. Its state is the last event that was accepted. */
 function mergeLife(life: readonly Event[], witnesses: readonly Event[]): Event[] {
   const accepted: Event[] = [];
   for (const event of withOwnPauses(life)) {

@@ -12,7 +12,7 @@ import { headlineOf } from './headline.js';
 import { impactOf } from './impact.js';
 import { numberedSteps } from './steps.js';
 
-/** Limits of what an incident stores. Its sentences count everything. */
+/** Limits of what an incident stores. The totals in its text are not limited. */
 const servicesMax = 20;
 const intervalsMax = 50;
 const timelinesMax = 10;

@@ -112,7 +112,7 @@ function unattributedLines(
   if (methods.size === 1 && methods.has('components')) return [];
   const isEmpty = methods.has('endpoints');
   const namespace = isAbout(graph.root, 'app', 'container') ? graph.root.name.split('/')[0] : undefined;
-  // An unused Service that had no pod before is only news next to a broken workload.
+  // An unused Service that had no pod before is only reported if a workload in its namespace is broken.
   const isNews =
     methods.size > 1 ||
     service.startsWith(`${namespace}/`) ||

@@ -53,8 +53,8 @@ function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undef
  * Moves a checkpoint forward to `atMs`. `analysis` is the result of analyzeFrom(). Pure.
  *
  * A report can depend on another incident: a lost quorum needs two failures, one of which may have been
- * repaired long ago. Instead of listing such dependencies, this function removes old evidence on trial, and
- * pins it if a conclusion changes. Each call also retries one pinned batch.
+ * repaired long ago. Instead of listing such dependencies, this function tentatively removes old evidence,
+ * and pins it if a conclusion changes. Each call also retries one pinned batch.
  */
 export function advance(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
   const evidenceFromMs = atMs - timeoutsMs;

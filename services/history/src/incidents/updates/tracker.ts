@@ -14,6 +14,7 @@ const slice = { records: 500, minMs: 60_000, maxMs: 1_800_000 };
 export interface EvidenceSource {
   /** Returns the records since a time, in the order of their arrival. */
   records(sinceMs: number): Promise<readonly StepRecord[]>;
+  /** Returns the evidence other than steps: Service traffic, components and gaps. */
   surroundings(period: {
     readonly sinceMs: number;
     readonly untilMs: number;

@@ -1,4 +1,5 @@
-// The kubelet on a simulated machine, and the parts with which the tab and the simulation build one.
+// The kubelet on a simulated machine, and the parts from which the in-browser cluster and the simulation
+// build such a machine.
 export type { ProbeClient } from '../../probes/client.js';
 export {
   type CommandStreams,

@@ -6,7 +6,7 @@ import type { SimulatedMachine } from './contract.js';
 
 const decoder = new TextDecoder();
 
-/** The folder of the volumes that end with their pod. The runtime removes it with the sandbox. */
+/** The folder of the volumes that are deleted with their pod. The runtime removes it with the sandbox. */
 export const podFolder = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
 
 /** Returns the path of each volume on the machine. Rejects with ConfigError if something is missing. */

@@ -11,7 +11,8 @@ import type { Allocatable } from '../sources/env.js';
 import { isFromFile } from '../spec.js';
 
 /**
- * The node's part of in-place resize (KEP-1287). A pod has three sets of amounts: *desired* in its spec,
+ * The node's part of in-place resize (KEP-1287). A pod has three sets of resource amounts: *desired* in its
+ * spec,
  * *allocated* by the node, and *actuated*, which its containers run with. The node allocates a change of the
  * desired amounts when it has room. Until then the resize is Deferred, or Infeasible if the node is too
  * small. Allocated amounts are then actuated container by container.

@@ -17,10 +17,11 @@ interface Target {
   readonly pod: Pod;
   readonly memory: PodMemory;
   readonly container: Container;
+  /** The kubelet's in-memory state for this container. */
   readonly own: ContainerMemory;
 }
 
-/** Records the starts and ends of containers, for incident reports. */
+/** Records the starts and exits of containers, for incident reports. */
 export class ContainerSteps {
   readonly #tracer: Tracer | undefined;
   readonly #clock: Clock;
@@ -82,7 +83,7 @@ export class ContainerSteps {
     });
   }
 
-  /** `after` is the container's previous run. */
+  /** Records a container start. `after` is the container's previous run. */
   started(target: Target, after: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
     const { pod, container, own, memory } = target;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;

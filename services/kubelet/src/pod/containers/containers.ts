@@ -68,6 +68,7 @@ export interface PreparedPod {
 
 interface Target extends PreparedPod {
   readonly container: Container;
+  /** The kubelet's in-memory state for this container. */
   readonly own: ContainerMemory;
 }
 

@@ -16,6 +16,7 @@ import type { EnvSources } from '../sources/env.js';
 import type { Backoff } from './backoff.js';
 import { notEnforcedReason } from './unsupported.js';
 
+/** The retry delay while something that a container needs, such as its image or a volume, is missing. */
 export const unmetRetryMs = 1_000;
 /**
  * The retry interval for pull policy Never. The image may be added to the catalogue at any time, without a

@@ -139,7 +139,8 @@ function parseStaticPod(text: string, origin: Origin): Pod {
   }
   applyDefaults(podKind, decoded);
   const pod = onNode(decoded as Pod, origin);
-  // Other pods keep the fields that the API would drop, with which they ran in earlier releases.
+  // For compatibility with earlier releases, pods without image volumes keep the fields that the API would
+  // drop.
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [invalid] = validate(podKind, pod, undefined, '', warn, world);
   if (invalid !== undefined) throw refuse(invalid.field, `${invalid.field}: ${invalid.message}`);

@@ -44,14 +44,15 @@ export async function separateHostPath(path: string, type: string, nodeDirectory
 /**
  * Creates the folder of a volume of the local provisioner. Every user of a pod may write to it (0777, as with
  * Rancher's local-path-provisioner), so its parent is closed to the other users of the machine. A parent with
- * other files, such as /tmp, cannot be closed; there the folder belongs to the first pod's user and group.
+ * other files, such as /tmp, cannot be made private; there the folder belongs to the first pod's user and
+ * group.
  */
 export async function makeProvisionedFolder(path: string, owner: VolumeOwner): Promise<void> {
   if (await closeParent(dirname(path))) await makeFolder(path, 0o777);
   else if (await makeFolder(path, owner.gid === undefined ? 0o755 : 0o775)) await giveTo(path, owner);
 }
 
-/** Closes the folder to other users, if it holds only volumes. Returns whether it is closed. */
+/** Sets the folder's mode to 0700 if it holds only volumes. Returns whether the folder is private. */
 async function closeParent(parent: string): Promise<boolean> {
   await makeFolder(parent, 0o700);
   const { mode, uid } = await stat(parent);

@@ -199,7 +199,7 @@ async function setUpClaim(ofPod: Volume, context: VolumeContext): Promise<string
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
   if (volume?.spec?.csi !== undefined) return setUpCsi({ volume: ofPod, bound: { claim, volume } }, context);
-  // Without this option, the pod could change data that is meant to be safe from it.
+  // Ignoring the `ro` option would let the pod change read-only data, so reject it.
   if (mountOptions.includes('ro') && persistentVolumeClaim?.readOnly !== true)
     throw fail('the mount option ro is not supported; set readOnly next to claimName');
   if (mountOptions.length > 0) context.warn?.(`Volume ${ofPod.name} is mounted without its mountOptions`);

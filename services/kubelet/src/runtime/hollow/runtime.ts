@@ -30,6 +30,7 @@ interface HollowContainer {
   status: ContainerStatus;
   life: HollowLife;
   startedMs: number;
+  /** The scheduled exit. */
   end: WheelEntry | undefined;
 }
 
@@ -148,7 +149,7 @@ export class HollowRuntime implements SimulatedRuntime {
     this.#continueLife(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
   }
 
-  /** Continues the container's life from `elapsedMs` after its start. */
+  /** Runs the container as if it had started `elapsedMs` ago, and schedules its exit. */
   #continueLife(container: HollowContainer, status: ContainerStatus, elapsedMs: number): void {
     const { wheel, world } = this.#options;
     container.status = status;
@@ -235,7 +236,7 @@ export class HollowRuntime implements SimulatedRuntime {
     return this.#find(containerId)?.status;
   }
 
-  /** Reports all containers that end by themselves. */
+  /** Reports all containers that exit by themselves. */
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
     this.#onExit = onExit;
   }

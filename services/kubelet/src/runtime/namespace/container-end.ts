@@ -23,6 +23,7 @@ const idRefusal = /invalid argument|operation not permitted/i;
 
 export interface EndDependencies {
   readonly world: World;
+  /** The node's sandboxes and containers. */
   readonly known: Inventory<SandboxFile>;
   readonly cgroups: Cgroups | undefined;
 }
@@ -48,7 +49,7 @@ export async function stopContainer(
   }
   if (init !== undefined) await world.processes.signal(init, 'SIGKILL');
   const giveUpMs = world.clock.monotonicMs() + killedWaitMs;
-  // Wait until the shim has recorded the end.
+  // Wait until the shim has recorded the exit.
   while (await running()) {
     await world.timers.sleep(stopPollMs);
     if (world.clock.monotonicMs() > giveUpMs) await endRecorded(world, directory);
@@ -85,7 +86,7 @@ export async function observeEnd(
   const lacksIds =
     exitCode !== 0 && hasSingleId() && idRefusal.test(await logTail(world, `${directory}/log`, logLinesMax));
   const current = known.findContainer(id) ?? file;
-  if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the end.
+  if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
   const exited: ContainerFile = {
     ...current,
     exitCode,

@@ -19,8 +19,8 @@ import { installOciRuntime, type OciRuntime } from './host/oci-runtimes.js';
 import { systemPath } from './shell.js';
 
 /**
- * Makes the commands of monitors (packages/launcher), which let an OCI runtime start a container, or a
- * process in one.
+ * Builds the command lines of monitor processes (packages/launcher). A monitor calls an OCI runtime to start
+ * a container, or to run a command in a container.
  */
 
 /** A container's bundle, and how it is run. */

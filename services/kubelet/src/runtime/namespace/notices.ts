@@ -4,8 +4,8 @@ import type { ChildProcess, World } from '@kubelab/world';
 const pollMs = 100;
 
 /**
- * Words that a starting process writes to its file descriptor 3. They wake the kubelet immediately, which
- * would otherwise have to look for files every few milliseconds.
+ * Receives the status words, such as `ready`, that a starting process writes to its file descriptor 3. They
+ * wake the kubelet immediately, which would otherwise have to look for files every few milliseconds.
  */
 export class Notices {
   readonly #world: World;
@@ -19,7 +19,7 @@ export class Notices {
     this.#last = last;
   }
 
-  /** The option `notice` of World's spawn. */
+  /** Pass this as the `notice` option of `processes.spawn()`. Returns true after the final word. */
   readonly take = (text: string): boolean => {
     for (const word of text.split('\n')) {
       this.#received.add(word);

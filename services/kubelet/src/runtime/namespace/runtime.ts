@@ -97,7 +97,7 @@ export interface NamespaceRuntimeOptions {
  * process holds a pod's namespaces, and only a container's processes hold those of the container. Every mount
  * is made in one of these namespaces. When the processes end, everything that was created for them
  * disappears, including veth pairs. `namespace.json` records what belongs to the whole node (an interface,
- * cgroups); endNamespaceNode removes it.
+ * cgroups); end-node.ts removes it.
  *
  * The files on disk are those of the process runtime, the bundles, and the records `pods/UID/pause` and
  * `containers/NAME_ATTEMPT/{shim,init}`. By these, a restarted kubelet also finds processes that the previous

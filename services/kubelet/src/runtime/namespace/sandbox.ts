@@ -23,7 +23,7 @@ export const killedWaitMs = 10_000;
 /** The folder at which the pause process has mounted the pod's /dev/shm. */
 export const shmOf = ({ directory }: PodSandbox) => `${directory}/shm`;
 
-/** Creates a pod's namespaces and sets its address. If it fails, endPause removes the remains. */
+/** Creates a pod's namespaces and sets its address. If it fails, `killPauseProcess` cleans up. */
 export async function startPause(
   { world, launcher }: MonitorDependencies,
   sandbox: PodSandbox,

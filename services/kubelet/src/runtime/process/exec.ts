@@ -106,7 +106,7 @@ export async function startExec(
     try {
       if (reference !== undefined) await world.disk.remove(path);
     } catch (error) {
-      // The file stays. endExecs notices that its process no longer exists.
+      // The file stays. `killExecs` notices that its process no longer exists.
       if (!(error instanceof DiskError)) throw error;
     }
     return exitCodeOf(status);

@@ -60,7 +60,8 @@ export function imageName(reference: string): string {
 
 /**
  * Returns a container's command. The container's `command` overrides the image's entrypoint, and `args`
- * replace the image's default arguments. Pure.
+ * replace the image's default arguments. The command line is `ofImage` (from the image) followed by `own`
+ * (from the container spec). Pure.
  */
 export function commandOf(
   image: Image,

@@ -388,7 +388,7 @@ export class ProcessRuntime implements ContainerRuntime {
     await logDrained(world, this.#known.directory(id));
     const interrupted = await world.disk.exists(`${this.#known.directory(id)}/${interruptedFile}`);
     const current = this.#known.findContainer(id) ?? file;
-    if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the end.
+    if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
     const exited: ContainerFile = { ...current, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
     await this.#known.save(id, exited);

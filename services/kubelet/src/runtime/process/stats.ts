@@ -10,7 +10,7 @@ export interface ProcessUse {
   readonly processes: number;
 }
 
-/** Returns no entry for a pod without running containers. */
+/** Pairs each pod that has running containers with a function that lists their root processes. */
 export function sharedNetworkPods(
   sandboxes: readonly SharedNetworkPod['sandbox'][],
   containers: readonly (readonly [id: string, file: ContainerFile])[],

@@ -37,7 +37,7 @@ const imageVolumesSince = new Map([
   ['cri-o', { whole: '1.31', subPath: '1.33' }],
 ]);
 
-/** `runtime` is such as `containerd://v2.1.4`. */
+/** `runtime` has the form `containerd://v2.1.4`. */
 function imageVolumeRefusal(mounts: ContainerConfig['mounts'], runtime: string): string | undefined {
   const [name = '', version = ''] = runtime.split(/:\/\/v?/);
   const hasSubPath = mounts.some(({ image }) => image?.subPath);

@@ -50,7 +50,7 @@ export function toSandboxStats(records: readonly RemotePodStats[], known: Known)
 }
 
 /**
- * containerd fails the whole list if it cannot measure a single pod, for example one that is just ending.
+ * containerd fails the whole list if it cannot measure a single pod, for example one that is terminating.
  * Then the pods are requested one by one. Rejects with the list's error if none can be measured.
  */
 export async function listPodStats(

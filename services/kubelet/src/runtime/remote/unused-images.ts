@@ -2,7 +2,7 @@
 interface RemoteImage {
   readonly id: string;
   readonly repoTags: readonly string[];
-  /** The runtime needs the image itself, such as that of pause containers. */
+  /** The runtime needs the image itself, such as the pause image. */
   readonly pinned: boolean;
 }
 

@@ -9,7 +9,7 @@ const strict = {
   securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
 };
 
-/** Protection of the machine from containers: user namespaces and filters of system calls. */
+/** Protection of the machine from containers: user namespaces and seccomp filters. */
 export const confinement: readonly Behaviour[] = [
   {
     name: 'hostUsers: false: root in the pod is an unprivileged host user, and owns its volumes',

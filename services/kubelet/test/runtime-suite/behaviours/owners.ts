@@ -22,7 +22,7 @@ function outputWith(
   }).output();
 }
 
-/** Stores a volume and a claim that is bound to it. */
+/** Stores a PersistentVolume and a PVC that is bound to it. */
 export function boundClaim({ api }: Node, name: string, spec: object, annotations = {}) {
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, annotations }, spec };
   const claim = {

@@ -7,7 +7,7 @@ const never = { restartPolicy: 'Never' };
 const create = TestPod.create;
 const ofMachine = 'a container is an ordinary host process';
 
-/** Tests of the state in which a container's processes start, and of how they end. */
+/** Tests of the state in which a container's processes start, and of how they exit. */
 export const processes: readonly Behaviour[] = [
   {
     name: 'a workingDir is created, and no shell interprets its name',

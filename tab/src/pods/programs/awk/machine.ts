@@ -4,7 +4,10 @@ import { Memory, type Reference } from './memory.js';
 import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
 import { compileRegex, inputValue, isTrue, splitText, toNumber, toText, type Value } from './values.js';
 
-/** For the whole run, because no time passes in the cluster while awk computes. */
+/**
+ * The limit of steps for the whole run. A timeout cannot work, because no time passes in the cluster while
+ * awk computes.
+ */
 const stepsMax = 2_000_000;
 
 /** A statement that leaves the normal flow. Undefined means that the next statement runs. */

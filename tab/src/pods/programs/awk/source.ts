@@ -27,6 +27,7 @@ export class Source extends Scanner {
     return this.take(pattern);
   }
 
+  /** Consumes the next token if it matches, and returns whether it did. */
   has(pattern: RegExp): boolean {
     return this.token(pattern) !== undefined;
   }

@@ -25,7 +25,7 @@ export function isToken<Type extends MarkedToken['type']>(
   return token.type === type;
 }
 
-/** Reads a comment such as `<!-- show: pods nodes; view: /raft -->`. Other tokens have no directions. */
+/** Reads a comment such as `<!-- show: pods nodes; view: /raft -->`. Other tokens have no directives. */
 export function directionsOf(token: Token): ReadonlyMap<string, readonly string[]> {
   const text = token.type === 'html' ? (/^<!--(.*)-->\s*$/s.exec(token.raw)?.[1] ?? '') : '';
   const pairs = [...text.matchAll(/(\w+):([^;]*)/g)];

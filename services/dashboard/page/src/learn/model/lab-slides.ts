@@ -16,6 +16,7 @@ export interface LabRun {
 interface Taught {
   readonly step: number;
   readonly lesson: Lesson;
+  /** The prediction that the learner entered. */
   readonly expected?: string;
 }
 

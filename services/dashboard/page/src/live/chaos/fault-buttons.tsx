@@ -57,6 +57,7 @@ function podButtons(target: string): FaultButton[] {
 export function FaultButtons(props: {
   readonly name: string;
   readonly buttons: readonly FaultButton[];
+  /** Whether a fault affects this target. */
   readonly isOwn: (record: FaultRecord) => boolean;
 }) {
   const busy = useSignal(false);

@@ -13,7 +13,7 @@ import { poll } from '../../objects/clock.js';
 import { link } from '../../router.js';
 
 const refreshMs = 500;
-/** The response and the difference come from other components, so they may be reported a little later. */
+/** The minimum number of polls. Other components report the response and the diff a little later. */
 const roundsMin = 3;
 
 export interface WantedMessage extends Pick<ListedMessage, 'from' | 'to' | 'kind' | 'key' | 'timeMs'> {
@@ -41,7 +41,7 @@ function useOpened(wanted: WantedMessage) {
   return { opened: opened.value, error: error.value };
 }
 
-/** Shows a message with its purpose, its content, its response and the difference that it has made. */
+/** Shows a message with its purpose, its content, its response and a diff of each object that it changed. */
 export function MessageDialog({
   wanted,
   close,

@@ -8,7 +8,7 @@ import { RaftPanel } from './raft-panel.js';
 
 const redrawMs = 1_000;
 
-/** Shows the store's members now, or at any time since the dashboard was opened. */
+/** Shows the etcd members now, or at any time since the dashboard was opened. */
 export default function RaftView() {
   const earlier = useEarlierElections();
   const redraws = useSignal(0);

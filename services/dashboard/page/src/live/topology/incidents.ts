@@ -20,7 +20,7 @@ export interface RecentIncidents {
   readonly error: string;
 }
 
-/** Follows the incidents of the last hour, and corrects the times of happenings with their steps. */
+/** Follows the incidents of the last hour, and corrects the times of activity entries with their steps. */
 export function useIncidents(): RecentIncidents {
   const receivedMs = useSignal<number | undefined>(undefined);
   const recent = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });

@@ -24,6 +24,7 @@ interface TraceResponse {
   readonly spans: readonly SpanRecord[];
   readonly roots: readonly TraceNode[];
   readonly orphans: readonly TraceNode[];
+  /** The components that did not respond, whose spans are missing. */
   readonly silent: readonly string[];
   readonly isCut: boolean;
 }

@@ -4,7 +4,7 @@ const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector']
 const textFields = ['component', ...podFields, 'grep', 'traceId'] as const;
 const timeFields = ['sinceMs', 'untilMs'] as const;
 
-/** The state of the view. Its address has the same names: `#/logs?namespace=default&pod=web-1`. */
+/** The state of the view. The URL's query uses the same names: `#/logs?namespace=default&pod=web-1`. */
 export interface LogAddress extends LogFilter {
   /** If absent, the view follows the log unless the period has an end. */
   readonly paused?: true | undefined;

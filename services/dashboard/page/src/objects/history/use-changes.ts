@@ -5,7 +5,7 @@ import { poll } from '../clock.js';
 import { mergeChanges } from '../model/history.js';
 
 const refreshMs = 2_000;
-/** Limit of changes that the page stores. */
+/** Limit of changes that the dashboard stores. */
 const changesMax = 2_000;
 
 /** Reads the latest changes that match, and then those that history-0 stores later. */

@@ -15,12 +15,14 @@ export interface Decision {
   readonly nominatedNode?: string | undefined;
   readonly message: string;
   readonly nodes: number;
+  /** The number of nodes that were evaluated. */
   readonly looked: number;
   readonly feasible: number;
   readonly refused: readonly {
     readonly plugin: string;
     readonly reasons: readonly string[];
     readonly nodes: readonly string[];
+    /** The number of further rejected nodes, whose names are not stored. */
     readonly more: number;
   }[];
   readonly scores: readonly {

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/history/usage';
 
 const minuteMs = 60_000;
-/** The lengths of the periods that end now, by their names in the address. */
+/** The lengths of the periods that end now, by their names in the URL. */
 export const lengths = {
   '15m': 15 * minuteMs,
   '1h': 60 * minuteMs,

@@ -33,7 +33,7 @@ export function labelsOf({ series }: UsageResponse): string[] {
   return series.map(({ name, namespace }) => (isMixed ? `${namespace}/${name}` : name));
 }
 
-/** Returns a chart for each figure that a series has. */
+/** Returns a chart for each metric that a series has. */
 export function chartsOf(response: UsageResponse, { scope, by }: Pick<Address, 'scope' | 'by'>): Chart[] {
   const labels = labelsOf(response);
   return metricNames.flatMap((figure) => {

@@ -164,6 +164,7 @@ export class Cgroups {
     return Number(/^oom_kill (\d+)$/m.exec(await this.#read(pod, container, file))?.[1] ?? 0);
   }
 
+  /** Reads the container's CPU time, memory working set and process count. */
   async use(pod: string, container: string): Promise<CgroupUse> {
     const read = (file: string) => this.#read(pod, container, file);
     const processes = (await this.pids(pod, container)).length;

@@ -10,7 +10,7 @@ const searchesMax = 20;
  * outlive the container's first process if the container shares its pid namespace.
  */
 export async function killContainerProcesses(directory: string): Promise<void> {
-  // Without its last part, the mark also fits containers of versions before 0.6.
+  // Drop the last path segment, so that containers started by kubelab before 0.6 match too.
   const mark = rootfsMark(directory).replace(/[^/]+$/, '');
   const isOfContainer = async (pid: string) => {
     const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');

@@ -35,7 +35,7 @@ if (!Number.isInteger(repetitions) || repetitions < 1)
 const env = { ...testEnvironment(), ...environments[suite]() };
 if (suite === 'swarm') {
   // Bypasses runTests, whose SIGKILL would keep isolate.sh from cleaning up.
-  must('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', file], {
+  runOrExit('bash', ['e2e/swarm/isolate.sh', process.execPath, '--enable-source-maps', file], {
     ...env,
     TAP_TIMEOUT: String(limitSeconds),
   });
@@ -53,7 +53,7 @@ function prepareContainers() {
   if (process.env.BASE_IMAGE !== undefined) return {};
   const image = `kubelab/base:${baseTag()}`;
   const present = spawnSync('docker', ['image', 'inspect', image], { stdio: 'ignore' }).status === 0;
-  if (!present) must('sh', [join(root, 'scripts/build-base.sh'), image]);
+  if (!present) runOrExit('sh', [join(root, 'scripts/build-base.sh'), image]);
   return { BASE_IMAGE: image };
 }
 
@@ -66,7 +66,7 @@ function prepareImage() {
   if (process.env.KUBELAB_IMAGE !== undefined) return {};
   const { BASE_IMAGE = process.env.BASE_IMAGE } = prepareContainers();
   const image = 'kubelab/e2e-swarm';
-  must('docker', ['build', '--build-arg', `BASE_IMAGE=${BASE_IMAGE}`, '--tag', image, '.']);
+  runOrExit('docker', ['build', '--build-arg', `BASE_IMAGE=${BASE_IMAGE}`, '--tag', image, '.']);
   return { KUBELAB_IMAGE: image };
 }
 
@@ -88,7 +88,7 @@ function baseTag() {
   return hash.digest('hex').slice(0, 12);
 }
 
-function must(command, args, env = process.env) {
+function runOrExit(command, args, env = process.env) {
   const done = spawnSync(command, args, { cwd: root, env, stdio: 'inherit' });
   if (done.status !== 0) process.exit(done.status ?? 1);
 }

@@ -12,7 +12,7 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 export function compile() {
   install();
   const hash = hashOf(sources().filter((path) => /\.(c?ts|tsx|json)$/.test(path)));
-  once('node_modules/.kubelab-compiled', hash, () => {
+  runIfStale('node_modules/.kubelab-compiled', hash, () => {
     printStatus('compiling ...');
     run(
       process.execPath,
@@ -29,7 +29,7 @@ export function prepareCluster() {
   const outputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
   const stamp = 'node_modules/.kubelab-built';
   if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stamp), { force: true });
-  once(stamp, hash, () => {
+  runIfStale(stamp, hash, () => {
     printStatus('building ...');
     // The worker is outdated too. prepare() or `kubelab site` builds it again.
     rmSync(join(root, 'tab/dist/worker'), { recursive: true, force: true });
@@ -68,7 +68,7 @@ const productWorkspaces = [
 export function install({ development = true } = {}) {
   requireNode();
   const installsAll = development || existsSync(join(root, 'node_modules/typescript'));
-  once(installedStamp, `${installationKey()}${installsAll ? '' : ' product'}`, () => {
+  runIfStale(installedStamp, `${installationKey()}${installsAll ? '' : ' product'}`, () => {
     printStatus(`installing ${installsAll ? 'development ' : ''}packages ...`);
     // Not `npm ci`: it refuses a lock file that lacks optional binaries of other platforms, which some
     // registries mirror late.
@@ -122,7 +122,7 @@ function requireNode() {
   process.exit(1);
 }
 
-function once(stampName, key, work) {
+function runIfStale(stampName, key, work) {
   const stamp = join(root, stampName);
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === key) return;
   // If the work fails halfway, the previous output is no longer valid either.

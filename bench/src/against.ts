@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { failoverMs } from './cluster.js';
+import { measureFailoverMs } from './cluster.js';
 import { BenchProject } from './containers/project.js';
 import { measureComposeWaits } from './containers/waits.js';
 import { cloneCommit, measureFirstStart } from './first-start.js';
@@ -88,7 +88,7 @@ export async function benchAgainst(options: Options): Promise<void> {
       return { title, ours: column(currentResults), theirs: column(baselineResults) };
     });
     const result = { ...machine(root), against: machine(folder).commit, rows };
-    process.stdout.write(`${json ? JSON.stringify(result) : table(result)}\n`);
+    process.stdout.write(`${json ? JSON.stringify(result) : formatTable(result)}\n`);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -119,7 +119,7 @@ function measureProcesses(checkout: string): Promise<Metrics> {
       ['up to ready, ms', startMs],
       ['idle memory, MiB', sum('proportionalBytes') / 2 ** 20],
       ['idle, % of a CPU', sum('cpuPercent')],
-      ["leader killed to kubectl's write, ms", await failoverMs(cluster.processes, 0)],
+      ["leader killed to kubectl's write, ms", await measureFailoverMs(cluster.processes, 0)],
       ["import 'kubelab', ms", importMs],
       ['first startCluster(), ms', coldMs],
     ]);
@@ -131,7 +131,7 @@ interface Result extends ReturnType<typeof machine> {
   readonly rows: readonly { title: string; ours: readonly number[]; theirs: readonly number[] }[];
 }
 
-function table(result: Result): string {
+function formatTable(result: Result): string {
   const line = (title: string, ...cells: string[]) =>
     title.padEnd(38) + cells.map((cell) => cell.padStart(10)).join('');
   const lines = result.rows.map(({ title, ours, theirs }) => {

@@ -20,12 +20,12 @@ export async function startMs(root: string): Promise<number> {
 }
 
 /** Kills the Raft leader and returns the milliseconds until kubectl can write again. */
-export async function failoverMs(cluster: TestCluster, round: number): Promise<number> {
+export async function measureFailoverMs(cluster: TestCluster, round: number): Promise<number> {
   // Not `kubelab kill leader`, which returns only when another member leads.
   const leader = await cluster.withRole('etcd-raft', 'leader');
   if (leader.pid === null) throw new Error('the leader has no process');
   process.kill(leader.pid, 'SIGKILL');
-  const atMs = performance.now();
+  const killedAtMs = performance.now();
   for (let attempt = 0; ; attempt += 1) {
     const manifest = JSON.stringify({
       apiVersion: 'v1',
@@ -36,8 +36,8 @@ export async function failoverMs(cluster: TestCluster, round: number): Promise<n
       input: manifest,
       env: { ...process.env, KUBECONFIG: cluster.kubeconfig },
     });
-    if (done.status === 0) return performance.now() - atMs;
-    if (performance.now() - atMs > 30_000) throw new Error(`no write went through: ${done.stderr}`);
+    if (done.status === 0) return performance.now() - killedAtMs;
+    if (performance.now() - killedAtMs > 30_000) throw new Error(`no write went through: ${done.stderr}`);
   }
 }
 
@@ -70,7 +70,7 @@ export async function benchCluster(
   try {
     await cluster.up();
     for (let round = 0; round < options.rounds; round += 1) {
-      measurements.push(await failoverMs(cluster, round));
+      measurements.push(await measureFailoverMs(cluster, round));
       await sleep(recoveryMs);
     }
   } finally {

@@ -45,17 +45,23 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
     rmSync(tempDirectory, { recursive: true, force: true });
   }
   const figures = rows.map(({ name, measured }) => {
-    const of = (metric: keyof Round) => Math.round(median(measured.slice(1).map((round) => round[metric])));
-    return { name, readyMs: of('readyMs'), stopMs: of('stopMs'), memoryMiB: of('memoryMiB') };
+    const medianOf = (metric: keyof Round) =>
+      Math.round(median(measured.slice(1).map((round) => round[metric])));
+    return {
+      name,
+      readyMs: medianOf('readyMs'),
+      stopMs: medianOf('stopMs'),
+      memoryMiB: medianOf('memoryMiB'),
+    };
   });
-  const place = machine(root);
+  const machineInfo = machine(root);
   const lines = figures.map(
     ({ name, readyMs, stopMs, memoryMiB }) =>
       `${name.padEnd(26)}ready in ${readyMs} ms, stopped in ${stopMs} ms, ${memoryMiB} MiB`,
   );
   const report = json
-    ? JSON.stringify({ ...place, figures })
-    : [`${place.machine}, ${place.commit}`, ...lines].join('\n');
+    ? JSON.stringify({ ...machineInfo, figures })
+    : [`${machineInfo.machine}, ${machineInfo.commit}`, ...lines].join('\n');
   process.stdout.write(`${report}\n`);
 }
 

@@ -14,7 +14,7 @@ import { benchKubernetes } from './kubernetes/main.js';
 import { benchLibrary } from './library/main.js';
 import { benchLoad } from './load/main.js';
 import { benchEmbeddedMemory } from './memory/embedded.js';
-import { benchDefinitions } from './memory/main.js';
+import { benchCrdMemory } from './memory/main.js';
 import { benchSteadyWork } from './memory/steady.js';
 import { benchProxy } from './proxy/main.js';
 import { benchScale } from './scale/main.js';
@@ -114,12 +114,12 @@ const { values, positionals } = parseArgs({
     help: { type: 'boolean', default: false },
   },
 });
-const [what] = positionals;
-const rounds = Number(values.rounds ?? (what === 'shake' ? 10 : 3));
-const seconds = Number(values.seconds ?? { load: 60, history: 20, memory: 7_200 }[what ?? ''] ?? 3);
+const [benchmark] = positionals;
+const rounds = Number(values.rounds ?? (benchmark === 'shake' ? 10 : 3));
+const seconds = Number(values.seconds ?? { load: 60, history: 20, memory: 7_200 }[benchmark ?? ''] ?? 3);
 const sizes = (
   values.sizes ??
-  { history: '1000000,10000000', scale: '100,1000' }[what ?? ''] ??
+  { history: '1000000,10000000', scale: '100,1000' }[benchmark ?? ''] ??
   '100000,1000000'
 )
   .split(',')
@@ -127,23 +127,23 @@ const sizes = (
   .map(Number);
 const json = values.output === 'json';
 if (!values.help && values.against !== undefined) {
-  if (what !== undefined) throw new Error(`--against has its own rows: leave out '${what}'`);
+  if (benchmark !== undefined) throw new Error(`--against has its own rows: leave out '${benchmark}'`);
   const { against: commit, only, 'build-base': buildsBase } = values;
   await benchAgainst({ root, commit, rounds, only, buildsBase, json });
-} else if (!values.help && (what === 'start' || what === 'failover'))
-  await benchCluster(root, what, { rounds, json });
-else if (!values.help && what === 'trace') await benchTrace({ root, rounds, json });
-else if (!values.help && what === 'fairness') await benchFairness({ root, seconds, json });
-else if (!values.help && what === 'scale') await benchScale({ root, sizes, json });
-else if (!values.help && what === 'library') await benchLibrary({ root, json });
-else if (!values.help && what === 'shake')
+} else if (!values.help && (benchmark === 'start' || benchmark === 'failover'))
+  await benchCluster(root, benchmark, { rounds, json });
+else if (!values.help && benchmark === 'trace') await benchTrace({ root, rounds, json });
+else if (!values.help && benchmark === 'fairness') await benchFairness({ root, seconds, json });
+else if (!values.help && benchmark === 'scale') await benchScale({ root, sizes, json });
+else if (!values.help && benchmark === 'library') await benchLibrary({ root, json });
+else if (!values.help && benchmark === 'shake')
   benchShake({ root, rounds, jobs: values.jobs, only: values.only, json });
-else if (!values.help && what === 'envtest')
+else if (!values.help && benchmark === 'envtest')
   await benchEnvtest({ root, rounds, json, assets: values.assets });
-else if (!values.help && what === 'api') {
+else if (!values.help && benchmark === 'api') {
   const { only, apiserver } = values;
   await benchApi({ root, seconds, only, json, apiserver, kubeApiserver: values['kube-apiserver'] });
-} else if (!values.help && what === 'kubernetes') {
+} else if (!values.help && benchmark === 'kubernetes') {
   await benchKubernetes({
     root,
     rounds,
@@ -152,33 +152,33 @@ else if (!values.help && what === 'api') {
     json,
     kubeApiserver: values['kube-apiserver'],
   });
-} else if (!values.help && what === 'store') {
+} else if (!values.help && benchmark === 'store') {
   const { only, chart, backend } = values;
   await benchStore({ root, rounds, seconds, only, sizes, json, chart, backend });
-} else if (!values.help && what === 'history') {
+} else if (!values.help && benchmark === 'history') {
   await benchHistory({ root, rounds, seconds, sizes, only: values.only, json });
-} else if (!values.help && what === 'pods') {
+} else if (!values.help && benchmark === 'pods') {
   const { only } = values;
   const nodes = values.nodes === undefined ? 1_000 : Number(values.nodes);
   await benchPods({ root, nodes, pods: Number(values.pods), only, json });
-} else if (!values.help && what === 'load') {
+} else if (!values.help && benchmark === 'load') {
   await benchLoad({ root, seconds, busy: Number(values.busy), only: values.only, json });
-} else if (!values.help && what === 'proxy') {
+} else if (!values.help && benchmark === 'proxy') {
   await benchProxy({ root, rounds, seconds, only: values.only, json });
-} else if (!values.help && what === 'memory') {
+} else if (!values.help && benchmark === 'memory') {
   const { only, 'heap-snapshots': snapshotDirectory } = values;
   if (only === undefined || only === 'idle') await benchMemory({ root, json });
-  if (only === undefined || only === 'definitions') await benchDefinitions({ root, json });
+  if (only === undefined || only === 'definitions') await benchCrdMemory({ root, json });
   if (only === 'steady') await benchSteadyWork({ root, seconds, json, snapshotDirectory });
   if (only === 'embedded') await benchEmbeddedMemory({ root, json });
-} else if (!values.help && what === 'images') {
+} else if (!values.help && benchmark === 'images') {
   const { directory, only, archive } = values;
   await benchImages({ root, directory, rounds, only, archive, megabytes: Number(values.megabytes), json });
-} else if (!values.help && what === 'containers') {
+} else if (!values.help && benchmark === 'containers') {
   await benchContainers({ root, directory: values.directory, json });
-} else if (!values.help && what === 'observers') {
+} else if (!values.help && benchmark === 'observers') {
   await benchObservers({ root, directory: values.directory, rounds, only: values.only, json });
-} else if (!values.help && what === 'scheduler') {
+} else if (!values.help && benchmark === 'scheduler') {
   const { only } = values;
   await benchScheduler({
     root,

@@ -63,14 +63,14 @@ function versionOf(packageJson: string): string {
 
 function runForeground(...[command, args, env]: Parameters<CommandHost['runForeground']>): Promise<number> {
   const child = spawn(command, args, { env, stdio: 'inherit' });
-  const passOn = (signal: NodeJS.Signals = 'SIGTERM') => {
+  const forwardSignal = (signal: NodeJS.Signals = 'SIGTERM') => {
     if (!(keyboardSignals.includes(signal) && [0, 1, 2].some(isatty))) child.kill(signal);
   };
   const exited = new Promise<number>((done, failed) => {
     child.on('error', failed);
     child.on('exit', (code, signal) => done(signal === null ? (code ?? 1) : 130));
   });
-  return withCleanUp(passOn, () => exited);
+  return withCleanUp(forwardSignal, () => exited);
 }
 
 /** Limit for standard input. Manifests are smaller than this. */
@@ -174,13 +174,13 @@ async function main(): Promise<void> {
   try {
     // Exits explicitly, because a cluster started in the background is a child process
     // that would keep this one alive.
-    const code = await createProgram(host, (early) => process.exit(early)).run(process.argv.slice(2));
+    const code = await createProgram(host, (exitCode) => process.exit(exitCode)).run(process.argv.slice(2));
     // Writes to a pipe are asynchronous. Without this, long output would be truncated.
     await new Promise<void>((flushed) => void process.stdout.write('', () => flushed()));
     process.exit(code === 0 && hasLostOutput ? 1 : code);
   } catch (error) {
-    const isUsersMistake = error instanceof UsageError || error instanceof UserFileError;
-    if (!(isUsersMistake || error instanceof DiskError || error instanceof NetworkError)) throw error;
+    const isUserError = error instanceof UsageError || error instanceof UserFileError;
+    if (!(isUserError || error instanceof DiskError || error instanceof NetworkError)) throw error;
     const isMissing = error instanceof DiskError && error.code === 'notFound';
     const message = isMissing ? `${error.path} does not exist` : error.message;
     process.stderr.write(`kubelab: ${terminalLine(message)}\n`);

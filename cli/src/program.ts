@@ -2,11 +2,11 @@ import { clusterPaths } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { Command } from 'commander';
 import {
+  adaptQuotedCommands,
   clusterOptionsFirst,
   isClusterName,
   namedDataDirectory,
   stateDirectory,
-  withOwnCommands,
 } from './cluster/data-directory.js';
 import { addHelp } from './commands/help.js';
 import { commandGroups, hiddenCommands } from './commands/index.js';
@@ -18,21 +18,21 @@ import type { CommandHost } from './host/command-host.js';
  * Creates the command line. run() returns the exit code.
  * The code of a command is loaded when it runs, which halves the time of short commands such as `status`.
  */
-export function createProgram(given: CommandHost, exit: (code: number) => void) {
+export function createProgram(baseHost: CommandHost, exit: (code: number) => void) {
   const program = withPlainHelp(new Command('kubelab'))
     .description(
       'Runs a Kubernetes cluster on this machine, shows what its components do, and injects faults on demand.',
     )
-    .version(given.version, '--version', 'print the version')
-    .option('--data <dir>', `data directory of the cluster (default: ${given.dataDirectory})`)
+    .version(baseHost.version, '--version', 'print the version')
+    .option('--data <dir>', `data directory of the cluster (default: ${baseHost.dataDirectory})`)
     .option('--name <name>', 'name of the cluster, if you run several')
     .helpCommand(false)
     .enablePositionalOptions()
     // Usage errors exit with 2, like every UsageError about arguments.
     .exitOverride(({ exitCode: code }) => exit(code === 0 ? 0 : 2));
   let exitCode = 0;
-  const data = () => chosenDirectory(given, program.opts());
-  const host = withHints(given, data);
+  const data = () => chosenDirectory(baseHost, program.opts());
+  const host = withHints(baseHost, data);
   const withCode = async (work: Promise<number>) => {
     exitCode = await work;
   };
@@ -53,7 +53,7 @@ export function createProgram(given: CommandHost, exit: (code: number) => void) 
       try {
         await program.parseAsync(clusterOptionsFirst(args), { from: 'user' });
       } catch (error) {
-        throw await withRemedies(given, program.opts(), error);
+        throw await withRemedies(baseHost, program.opts(), error);
       }
       return exitCode;
     },
@@ -81,19 +81,19 @@ async function withRemedies(host: CommandHost, choice: ClusterChoice, cause: unk
   const directory = isValid ? chosenDirectory(host, choice) : host.dataDirectory;
   const hasContainers =
     directory === stateDirectory || (await host.world.disk.exists(clusterPaths(directory).compose));
-  const isAboutArguments = cause instanceof UsageError && cause.exitCode === 2;
+  const isArgumentError = cause instanceof UsageError && cause.exitCode === 2;
   let error = cause;
-  if (hasContainers && !isAboutArguments) {
+  if (hasContainers && !isArgumentError) {
     const { withDockerRemedy } = await import('./features/compose/docker-remedy.js');
     error = await withDockerRemedy(host, directory, cause);
   }
   if (!(error instanceof UsageError)) return error;
-  return new UsageError(withOwnCommands(host, directory, error.message), error.exitCode);
+  return new UsageError(adaptQuotedCommands(host, directory, error.message), error.exitCode);
 }
 
 /** Hints such as `'kubelab resume node-1'` get the option that selects the same cluster. */
 function withHints(host: CommandHost, data: () => string): CommandHost {
   const { terminal } = host;
-  const progress = (line: string) => terminal.progress(withOwnCommands(host, data(), line));
+  const progress = (line: string) => terminal.progress(adaptQuotedCommands(host, data(), line));
   return { ...host, terminal: { ...terminal, progress } };
 }

@@ -8,7 +8,7 @@ import { addChaos } from './commands/chaos.js';
 import { exerciseCommands } from './commands/exercise.js';
 import { addHistory } from './commands/history.js';
 import { addIncidents } from './commands/incidents.js';
-import { addKill, otherControls } from './commands/kill.js';
+import { addKill, otherControlCommands } from './commands/kill.js';
 import { addLogs } from './commands/logs.js';
 import { addMetrics } from './commands/metrics.js';
 import { scenarioCommands } from './commands/scenario.js';
@@ -43,7 +43,7 @@ export interface TabHost
 /** Runs the commands that need no processes. Returns the exit code. */
 export async function kubelabInTab(host: TabHost, args: readonly string[]): Promise<number> {
   let exitCode = 0;
-  const program = programOf(host, async (work) => {
+  const program = createTabProgram(host, async (work) => {
     exitCode = await work;
   });
   const names = program.commands.map((command) => command.name());
@@ -58,25 +58,26 @@ export async function kubelabInTab(host: TabHost, args: readonly string[]): Prom
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    const isUsersMistake = error instanceof UsageError || error instanceof UserFileError;
-    if (!(isUsersMistake || error instanceof DiskError || error instanceof NetworkError)) throw error;
+    const isUserError = error instanceof UsageError || error instanceof UserFileError;
+    if (!(isUserError || error instanceof DiskError || error instanceof NetworkError)) throw error;
     host.terminal.progress(`kubelab: ${error.message}`);
     return error instanceof UsageError ? error.exitCode : 1;
   }
 }
 
 /** Returns the commands and options that may follow these words, for completion. It runs nothing. */
-export function wordsAfter(host: TabHost, words: readonly string[]): string[] {
-  let command = programOf(host, async () => {});
-  for (const word of words) command = command.commands.find((inner) => inner.name() === word) ?? command;
+export function completionsAfter(host: TabHost, words: readonly string[]): string[] {
+  let command = createTabProgram(host, async () => {});
+  for (const word of words)
+    command = command.commands.find((subcommand) => subcommand.name() === word) ?? command;
   return [
-    ...command.commands.map((inner) => inner.name()),
+    ...command.commands.map((subcommand) => subcommand.name()),
     ...command.options.flatMap(({ long }) => long ?? []),
   ];
 }
 
-function programOf(given: TabHost, withCode: (work: Promise<number>) => Promise<void>): Command {
-  const host = commandHost(given);
+function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) => Promise<void>): Command {
+  const host = commandHost(tabHost);
   const program = withPlainHelp(new Command('kubelab'))
     .description("Shows what this cluster's components do, and injects faults on demand.")
     .version(host.version, '--version', 'print the version')
@@ -95,7 +96,7 @@ function programOf(given: TabHost, withCode: (work: Promise<number>) => Promise<
     addStatus,
     addWhich,
     addKill,
-    ...otherControls,
+    ...otherControlCommands,
     addIncidents,
     addLogs,
     addHistory,
@@ -112,7 +113,7 @@ function programOf(given: TabHost, withCode: (work: Promise<number>) => Promise<
   return program;
 }
 
-function commandHost({ tls, namespace, addresses, ...given }: TabHost): ActionHost {
+function commandHost({ tls, namespace, addresses, ...tabHost }: TabHost): ActionHost {
   const dataDirectory = '/';
   const cluster = {
     port: defaultPort,
@@ -122,7 +123,7 @@ function commandHost({ tls, namespace, addresses, ...given }: TabHost): ActionHo
     simulatedAddresses: addresses,
   };
   return {
-    ...given,
+    ...tabHost,
     actions,
     simulatedCluster: { cluster, tls, namespace },
     dataDirectory,

@@ -3,15 +3,15 @@ import { type DaemonSet, type Deployment, type Node, type Pod, statusErrors } fr
 import type { Http } from '@kubelab/registry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { holdsWithin } from '../src/features/addons/api.js';
-import { objectsOf } from '../src/features/addons/catalogue.js';
+import { pollUntil } from '../src/features/addons/api.js';
+import { readAddonObjects } from '../src/features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../src/features/addons/contract.js';
-import { definitionNames, definitionsIn, downloadDefinition } from '../src/features/addons/gateway-api.js';
+import { downloadCrd, gatewayCrdNames, selectCrds } from '../src/features/addons/gateway-api.js';
 import { belongsTo, isWorkload, stateOf, whyNoImages } from '../src/features/addons/state.js';
 
 const world = createRealWorld({ host: 'test' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const objects = (name: AddonName) => objectsOf(world.disk, root, name);
+const objects = (name: AddonName) => readAddonObjects(world.disk, root, name);
 
 t.test(
   'every object has the label of its add-on, every image an exact tag, every volume its files',
@@ -81,7 +81,7 @@ t.test('if a cluster cannot run images, the error says what to do', async (t) =>
 });
 
 t.test('unreachable, altered or incomplete CRD downloads are rejected with a suggested fix', async (t) => {
-  const download = (send: Http['send']) => downloadDefinition({ send, close() {} }, definitionNames[0] ?? '');
+  const download = (send: Http['send']) => downloadCrd({ send, close() {} }, gatewayCrdNames[0] ?? '');
   const respond = (status: number, bytes: number) => async () => {
     async function* body() {
       yield new Uint8Array(bytes);
@@ -95,12 +95,12 @@ t.test('unreachable, altered or incomplete CRD downloads are rejected with a sug
   await t.rejects(download(respond(404, 0)), /status 404/);
   await t.rejects(download(respond(200, 10)), /does not have the checksum/);
   await t.rejects(download(respond(200, 2 ** 20 + 1)), /larger than 1 MiB/);
-  t.throws(() => definitionsIn([], definitionNames), /does not contain the CRD gatewayclasses/);
+  t.throws(() => selectCrds([], gatewayCrdNames), /does not contain the CRD gatewayclasses/);
 });
 
 t.test('waiting retries while the apiserver is down, until the timeout', async (t) => {
-  const away = () => Promise.reject(statusErrors.serviceUnavailable('away'));
-  const responses = [() => Promise.resolve(true), away];
-  t.ok(await holdsWithin({ world }, 60_000, () => (responses.pop() ?? away)()));
-  await t.rejects(holdsWithin({ world }, 0, away), /away/);
+  const unavailable = () => Promise.reject(statusErrors.serviceUnavailable('away'));
+  const responses = [() => Promise.resolve(true), unavailable];
+  t.ok(await pollUntil({ world }, 60_000, () => (responses.pop() ?? unavailable)()));
+  await t.rejects(pollUntil({ world }, 0, unavailable), /away/);
 });

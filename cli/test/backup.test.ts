@@ -10,13 +10,13 @@ import { withSettledMembers } from '@kubelab/supervisor/service';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
-import { adapt, requireOwnKeys } from '../src/features/backup/adapt.js';
+import { adaptToTarget, requireKubelabKeys } from '../src/features/backup/adapt.js';
 import { readArchive, writeArchive } from '../src/features/backup/archive.js';
-import { type OpenFile, openFile, writeWhole } from '../src/features/backup/files.adapter.js';
-import { carryOut, nextRevision, type Site } from '../src/features/backup/steps.js';
-import type { Keys } from '../src/features/backup/stored-objects.js';
+import { type OpenFile, openFile, writeAtomically } from '../src/features/backup/files.adapter.js';
+import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/steps.js';
+import type { BackupKeys } from '../src/features/backup/stored-objects.js';
 import { storeMembers, targetOf } from '../src/features/backup/target.js';
-import { noteVersionOnMachine, restoredMinors } from '../src/features/backup/version.js';
+import { recordVersionOnHost, restoredMinorVersions } from '../src/features/backup/version.js';
 import { VolumeSaver } from '../src/features/backup/volume-saver.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -55,7 +55,7 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
 
 t.test('every changed or missing byte is noticed, as are foreign and newer files', async (t) => {
   const bytes = await archiveOf(entry('volumes/a', 'directory'));
-  const refusal = (content: Buffer) =>
+  const readError = (content: Buffer) =>
     readArchive(fileOf(content)).then(
       () => 'accepted',
       (error: Error) => `${error.name}: ${error.message}`,
@@ -64,15 +64,15 @@ t.test('every changed or missing byte is noticed, as are foreign and newer files
   for (let at = 0; at < bytes.length; at += 16) {
     const changed = Buffer.from(bytes);
     changed.writeUInt8(changed.readUInt8(at) ^ 1, at);
-    for (const response of [await refusal(changed), await refusal(bytes.subarray(0, at))])
+    for (const response of [await readError(changed), await readError(bytes.subarray(0, at))])
       if (!response.startsWith('UsageError: lab.tar ')) unnoticed.push(`${at}: ${response}`);
   }
   t.same(unnoticed, []);
-  t.match(await refusal(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
-  t.match(await refusal(Buffer.alloc(0)), /is empty/);
-  t.match(await refusal(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
+  t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
+  t.match(await readError(Buffer.alloc(0)), /is empty/);
+  t.match(await readError(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
   const newer = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
-  t.match(await refusal(newer), /written by a newer version/);
+  t.match(await readError(newer), /written by a newer version/);
   const top = entry('volumes/a', 'directory');
   for (const entries of [
     [entry('pki/ca.key', 'file')],
@@ -80,7 +80,7 @@ t.test('every changed or missing byte is noticed, as are foreign and newer files
     [top, entry('volumes/a/etc', 'symlink'), entry('volumes/a/etc/new', 'file')],
     [top, entry('volumes/b', 'directory'), top],
   ])
-    t.match(await refusal(await archiveOf(...entries)), /is damaged/, 'the checksum alone is not enough');
+    t.match(await readError(await archiveOf(...entries)), /is damaged/, 'the checksum alone is not enough');
 });
 
 t.test('the file is private, and an earlier one stays if the new one is not finished', async (t) => {
@@ -92,12 +92,12 @@ t.test('the file is private, and an earlier one stays if the new one is not fini
     yield Buffer.from('half');
     throw new Error('the member is gone');
   }
-  await t.rejects(writeWhole(path, broken()), /the member is gone/);
+  await t.rejects(writeAtomically(path, broken()), /the member is gone/);
   t.same([readdirSync(folder), readFileSync(path, 'utf8')], [['lab.tar'], 'earlier']);
-  await writeWhole(path, Readable.from([Buffer.from('new')]));
+  await writeAtomically(path, Readable.from([Buffer.from('new')]));
   t.equal(statSync(path).mode & 0o777, 0o600);
-  await t.rejects(writeWhole(folder, broken()), /is not a file/);
-  await t.rejects(writeWhole(`${folder}/no/lab.tar`, broken()), /no such file or directory/);
+  await t.rejects(writeAtomically(folder, broken()), /is not a file/);
+  await t.rejects(writeAtomically(`${folder}/no/lab.tar`, broken()), /no such file or directory/);
 });
 
 t.test('a gzipped file is read without leaving a copy, and other compressions are named', async (t) => {
@@ -112,7 +112,7 @@ t.test('a gzipped file is read without leaving a copy, and other compressions ar
 });
 
 t.test('a volume in any state is saved or named', async (t) => {
-  const local = (name: string, phase: string, spec: object = {}): PersistentVolume => ({
+  const localVolume = (name: string, phase: string, spec: object = {}): PersistentVolume => ({
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: { name, annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } },
@@ -120,17 +120,17 @@ t.test('a volume in any state is saved or named', async (t) => {
     status: { phase },
   });
   const phases = ['Pending', 'Available', 'Bound', 'Released', 'Failed'];
-  const staying = [
-    ...phases.map((phase) => local(phase, phase)),
-    local('unused', 'Bound'),
-    local('foreign', 'Available', { hostPath: { path: '/srv' } }),
-    { ...local('spare', 'Available'), metadata: { name: 'spare' } },
-    local('joined', 'Bound', { nodeAffinity: onNode('laptop') }),
-    local('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
+  const remaining = [
+    ...phases.map((phase) => localVolume(phase, phase)),
+    localVolume('unused', 'Bound'),
+    localVolume('foreign', 'Available', { hostPath: { path: '/srv' } }),
+    { ...localVolume('spare', 'Available'), metadata: { name: 'spare' } },
+    localVolume('joined', 'Bound', { nodeAffinity: onNode('laptop') }),
+    localVolume('disk', 'Bound', { csi: { driver: 'disk.csi.kubelab.dev', volumeHandle: 'lost' } }),
   ];
-  const going = [
-    local('deleted', 'Bound'),
-    local('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
+  const deletedDuringBackup = [
+    localVolume('deleted', 'Bound'),
+    localVolume('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
   ];
   const withData = phases.map((phase) => `volumes/${phase}`);
   for (const isFolderShared of [true, false]) {
@@ -138,13 +138,13 @@ t.test('a volume in any state is saved or named', async (t) => {
       nodes: ['node-1'],
       respondingNodes: ['node-1'],
       isFolderShared,
-      present: async () => staying,
+      present: async () => remaining,
       read: async function* (_node, { volume }) {
         if (withData.includes(volume)) yield { head: null, payload: entry(volume, 'directory') };
         if (volume === 'volumes/Bound') yield { head: { isGap: true, text: 'shrank' }, payload: Buffer.of() };
       },
     });
-    await buffer(saver.entries([...staying, ...going]));
+    await buffer(saver.entries([...remaining, ...deletedDuringBackup]));
     t.same([...saver.saved], withData);
     t.same(
       saver.gaps.all().map((gap) => /(\w+):/.exec(gap)?.[1]),
@@ -167,7 +167,7 @@ async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promis
     if (name === failing) throw new Error('it fails');
   };
   const stepsOf = (name: string) => ({ unstage: step(`unstage ${name}`), install: step(`install ${name}`) });
-  const site: Site = {
+  const site: RestoreDriver = {
     prepare: async () => ['a', 'b'],
     member: (name) => ({ stage: step(`stage ${name}`), fence: step(`fence ${name}`), ...stepsOf(name) }),
     volumes: () => ({
@@ -180,16 +180,16 @@ async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promis
     resume: step('resume'),
     close: step('close'),
   };
-  async function* nothing() {}
+  async function* emptyStream() {}
   const address = { host: 'x', port: 1 };
-  const volumes = [{ path: 'volumes/v', node: undefined, entries: nothing }];
+  const volumes = [{ path: 'volumes/v', node: undefined, entries: emptyStream }];
   const plan = {
-    keys: { revision: 5, snapshot: nothing },
+    keys: { revision: 5, snapshot: emptyStream },
     volumes,
     otherDisks: ['disks/d'],
     members: { a: address, b: address },
   };
-  const work = carryOut(world, site, plan, { progress: () => {}, interrupted: interruption.signal });
+  const work = runRestore(world, site, plan, { progress: () => {}, interrupted: interruption.signal });
   await (reason === undefined ? work : t.rejects(work, reason));
   return calls.join(', ');
 }
@@ -239,15 +239,15 @@ t.test('members that join become voters, and one that leaves gets no data', asyn
 /** Builds store keys from objects, which are given by their paths below /registry/. */
 function keysOf(objects: Record<string, object>) {
   const values = new Map<string, string>();
-  for (const [place, object] of Object.entries(objects)) {
+  for (const [keyPath, object] of Object.entries(objects)) {
     const metadata = {
-      name: place.split('/').at(-1),
+      name: keyPath.split('/').at(-1),
       namespace: 'default',
       ...propertiesOf(valueAt(object, 'metadata')),
     };
-    values.set(`/registry/${place}`, JSON.stringify({ ...object, metadata }));
+    values.set(`/registry/${keyPath}`, JSON.stringify({ ...object, metadata }));
   }
-  const keys: Keys = {
+  const keys: BackupKeys = {
     list: (prefix) =>
       [...values]
         .filter(([key]) => key.startsWith(prefix))
@@ -255,7 +255,7 @@ function keysOf(objects: Record<string, object>) {
     put: (key, value) => void values.set(key, value),
     delete: (key) => void values.delete(key),
   };
-  return { keys, values, at: (place: string) => JSON.parse(values.get(`/registry/${place}`) ?? 'null') };
+  return { keys, values, at: (keyPath: string) => JSON.parse(values.get(`/registry/${keyPath}`) ?? 'null') };
 }
 
 const onNode = (name: string) => ({
@@ -292,7 +292,7 @@ const fromCompose = {
 t.test('objects are adapted to another cluster', async (t) => {
   const { keys, values, at } = keysOf(fromCompose);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
-  t.equal(adapt(keys, targetOf(cluster, 'new')).length, 4);
+  t.equal(adaptToTarget(keys, targetOf(cluster, 'new')).length, 4);
   t.same(at('core/services/default/web').spec, { clusterIP: '127.103.3.4', clusterIPs: ['127.103.3.4'] });
   t.same(at('core/services/default/web').status.loadBalancer.ingress, [{ ip: '127.167.0.1' }]);
   t.same(
@@ -319,7 +319,7 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
   };
   const { keys, at } = keysOf({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
   const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
-  adapt(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
+  adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
   t.same(at('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
   t.same(at('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
   t.same(at('core/nodes/node-2').metadata.labels, saved.metadata.labels);
@@ -328,7 +328,7 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
   const { keys, at } = keysOf(fromCompose);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
-  adapt(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
+  adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
   t.same(at('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
 });
 
@@ -337,32 +337,33 @@ t.test(
   async (t) => {
     const { keys, values } = keysOf(fromCompose);
     const before = [...values];
-    t.same(adapt(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
+    t.same(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
     t.same([...values], before);
-    t.throws(() => adapt(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
+    t.throws(() => adaptToTarget(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
     const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
-    t.throws(() => adapt(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
+    t.throws(() => adaptToTarget(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
     t.throws(
-      () => requireOwnKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'),
+      () => requireKubelabKeys(keysOf({ 'namespaces/default': {} }).keys, 'f'),
       /not from a kubelab cluster/,
     );
     values.set('/kubelab/format', '{"format":3}');
-    t.throws(() => requireOwnKeys(keys, 'f'), /newer version/);
+    t.throws(() => requireKubelabKeys(keys, 'f'), /newer version/);
   },
 );
 
 t.test('only a Compose cluster that replaces a lost cluster adopts the version of the backup', async (t) => {
   const { keys } = keysOf(fromCompose);
   const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: t.testdir(), fromMachine: true };
-  const after = (version: string, caPem: string, containers = true) =>
-    restoredMinors(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem).after;
-  t.equal(after('1.36-lenient', 'new'), 34);
-  t.equal(after('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
-  t.equal(after('1.36', 'new'), 36, 'a named version');
-  t.equal(after('1.36-lenient', 'new', false), 36, 'processes');
+  const minorAfterRestore = (version: string, caPem: string, containers = true) =>
+    restoredMinorVersions(keys, { ...cluster, containers, kubernetesVersion: parseVersion(version) }, caPem)
+      .after;
+  t.equal(minorAfterRestore('1.36-lenient', 'new'), 34);
+  t.equal(minorAfterRestore('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
+  t.equal(minorAfterRestore('1.36', 'new'), 36, 'a named version');
+  t.equal(minorAfterRestore('1.36-lenient', 'new', false), 36, 'processes');
   keys.put('/kubelab/format', storeRecord(37));
-  t.throws(() => after('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
+  t.throws(() => minorAfterRestore('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
   await writeCluster(world, cluster);
-  await noteVersionOnMachine(world, cluster, { minor: 35, isStrict: false });
+  await recordVersionOnHost(world, cluster, { minor: 35, isStrict: false });
   t.equal((await readCluster(world, cluster.dataDirectory))?.kubernetesVersion?.minor, 35);
 });

@@ -14,7 +14,7 @@ import {
   requireInstance,
   withInstance,
 } from '../src/features/by-hand/plan.js';
-import { factsOf, obstacleOf, problemsOf, staticObstacleOf } from '../src/features/by-hand/problems.js';
+import { factsOf, problemsOf, startProblem, staticPodProblem } from '../src/features/by-hand/problems.js';
 import { componentProcesses } from '../src/features/by-hand/processes.adapter.js';
 import { progressOf, steps } from '../src/features/by-hand/steps.js';
 
@@ -36,7 +36,7 @@ function facts(given: Readonly<Record<string, Partial<ComponentFacts>>>): Facts 
   };
 }
 
-const obstacle = (known: Facts, name: string) => obstacleOf(known, factsOf(known, name));
+const startError = (known: Facts, name: string) => startProblem(known, factsOf(known, name));
 
 t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
@@ -63,16 +63,19 @@ t.test('the next step follows the last finished step; only required steps count 
 t.test(
   'the check names a component that is down, unresponsive or not ready, and a port in use',
   async (t) => {
-    const about = (state: Partial<ComponentFacts>) =>
+    const apiserverProblems = (state: Partial<ComponentFacts>) =>
       problemsOf(facts({ ...base, 'apiserver-0': state })).join('\n');
-    t.equal(about(up), '');
+    t.equal(apiserverProblems(up), '');
     t.match(
-      about({ ...down, lastError: 'no space' }),
+      apiserverProblems({ ...down, lastError: 'no space' }),
       /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
     );
-    t.match(about({ ...up, answer: undefined }), /^apiserver-0 is running but not responding/);
-    t.match(about({ ...up, answer: { ready: false, role: '' } }), /is not ready.*log apiserver-0'$/);
-    t.match(about({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
+    t.match(apiserverProblems({ ...up, answer: undefined }), /^apiserver-0 is running but not responding/);
+    t.match(
+      apiserverProblems({ ...up, answer: { ready: false, role: '' } }),
+      /is not ready.*log apiserver-0'$/,
+    );
+    t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
     t.match(
       problemsOf(facts({ ...base, 'apiserver-0': { ...down, isStatic: true } })).join(),
       /start node-1'/,
@@ -82,34 +85,37 @@ t.test(
 
 t.test('a learner does not count for the quorum, and a promoted member does', async (t) => {
   t.equal(
-    obstacle(facts({ ...base, 'etcd-raft-1': { ...down, isLearner: true } }), 'scheduler-0'),
+    startError(facts({ ...base, 'etcd-raft-1': { ...down, isLearner: true } }), 'scheduler-0'),
     undefined,
   );
   const lost = facts({ ...base, 'etcd-raft-1': down });
-  t.match(obstacle(lost, 'scheduler-0'), /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/);
+  t.match(
+    startError(lost, 'scheduler-0'),
+    /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/,
+  );
   t.match(problemsOf(lost)[0], /^etcd has no quorum/, 'the cause comes first');
-  t.equal(obstacle(lost, 'etcd-raft-1'), undefined, 'the missing member may start');
+  t.equal(startError(lost, 'etcd-raft-1'), undefined, 'the missing member may start');
 });
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
-  t.match(obstacle(facts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
-  t.match(obstacle(facts(base), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
+  t.match(startError(facts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
+  t.match(startError(facts(base), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
   const inPod = { ...down, isStatic: true };
-  t.equal(obstacle(facts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
+  t.equal(startError(facts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
 });
 
 t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {
-  const refusal = (known: Facts, ...names: string[]) =>
-    staticObstacleOf(
+  const staticPodError = (known: Facts, ...names: string[]) =>
+    staticPodProblem(
       known,
       names.map((name) => factsOf(known, name)),
     );
-  t.match(refusal(facts(base), 'apiserver-0'), /need a kubelet/);
+  t.match(staticPodError(facts(base), 'apiserver-0'), /need a kubelet/);
   const known = facts({ ...base, 'etcd-raft-0': down, 'node-1': up });
-  t.match(refusal(known, 'node-1'), /not a control plane component/);
-  t.match(refusal(known, 'scheduler-0'), /not part of the cluster yet/);
-  t.match(refusal(known, 'apiserver-0'), /needs etcd/);
-  t.equal(refusal(known, 'etcd-raft-0', 'apiserver-0'), undefined);
+  t.match(staticPodError(known, 'node-1'), /not a control plane component/);
+  t.match(staticPodError(known, 'scheduler-0'), /not part of the cluster yet/);
+  t.match(staticPodError(known, 'apiserver-0'), /needs etcd/);
+  t.equal(staticPodError(known, 'etcd-raft-0', 'apiserver-0'), undefined);
 });
 
 t.test(
@@ -135,17 +141,17 @@ t.test('each defect of a certificate is named', async (t) => {
   };
   const [valid, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
   const nowMs = world.clock.nowMs();
-  const replaced = (file: string, text = '') =>
+  const defectWith = (file: string, text = '') =>
     certificateDefect(new Map([...valid, [file, text]]), wanted, nowMs);
   t.equal(certificateDefect(valid, wanted, nowMs), undefined);
   t.match(certificateDefect(valid, { ...wanted, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
   t.match(certificateDefect(valid, { ...wanted, commonName: 'bob' }, nowMs), /ann instead of bob/);
   t.match(certificateDefect(valid, { ...wanted, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
   t.match(certificateDefect(valid, wanted, nowMs + 400 * 86_400_000), /expired at/);
-  t.match(replaced('a.crt', 'text'), /is not a certificate/);
-  t.match(replaced('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
-  t.match(replaced('a.crt', valid.get('b.crt')), /not valid for the host a/);
-  t.match(replaced('a.key', valid.get('b.key')), /is not the key/);
+  t.match(defectWith('a.crt', 'text'), /is not a certificate/);
+  t.match(defectWith('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
+  t.match(defectWith('a.crt', valid.get('b.crt')), /not valid for the host a/);
+  t.match(defectWith('a.key', valid.get('b.key')), /is not the key/);
 });
 
 t.test("only processes of a component's program with a certificate of this folder are found", async (t) => {

@@ -1,6 +1,6 @@
 import type { Fault, FaultOptions } from '@kubelab/chaos';
 import t from 'tap';
-import { faultOf, ignoredFlags } from '../src/features/faults/chaos-arguments.js';
+import { ignoredFlags, parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
 
 const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
   ['kill leader', {}, { kind: 'kill', target: 'leader' }],
@@ -90,7 +90,8 @@ const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
 ];
 
 t.test('a fault is parsed from command-line arguments', async (t) => {
-  for (const [words, options, fault] of rows) t.same(faultOf(words.split(' '), options), fault, words);
+  for (const [words, options, fault] of rows)
+    t.same(parseFaultArguments(words.split(' '), options), fault, words);
 });
 
 t.test('a wrong argument gives an error with the expected value, and exit code 2', async (t) => {
@@ -108,7 +109,7 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
     ['clock leader', { skew: 'x' }, /clock\.skew/],
   ];
   for (const [words, options, message] of wrong)
-    t.throws(() => faultOf(words.split(' '), options), { message, exitCode: 2 }, words);
+    t.throws(() => parseFaultArguments(words.split(' '), options), { message, exitCode: 2 }, words);
 });
 
 t.test('a flag that does not apply is a warning for released forms, and an error for new ones', async (t) => {

@@ -7,7 +7,7 @@ import {
   addressesOf,
   defaultPort,
   type KnownCluster,
-  knownCluster,
+  loadKnownCluster,
   local,
   nodePortAddress,
   portSpan,
@@ -23,9 +23,9 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parse } from 'yaml';
-import { withOwnCommands, withWrapper } from '../src/cluster/data-directory.js';
+import { adaptQuotedCommands, withWrapper } from '../src/cluster/data-directory.js';
 import { chosenCluster } from '../src/cluster/running-cluster.js';
-import { pathOnMachine } from '../src/features/access/machine-paths.js';
+import { shellPathOnHost } from '../src/features/access/machine-paths.js';
 
 t.setTimeout(120_000);
 
@@ -38,8 +38,8 @@ const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), link
 const kubelab = async (data: string, ...args: readonly string[]) =>
   (await promisify(execFile)(process.execPath, [main, '--data', data, ...args])).stdout;
 
-async function known(directory: string): Promise<KnownCluster> {
-  const found = await knownCluster(world, directory);
+async function loadCluster(directory: string): Promise<KnownCluster> {
+  const found = await loadKnownCluster(world, directory);
   if (found === undefined) throw new Error(`there is no cluster in ${directory}`);
   return found;
 }
@@ -78,7 +78,10 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
 });
 
 t.test('commands use published ports from the machine, and service names inside the network', async (t) => {
-  const [machine, tools] = [(await known(`${out}/compose`)).cluster, (await known(state)).cluster];
+  const [machine, tools] = [
+    (await loadCluster(`${out}/compose`)).cluster,
+    (await loadCluster(state)).cluster,
+  ];
   t.same(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
   t.same(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
   t.same(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
@@ -98,9 +101,9 @@ t.test('env prints values for the machine, also in a container', async (t) => {
     'ETCDCTL_ENDPOINTS=https://127.0.0.1:26504,https://127.0.0.1:26505,https://127.0.0.1:26506\n',
   );
   t.match(lines, 'ETCDCTL_KEY="$PWD"/.kubelab/compose/pki/admin.key\n');
-  const { cluster } = await known(state);
+  const { cluster } = await loadCluster(state);
   const path = (checkout: string, data: string) =>
-    pathOnMachine(
+    shellPathOnHost(
       { env: { KUBELAB_HOST_DIRECTORY: checkout } },
       { ...cluster, published: { prefix: '', ports: {}, address: '', folder: data } },
       'kubeconfig',
@@ -111,8 +114,9 @@ t.test('env prints values for the machine, also in a container', async (t) => {
 });
 
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
-  const jobOf = async (data: string) => parse(await kubelab(data, 'env', 'prometheus')).scrape_configs[0];
-  const [onMachine, inContainer] = [await jobOf(`${out}/compose`), await jobOf(state)];
+  const scrapeConfigOf = async (data: string) =>
+    parse(await kubelab(data, 'env', 'prometheus')).scrape_configs[0];
+  const [onMachine, inContainer] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(state)];
   t.same(onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets, [
     '127.0.0.1:27000',
   ]);
@@ -126,33 +130,37 @@ t.test('commands prefer a running cluster (processes first), then the one starte
   const serve = async (directory: string) => {
     const server = await serveWire(context, {
       address: local(0),
-      tls: (await known(directory)).tls,
+      tls: (await loadCluster(directory)).tls,
       services: [],
     });
     t.teardown(() => server.close(0));
     return server;
   };
   // The supervisors listen on free ports, which the clusters' files then name.
-  const [ofProcesses, ofCompose] = [await serve(out), await serve(`${out}/compose`)];
-  const port = ofProcesses.address.port - ports(0).supervisor.port;
-  const published = { prefix: '', ports: { 6495: ofCompose.address.port }, address: '127.0.0.1' };
-  await writeCluster(world, { ...(await known(`${out}/compose`)).cluster, published, startedAtMs: 2 });
+  const [processSupervisor, composeSupervisor] = [await serve(out), await serve(`${out}/compose`)];
+  const port = processSupervisor.address.port - ports(0).supervisor.port;
+  const published = { prefix: '', ports: { 6495: composeSupervisor.address.port }, address: '127.0.0.1' };
+  await writeCluster(world, { ...(await loadCluster(`${out}/compose`)).cluster, published, startedAtMs: 2 });
   const chosen = async (startedAtMs: number) => {
     await writeCluster(world, { ...processes, port, startedAtMs });
     return (await chosenCluster(world, out))?.cluster.containers === true ? 'compose' : 'processes';
   };
   t.equal(await chosen(1), 'processes', 'both run');
   t.match(await kubelab(out, 'clusters'), /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/);
-  await ofProcesses.close(0);
+  await processSupervisor.close(0);
   t.equal(await chosen(3), 'compose', 'only the containers run');
   await t.rejects(kubelab(out, 'down', '--wipe'), /'docker compose down --volumes'/);
-  await ofCompose.close(0);
+  await composeSupervisor.close(0);
   t.same([await chosen(1), await chosen(3)], ['compose', 'processes'], 'neither cluster runs');
 });
 
 t.test('if no container runs, the error says how to start the containers', async (t) => {
-  const { cluster } = await known(`${out}/compose`);
-  const server = await serveWire(context, { address: local(0), tls: (await known(out)).tls, services: [] });
+  const { cluster } = await loadCluster(`${out}/compose`);
+  const server = await serveWire(context, {
+    address: local(0),
+    tls: (await loadCluster(out)).tls,
+    services: [],
+  });
   t.teardown(() => server.close(0));
   // Every port leads to a server of another cluster.
   const defaultPorts = Array.from({ length: portSpan }, (_, offset) => [
@@ -170,7 +178,7 @@ t.test('if no container runs, the error says how to start the containers', async
 
 t.test("hints name the user's way to run kubelab, and never the container's folder", async (t) => {
   const host = { dataDirectory: '/kubelab/.kubelab', env: { KUBELAB_COMMAND: './$&/kubelab' } };
-  t.equal(withOwnCommands(host, '/state', "see 'kubelab status'"), "see './$&/kubelab status'");
+  t.equal(adaptQuotedCommands(host, '/state', "see 'kubelab status'"), "see './$&/kubelab status'");
   t.equal(withWrapper('kubectl get pods', './kubelab'), './kubelab kubectl get pods');
   t.equal(withWrapper('kubelab status', './kubelab'), './kubelab status');
 });

@@ -35,7 +35,12 @@ t.test('only nodes that run containers get more privileges than Docker grants by
     const { privileged, cap_drop: dropped, cap_add: added = [] } = service;
     const options = (isNode ? forProcesses : service)?.security_opt;
     t.same(
-      [privileged, dropped, added.filter((right) => right.startsWith('SYS_')), 'extends' in service],
+      [
+        privileged,
+        dropped,
+        added.filter((capability) => capability.startsWith('SYS_')),
+        'extends' in service,
+      ],
       [undefined, ['ALL'], [], isNode],
       name,
     );

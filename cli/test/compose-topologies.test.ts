@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { type ClusterOptions, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import {
   chooseInstances,
-  containerMachinery,
+  containerDriver,
   prepareContainerPki,
   topologyOfFile,
   topologyText,
   WatchedContainers,
 } from '@kubelab/supervisor/containers';
 import { type Change, NoSupervisor } from '@kubelab/supervisor/control';
-import { begin, finish } from '@kubelab/supervisor/reconfigure';
+import { beginChange, finish } from '@kubelab/supervisor/reconfigure';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, NetworkError } from '@kubelab/world';
@@ -20,7 +20,7 @@ import t, { type Test } from 'tap';
 import { parse } from 'yaml';
 import { componentServices } from '../src/features/compose/compose-components.js';
 import { envAddition } from '../src/features/compose/compose-env.js';
-import { servicesIn, topologyFile } from '../src/features/compose/topology-file.js';
+import { parseTopologyServices, topologyFile } from '../src/features/compose/topology-file.js';
 import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
 
 /* e2e/containers/reconfigure.ts tests the same with Docker. */
@@ -40,14 +40,14 @@ const defaults: ClusterOptions = {
 const add = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
 const remove = (name: string): Change => ({ action: 'remove', name, force: false });
 
-function after(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
+function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
   return changes.reduce((before, change) => {
-    const started = begin(before, change);
+    const started = beginChange(before, change);
     return started.names.reduce(finish, started.cluster);
   }, cluster);
 }
 
-const parsed = (text: string) => parse(text, { merge: true, maxAliasCount: -1 });
+const parseCompose = (text: string) => parse(text, { merge: true, maxAliasCount: -1 });
 
 t.test('no change alters a service that stays, so Compose recreates none', async (t) => {
   const servicesOf = (cluster: ClusterOptions) =>
@@ -59,21 +59,21 @@ t.test('no change alters a service that stays, so Compose recreates none', async
   let cluster = defaults;
   for (const change of changes) {
     const before = servicesOf(cluster);
-    const stages = [begin(cluster, change).cluster, after(cluster, change)];
+    const stages = [beginChange(cluster, change).cluster, applyChanges(cluster, change)];
     const changed = stages
       .flatMap((stage) => [...servicesOf(stage)])
       .filter(
         ([name, fields]) => before.has(name) && JSON.stringify(before.get(name)) !== JSON.stringify(fields),
       );
     t.same(changed, [], JSON.stringify(change));
-    cluster = after(cluster, change);
+    cluster = applyChanges(cluster, change);
   }
 });
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
-  const grown = after(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
-  const first = topologyFile(file, grown, servicesIn(file, ''));
-  const { services, volumes } = parsed(first);
+  const grown = applyChanges(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
+  const first = topologyFile(file, grown, parseTopologyServices(file, ''));
+  const { services, volumes } = parseCompose(first);
   t.same(Object.keys(services), [
     'set-up',
     'supervisor',
@@ -86,8 +86,8 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
-  const shrunk = after(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
-  const second = parsed(topologyFile(file, shrunk, servicesIn(file, first))).services;
+  const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
+  const second = parseCompose(topologyFile(file, shrunk, parseTopologyServices(file, first))).services;
   t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.same(second.supervisor, services.supervisor, 'the supervisor stays');
   t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
@@ -95,10 +95,9 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
-  const cluster = after(defaults, remove('scheduler-1'), add('scheduler', { program }));
-  const { command, volumes } = parsed(topologyFile(file, cluster, servicesIn(file, ''))).services[
-    'scheduler-1'
-  ];
+  const cluster = applyChanges(defaults, remove('scheduler-1'), add('scheduler', { program }));
+  const { command, volumes } = parseCompose(topologyFile(file, cluster, parseTopologyServices(file, '')))
+    .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
   t.ok(command.includes('--program=/program/kube-scheduler'));
   t.same(
@@ -147,7 +146,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   // No container responds.
   const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
-  const machinery = containerMachinery({
+  const machinery = containerDriver({
     context,
     tls,
     reissue: async () => {},
@@ -168,7 +167,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   };
   const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
-  await machinery.apply(begin(small, add('etcd-raft')).cluster);
+  await machinery.apply(beginChange(small, add('etcd-raft')).cluster);
   t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
   writeFileSync(`${data}/wal`, 'new');
@@ -178,7 +177,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await machinery.stop('etcd-raft-1');
   await machinery.erase('etcd-raft-1');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
-  await machinery.apply(after(small, add('etcd-raft'), remove('etcd-raft-0')));
+  await machinery.apply(applyChanges(small, add('etcd-raft'), remove('etcd-raft-0')));
   t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keys}/erase`));
   t.same((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
@@ -188,10 +187,10 @@ t.test('new volumes start with the last topology; a file cannot change existing 
   const state = t.testdir({ old: {} });
   const text = topologyFile(
     file,
-    after(defaults, add('etcd-raft'), remove('etcd-raft-0')),
-    servicesIn(file, ''),
+    applyChanges(defaults, add('etcd-raft'), remove('etcd-raft-0')),
+    parseTopologyServices(file, ''),
   );
-  const env = parsed(text).services['set-up'].environment;
+  const env = parseCompose(text).services['set-up'].environment;
   t.same(await chooseInstances({ world, env }, state, file), {
     ...file,
     numbers: { 'etcd-raft': [1, 2, 3] },
@@ -209,7 +208,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
 });
 
 /** Mocks the CLI's container, with the volumes of a cluster that docker-compose.yml has started. */
-async function tools(t: Test, variables: object = {}) {
+async function mockCliContainer(t: Test, variables: object = {}) {
   const root = t.testdir({
     checkout: { 'docker-compose.yml': '', '.env': 'A=1\n' },
     state: { 'file-shape.json': topologyText(file) },
@@ -256,12 +255,12 @@ async function tools(t: Test, variables: object = {}) {
 }
 
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
-  const { cluster, places, open, read } = await tools(t);
+  const { cluster, places, open, read } = await mockCliContainer(t);
   const docker = await open();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
   t.same(readdirSync(places.machineCopy), ['pki'], 'a refusal leaves nothing');
 
-  await writeCluster(world, after(cluster, add('kubelet'), remove('node-1')));
+  await writeCluster(world, applyChanges(cluster, add('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
     t.ok(await (await open()).accepted(attempt));
     t.same(read('.compose/steps').split('\n'), [
@@ -274,31 +273,31 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   }
   t.match(read('.env'), /^A=1\n#.*\nCOMPOSE_FILE=docker-compose.yml:.*\n$/);
   t.match(read('.compose/shape2.yml'), '  node-3:');
-  t.same(parsed(read('.compose/shape.yml')), { services: {} }, 'other projects keep their topology');
+  t.same(parseCompose(read('.compose/shape.yml')), { services: {} }, 'other projects keep their topology');
   t.same((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
 });
 
 t.test('a change continues if the response of the supervisor is lost', async (t) => {
-  const { cluster, open } = await tools(t);
+  const { cluster, open } = await mockCliContainer(t);
   const request = async () => {
-    await writeCluster(world, begin(cluster, add('etcd-raft')).cluster);
+    await writeCluster(world, beginChange(cluster, add('etcd-raft')).cluster);
     throw new NoSupervisor(cluster);
   };
   t.same(await (await open()).noting(request), ['etcd-raft-3']);
 });
 
 t.test('a node that Docker has failed to start can be removed without another attempt', async (t) => {
-  const { cluster, open } = await tools(t);
-  const joining = begin(cluster, add('kubelet')).cluster;
+  const { cluster, open } = await mockCliContainer(t);
+  const joining = beginChange(cluster, add('kubelet')).cluster;
   await writeCluster(world, joining);
   t.ok(await (await open()).accepted('add'));
-  await writeCluster(world, begin(joining, remove('node-3')).cluster);
+  await writeCluster(world, beginChange(joining, remove('node-3')).cluster);
   t.notOk(await (await open()).accepted('remove'));
 });
 
 t.test('finishing a change starts a stopped cluster, without its removed containers', async (t) => {
-  const { cluster, open, read } = await tools(t);
-  await writeCluster(world, after(cluster, remove('scheduler-0')));
+  const { cluster, open, read } = await mockCliContainer(t);
+  await writeCluster(world, applyChanges(cluster, remove('scheduler-0')));
   const docker = await open();
   await docker.accepted('first');
   await docker.interrupted('again');
@@ -309,11 +308,11 @@ t.test('finishing a change starts a stopped cluster, without its removed contain
 });
 
 t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is unchanged', async (t) => {
-  const { cluster, open, read } = await tools(t, {
+  const { cluster, open, read } = await mockCliContainer(t, {
     KUBELAB_COMPOSE_FILE: 'C:/lab/a.yml;b.yml',
     KUBELAB_HOST_DIRECTORY: 'C:/lab',
   });
-  await writeCluster(world, begin(cluster, add('scheduler')).cluster);
+  await writeCluster(world, beginChange(cluster, add('scheduler')).cluster);
   await (await open()).accepted('x');
   t.match(
     read('.compose/steps'),
@@ -323,7 +322,7 @@ t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is u
 });
 
 t.test('a Swarm stack is refused', async (t) => {
-  const host = { world, env: {}, terminal: (await tools(t)).terminal };
+  const host = { world, env: {}, terminal: (await mockCliContainer(t)).terminal };
   const cluster = { ...defaults, published: { ...published, folder: undefined } };
   await t.rejects(dockerStepsFor(host, { cluster, tls }), /a Swarm stack has a fixed set of components/);
 });
@@ -336,5 +335,5 @@ for (const [variables, message] of [
   [{ KUBELAB_PORT_PREFIX: '' }, /a different KUBELAB_PORT_PREFIX/],
 ] as const)
   t.test(`a change is refused: ${message.source}`, async (t) =>
-    t.rejects((await tools(t, variables)).open(), message),
+    t.rejects((await mockCliContainer(t, variables)).open(), message),
   );

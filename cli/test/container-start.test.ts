@@ -11,7 +11,7 @@ writeFileSync(start, containerStart(), { mode: 0o755 });
 writeFileSync(join(folder, 'node'), '#!/bin/sh\nprintf "%s\\n" "$@"\nenv | grep ^MALLOC_ | sort\n');
 chmodSync(join(folder, 'node'), 0o755);
 
-const lines = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
+const runStartScript = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
   execFileSync(start, args, { encoding: 'utf8', env: { PATH: `${folder}:/usr/bin:/bin`, ...env } })
     .trim()
     .split('\n');
@@ -22,23 +22,29 @@ t.test('a container runs a component with the settings of kubelab up', async (t)
   const flags = memoryFlags('etcd-raft');
   t.not(flags.length, 0);
   const variables = [...allocator, 'MALLOC_TOP_PAD_=16384'].sort();
-  t.same(lines([program, '--name=a b']), ['--use-openssl-ca', ...flags, program, '--name=a b', ...variables]);
+  t.same(runStartScript([program, '--name=a b']), [
+    '--use-openssl-ca',
+    ...flags,
+    program,
+    '--name=a b',
+    ...variables,
+  ]);
 });
 
 t.test("components that call the outside keep Node.js' certificate authorities", async (t) => {
   const exporting = { OTEL_EXPORTER_OTLP_ENDPOINT: 'https://collector.example' };
-  t.notOk(lines(['dist/etcd-raft.mjs'], exporting).includes('--use-openssl-ca'));
-  t.notOk(lines(['dist/kubelet.mjs']).includes('--use-openssl-ca'));
+  t.notOk(runStartScript(['dist/etcd-raft.mjs'], exporting).includes('--use-openssl-ca'));
+  t.notOk(runStartScript(['dist/kubelet.mjs']).includes('--use-openssl-ca'));
 });
 
 t.test('other programs get their arguments unchanged', async (t) => {
-  t.same(lines(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocator]);
+  t.same(runStartScript(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocator]);
 });
 
 t.test('the settings of a kind replace the general ones', async (t) => {
-  t.ok(lines(['dist/apiserver.mjs']).includes('MALLOC_ARENA_MAX=8'));
+  t.ok(runStartScript(['dist/apiserver.mjs']).includes('MALLOC_ARENA_MAX=8'));
 });
 
 t.test('environment variables of the container have precedence', async (t) => {
-  t.ok(lines(['dist/apiserver.mjs'], { MALLOC_ARENA_MAX: '4' }).includes('MALLOC_ARENA_MAX=4'));
+  t.ok(runStartScript(['dist/apiserver.mjs'], { MALLOC_ARENA_MAX: '4' }).includes('MALLOC_ARENA_MAX=4'));
 });

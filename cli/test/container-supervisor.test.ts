@@ -25,7 +25,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { type ConnectOptions, createRealWorld, NetworkError } from '@kubelab/world';
 import t from 'tap';
-import { startReport } from '../src/actions/compose/supervise-containers.js';
+import { createSlowStartReporter } from '../src/actions/compose/supervise-containers.js';
 import { containerFindings } from '../src/features/lifecycle/doctor-containers.js';
 
 /* The components are real processes that do no work. ManagedProcess restarts them in place of Docker. */
@@ -115,7 +115,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function act(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
+async function control(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
   // Resets the backoff, which would otherwise slow down each restart.
   for (const managed of docker.values()) managed.exitsInARow = 0;
   const all = await client.control({ action, name, wholeNode });
@@ -134,7 +134,7 @@ t.test('the supervisor records its start, which resolves the incident for its ex
 });
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
-  const [report, stuck] = [startReport(), await client.status()];
+  const [report, stuck] = [createSlowStartReporter(), await client.status()];
   t.same(report(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
   t.strictSame(report(stuck, 'overloaded'), [
     'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
@@ -153,11 +153,11 @@ t.test('the supervisor waits until all components are ready, and names the missi
 
 t.test('a kill counts as a restart, and the next action waits for the new process', async (t) => {
   const before = await statusOf('node-1');
-  t.same(await act('kill', 'kubelet'), ['node-1 running']);
+  t.same(await control('kill', 'kubelet'), ['node-1 running']);
   t.notOk((await statusOf('node-1'))?.needsDocker, 'Docker restarts it automatically');
-  t.same(await act('pause', 'node-1'), ['node-1 running']);
+  t.same(await control('pause', 'node-1'), ['node-1 running']);
   t.match(await statusOf('node-1'), { state: 'paused', needsDocker: undefined });
-  t.same(await act('resume', 'node-1'), ['node-1 paused']);
+  t.same(await control('resume', 'node-1'), ['node-1 paused']);
   await supervisor.untilReady();
   const after = await statusOf('node-1');
   t.match(after, { state: 'running', restarts: 1 });
@@ -166,21 +166,21 @@ t.test('a kill counts as a restart, and the next action waits for the new proces
 
 t.test('`kubelab stop` leaves pods running, and --whole-node stops them even after a stop', async (t) => {
   const podsStopped = () => existsSync(`${folder}/node-1.ended`);
-  await act('stop', 'node-1');
+  await control('stop', 'node-1');
   t.match(await statusOf('node-1'), { state: 'stopped', needsDocker: undefined });
   t.notOk(podsStopped());
-  t.same(await act('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
+  t.same(await control('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
   while (!podsStopped()) await world.timers.sleep(10);
-  t.same(await act('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
+  t.same(await control('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
   await supervisor.untilReady();
   t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'start does not count');
 });
 
 t.test('an expired certificate is shown, and `kubelab renew` replaces it', async (t) => {
-  await act('expire', 'node-1');
+  await control('expire', 'node-1');
   t.match(await statusOf('node-1'), { state: 'unresponsive', certificateExpired: /^\d{4}-\d\d-\d\dT/ });
-  await t.rejects(act('kill', 'node-1'), /run 'kubelab renew node-1'/);
-  await act('renew', 'node-1');
+  await t.rejects(control('kill', 'node-1'), /run 'kubelab renew node-1'/);
+  await control('renew', 'node-1');
   await supervisor.untilReady();
   t.same(reissued, ['node-1']);
 });
@@ -198,7 +198,7 @@ t.test('faults caused with Docker are distinguished, with the command that undoe
   await container?.stop(1_000);
   t.match(await statusOf('kube-proxy-1'), { needsDocker: "'docker compose start kube-proxy-1'" });
   hasNetwork = false;
-  await t.rejects(act('stop', 'node-1', true), /'docker compose start machine-1'/);
+  await t.rejects(control('stop', 'node-1', true), /'docker compose start machine-1'/);
   t.match(
     (await client.status()).components,
     [{ state: 'running' }, { state: 'stopped' }],

@@ -9,27 +9,27 @@ import t from 'tap';
 
 const main = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const folder = t.testdir({ 'docker-compose.yml': '', out: {}, state: {} });
-const at = (path: string) => join(folder, path);
+const pathTo = (path: string) => join(folder, path);
 const kubelab = async (...args: readonly string[]) =>
-  (await promisify(execFile)(process.execPath, [main, '--data', at('state'), ...args])).stdout;
+  (await promisify(execFile)(process.execPath, [main, '--data', pathTo('state'), ...args])).stdout;
 
 t.test('files from the container belong to the owner of the checkout', async (t) => {
-  const sample = at('docker-compose.yml');
+  const sample = pathTo('docker-compose.yml');
   // Only root can change a file's owner. For other users, all files already have the same owner.
   if (process.getuid?.() === 0) chownSync(sample, 12_345, 12_346);
-  const where = [
+  const flags = [
     '--kubeconfig',
-    at('out/kubeconfig'),
+    pathTo('out/kubeconfig'),
     '--owner-of',
     sample,
     '--identities',
-    at('identities'),
+    pathTo('identities'),
   ];
-  await kubelab('set-up-containers', '--net', '172.30.64', '--port', '6443', ...where);
+  await kubelab('set-up-containers', '--net', '172.30.64', '--port', '6443', ...flags);
   const { uid, gid } = statSync(sample);
-  for (const path of ['out', 'out/kubeconfig']) t.match(statSync(at(path)), { uid, gid }, path);
-  t.equal(statSync(at('out/kubeconfig')).mode & 0o777, 0o600, 'only the owner can read the kubeconfig');
-  t.same(readdirSync(at('identities/scheduler-0')).sort(), [
+  for (const path of ['out', 'out/kubeconfig']) t.match(statSync(pathTo(path)), { uid, gid }, path);
+  t.equal(statSync(pathTo('out/kubeconfig')).mode & 0o777, 0o600, 'only the owner can read the kubeconfig');
+  t.same(readdirSync(pathTo('identities/scheduler-0')).sort(), [
     'ca.crt',
     'scheduler-0.crt',
     'scheduler-0.expired.crt',
@@ -37,43 +37,43 @@ t.test('files from the container belong to the owner of the checkout', async (t)
     'scheduler-0.key',
     'scheduler-0.peers.json',
   ]);
-  t.equal(statSync(at('identities/scheduler-0/scheduler-0.key')).mode & 0o777, 0o600);
+  t.equal(statSync(pathTo('identities/scheduler-0/scheduler-0.key')).mode & 0o777, 0o600);
 });
 
 t.test('the kubeconfig of a published cluster has its public address', async (t) => {
-  const at = (path: string) => join(t.testdirName, path);
+  const pathTo = (path: string) => join(t.testdirName, path);
   t.testdir({ state: {} });
-  const where = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', at('kubeconfig')];
-  await kubelab('--data', at('state'), 'set-up-containers', ...where, '--address', '192.0.2.7');
-  t.match(readFileSync(at('kubeconfig'), 'utf8'), 'server: https://192.0.2.7:6443');
+  const flags = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', pathTo('kubeconfig')];
+  await kubelab('--data', pathTo('state'), 'set-up-containers', ...flags, '--address', '192.0.2.7');
+  t.match(readFileSync(pathTo('kubeconfig'), 'utf8'), 'server: https://192.0.2.7:6443');
   const names = (name: string) =>
-    new X509Certificate(readFileSync(at(`state/pki/${name}.crt`))).subjectAltName;
+    new X509Certificate(readFileSync(pathTo(`state/pki/${name}.crt`))).subjectAltName;
   t.match(names('apiserver-0'), 'IP Address:192.0.2.7');
   t.match(names('dashboard-0'), 'IP Address:192.0.2.7');
   t.notMatch(names('scheduler-0'), '192.0.2.7');
   await t.rejects(
-    kubelab('set-up-containers', ...where, '--address', 'lab.local'),
+    kubelab('set-up-containers', ...flags, '--address', 'lab.local'),
     /must be an IPv4 address/,
   );
 });
 
 t.test('incompatible node settings are refused', async (t) => {
-  const where = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', at('other')];
+  const flags = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', pathTo('other')];
   const run = (runtime: string) =>
-    kubelab('set-up-containers', ...where, '--proxy-mode', 'nftables', '--runtime', runtime);
+    kubelab('set-up-containers', ...flags, '--proxy-mode', 'nftables', '--runtime', runtime);
   await t.rejects(run('process'), /KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace/);
   await t.resolves(run('namespace'));
 });
 
 t.test('the dashboard link of a published cluster is HTTPS by default', async (t) => {
-  const pem = (name: string) => readFileSync(at(`state/pki/${name}`));
+  const pem = (name: string) => readFileSync(pathTo(`state/pki/${name}`));
   const tls = { cert: pem('dashboard-0.crt'), key: pem('dashboard-0.key') };
   const server = createServer(tls, (_request, response) => void response.end('{"token":"once"}'));
   t.teardown(() => server.close());
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
-  const link = await kubelab('dashboard', '--kubeconfig', at('out/kubeconfig'), '--port', `${port}`);
+  const link = await kubelab('dashboard', '--kubeconfig', pathTo('out/kubeconfig'), '--port', `${port}`);
   t.equal(link, `https://127.0.0.1:${port}/login?token=once\n`);
 });
 
@@ -81,14 +81,14 @@ t.test(
   'a new cluster uses the namespace runtime; an existing one keeps its runtime by default',
   async (t) => {
     const tempDirectory = t.testdir({ state: {}, nodes: {} });
-    const where = [
+    const flags = [
       '--net=172.30.64',
       '--port=6443',
       `--kubeconfig=${tempDirectory}/kubeconfig`,
       `--nodes-folder=${tempDirectory}/nodes`,
     ];
     const runtimeAfter = async (chosen: string) => {
-      await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...where, `--runtime=${chosen}`);
+      await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${chosen}`);
       return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
     };
     t.equal(await runtimeAfter(''), 'namespace');

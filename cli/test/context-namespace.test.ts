@@ -1,5 +1,5 @@
 import t from 'tap';
-import { namespaceIn } from '../src/features/kubeconfig/context-namespace.js';
+import { selectNamespace } from '../src/features/kubeconfig/context-namespace.js';
 
 const config = (server: string, namespace?: string) => ({
   'current-context': server,
@@ -8,7 +8,10 @@ const config = (server: string, namespace?: string) => ({
 });
 
 t.test('only a context of this cluster chooses the namespace', async (t) => {
-  t.equal(namespaceIn([undefined, config('here', 'shop'), config('there', 'prod')], config('here')), 'shop');
-  t.equal(namespaceIn([config('there', 'prod')], config('here')), 'default');
-  t.equal(namespaceIn([{ contexts: 3 }], config('here', 'own')), 'own');
+  t.equal(
+    selectNamespace([undefined, config('here', 'shop'), config('there', 'prod')], config('here')),
+    'shop',
+  );
+  t.equal(selectNamespace([config('there', 'prod')], config('here')), 'default');
+  t.equal(selectNamespace([{ contexts: 3 }], config('here', 'own')), 'own');
 });

@@ -1,9 +1,9 @@
 import type { Store, TxnRequest } from '@kubelab/store';
 import { StoreError } from '@kubelab/store';
-import { instancesOf } from '@kubelab/supervisor/control';
+import { resolveTargets } from '@kubelab/supervisor/control';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { nothingToDo, undoOf } from '../src/actions/faults/control.js';
+import { noOpMessage, undoHint } from '../src/actions/faults/control.js';
 import { writesLine } from '../src/features/faults/after-kill.js';
 import { WriteProbe } from '../src/features/faults/write-probe.js';
 
@@ -14,22 +14,22 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
     { name: 'scheduler-0', kind: 'scheduler', role: 'standby' },
     { name: 'scheduler-1', kind: 'scheduler', role: 'active' },
   ] as const;
-  t.same(instancesOf('leader', components), ['etcd-raft-1']);
-  t.same(instancesOf('active scheduler', components), ['scheduler-1']);
-  t.same(instancesOf('etcd-raft', components), ['etcd-raft-0', 'etcd-raft-1']);
-  t.same(instancesOf('scheduler-0', components), ['scheduler-0']);
-  t.same(instancesOf('active etcd-raft', components), []);
+  t.same(resolveTargets('leader', components), ['etcd-raft-1']);
+  t.same(resolveTargets('active scheduler', components), ['scheduler-1']);
+  t.same(resolveTargets('etcd-raft', components), ['etcd-raft-0', 'etcd-raft-1']);
+  t.same(resolveTargets('scheduler-0', components), ['scheduler-0']);
+  t.same(resolveTargets('active etcd-raft', components), []);
   const former = { name: 'etcd-raft-2', kind: 'etcd-raft', role: 'leader' } as const;
-  t.equal(instancesOf('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
+  t.equal(resolveTargets('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
 });
 
 t.test('commands without an effect say so, others say how to undo them', async (t) => {
-  const nothing = 'node-1 is already running: nothing to do';
-  t.equal(nothingToDo('start', { name: 'node-1', before: 'running' }), nothing);
-  t.match(nothingToDo('start', { name: 'node-1', before: 'paused' }), /'kubelab resume node-1'/);
-  t.match(nothingToDo('resume', { name: 'node-1', before: 'stopped' }), /'kubelab start node-1'/);
+  const alreadyRunning = 'node-1 is already running: nothing to do';
+  t.equal(noOpMessage('start', { name: 'node-1', before: 'running' }), alreadyRunning);
+  t.match(noOpMessage('start', { name: 'node-1', before: 'paused' }), /'kubelab resume node-1'/);
+  t.match(noOpMessage('resume', { name: 'node-1', before: 'stopped' }), /'kubelab start node-1'/);
   const undo = (action: 'kill' | 'pause' | 'start', wholeNode = false) =>
-    undoOf({ action, name: 'node-1', wholeNode }, wholeNode ? ['node-1', 'kube-proxy-1'] : ['node-1']);
+    undoHint({ action, name: 'node-1', wholeNode }, wholeNode ? ['node-1', 'kube-proxy-1'] : ['node-1']);
   t.equal(undo('pause'), "to undo: 'kubelab resume node-1'");
   t.equal(undo('kill', true), "to undo: 'kubelab start node-1 --whole-node'");
   t.equal(undo('kill'), undefined, 'the supervisor restarts a killed component');
@@ -37,14 +37,14 @@ t.test('commands without an effect say so, others say how to undo them', async (
 });
 
 /** A store with one key, which has no leader between the given times. */
-function storeWithGap(
+function storeWithOutage(
   world: { clock: { monotonicMs(): number } },
   fromMs: number,
   toMs: number,
 ): Partial<Store> {
   let value: Uint8Array = new Uint8Array(0);
   const header = { clusterId: '', memberId: '', revision: 1, raftTerm: 1 };
-  let cut = false;
+  let hasFailed = false;
   return {
     range: async () => ({
       header,
@@ -54,8 +54,8 @@ function storeWithGap(
     }),
     txn: async ({ success: [put] }: TxnRequest) => {
       const nowMs = world.clock.monotonicMs();
-      if (nowMs >= fromMs && nowMs < toMs && !cut) {
-        cut = true;
+      if (nowMs >= fromMs && nowMs < toMs && !hasFailed) {
+        hasFailed = true;
         throw new StoreError('unavailable', 'the connection was cut', { mayHaveExecuted: true });
       }
       if (put?.type === 'put') value = put.value;
@@ -67,7 +67,7 @@ function storeWithGap(
 t.test('writes during a kill are counted; one without a response is sent again', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const probe = new WriteProbe(storeWithGap(world, 300, 600) as Store, world);
+  const probe = new WriteProbe(storeWithOutage(world, 300, 600) as Store, world);
   await probe.start();
   await simulation.run({ untilMs: 1_000 });
   const stopping = probe.stop();
@@ -86,7 +86,7 @@ t.test('a kill can be reported while the store has no majority', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   let isDown = true;
-  const store = storeWithGap(world, 0, 0) as Store;
+  const store = storeWithOutage(world, 0, 0) as Store;
   const refused = () => Promise.reject(new StoreError('noLeader', 'no leader'));
   const broken: Store = {
     ...store,

@@ -42,7 +42,7 @@ class TestNode extends SimulatedCluster {
       endpoint: '/csi.sock',
       supportedVersions: ['1.0.0'],
     }),
-    notifyRegistrationStatus: this.#noted('notify'),
+    notifyRegistrationStatus: this.#recordCall('notify'),
     nodeGetInfo: () => ({
       nodeId: 'n1',
       maxVolumesPerNode: 3,
@@ -53,13 +53,13 @@ class TestNode extends SimulatedCluster {
         rpc: { type },
       })),
     }),
-    nodeStageVolume: this.#noted('stage'),
-    nodeUnstageVolume: this.#noted('unstage'),
-    nodeUnpublishVolume: this.#noted('unpublish'),
-    nodeExpandVolume: this.#noted('expand'),
+    nodeStageVolume: this.#recordCall('stage'),
+    nodeUnstageVolume: this.#recordCall('unstage'),
+    nodeUnpublishVolume: this.#recordCall('unpublish'),
+    nodeExpandVolume: this.#recordCall('expand'),
     nodePublishVolume: async (request) => {
       await this.world.disk.makeDirectory(request.targetPath);
-      return this.#noted('publish')(request);
+      return this.#recordCall('publish')(request);
     },
   };
   #manager: VolumeManager | undefined;
@@ -159,7 +159,7 @@ class TestNode extends SimulatedCluster {
     return this.calls.splice(0).map(({ name }) => name);
   }
 
-  #noted(name: string) {
+  #recordCall(name: string) {
     return (request: unknown) => {
       this.calls.push({ name, request });
       return {};

@@ -27,9 +27,9 @@ export interface ApiResult {
   readonly text: string;
 }
 
-export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+export async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + waitMsMax;
-  while (!(await holds())) {
+  while (!(await condition())) {
     if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
     await sleep(pollMs);
   }
@@ -116,15 +116,15 @@ export async function createEnvironment(assets: string) {
       if (/^\s*--unsafe-no-fsync\b/m.test(help('etcd'))) args.push('--unsafe-no-fsync=true');
       return start('etcd', args, `${etcdUrl}/health`);
     },
-    /** `more` follows envtest's default flags. */
-    startApiserver: async (more: readonly string[] = [], env: object = {}): Promise<Program> => {
+    /** `extraFlags` follows envtest's default flags. */
+    startApiserver: async (extraFlags: readonly string[] = [], env: object = {}): Promise<Program> => {
       const port = await freePort();
       const server = `https://127.0.0.1:${port}`;
       const args = [
         ...defaultFlags(directory),
         `--etcd-servers=${etcdUrl}`,
         `--secure-port=${port}`,
-        ...more,
+        ...extraFlags,
       ];
       if (/^\s*--insecure-port\b/m.test(help('kube-apiserver'))) args.push('--insecure-port=0');
       const program = await start('kube-apiserver', args, `${server}/healthz`, env);
@@ -173,8 +173,8 @@ function run(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Pro
   const child = spawn(path, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   const closed = once(child, 'close');
   let output = '';
-  child.stderr.on('data', (piece: Buffer) => {
-    output += piece;
+  child.stderr.on('data', (chunk: Buffer) => {
+    output += chunk;
   });
   const stop = async () => {
     child.kill('SIGTERM');

@@ -34,11 +34,13 @@ const workload = (replicas: number, spec: object = {}, { kind = 'Deployment', na
 });
 const required = (rules: object) => ({ requiredDuringSchedulingIgnoredDuringExecution: rules });
 const term = (topologyKey: string, app = 'web') => ({ topologyKey, labelSelector: { matchLabels: { app } } });
-const apart = (key: string, app?: string) => ({ affinity: { podAntiAffinity: required([term(key, app)]) } });
+const antiAffinity = (key: string, app?: string) => ({
+  affinity: { podAntiAffinity: required([term(key, app)]) },
+});
 const spread = (key: string, more: object = {}) => ({
   topologySpreadConstraints: [{ ...term(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...more }],
 });
-const selecting = (key: string, operator: string, values: readonly string[] = []) => ({
+const withNodeAffinity = (key: string, operator: string, values: readonly string[] = []) => ({
   affinity: {
     nodeAffinity: required({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values }] }] }),
   },
@@ -51,11 +53,11 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
     ['one replica', 2, workload(1, { affinity: null, tolerations: null })],
     ['no rules', 3, workload(10)],
     ['StatefulSet', 6, workload(5, {}, { kind: 'StatefulSet' }), workload(2)],
-    ['anti-affinity', 4, workload(3, apart(hostname))],
+    ['anti-affinity', 4, workload(3, antiAffinity(hostname))],
     [
       'anti-affinity to another workload',
       5,
-      workload(2, apart(hostname, 'db')),
+      workload(2, antiAffinity(hostname, 'db')),
       workload(2, {}, { name: 'db' }),
     ],
     ['spread', 4, workload(6, spread(hostname, { maxSkew: 2 }))],
@@ -67,7 +69,7 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
     ],
     ['a named node', 4, workload(1, { nodeSelector: { [hostname]: 'node-4' } })],
     ['an impossible selector', 2, workload(3, { nodeSelector: { 'kubernetes.io/os': 'windows' } })],
-    ['the largest cluster', 19, workload(50, apart(hostname))],
+    ['the largest cluster', 19, workload(50, antiAffinity(hostname))],
   ];
   for (const [name, count, ...manifests] of cases)
     t.equal((await workersOf(...manifests)).length, count, name);
@@ -82,12 +84,15 @@ t.test('nodes get the labels and the capacity that the workloads need', async (t
   const values = async (key: string, ...manifests: object[]) =>
     (await workersOf(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
   const inPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
-  t.equal(await values(zone, workload(3, apart(zone))), 'abcd');
+  t.equal(await values(zone, workload(3, antiAffinity(zone))), 'abcd');
   t.equal(await values(zone, workload(2, { affinity: { podAffinity: required([term(zone)]) } })), 'aaa');
-  t.equal(await values(zone, workload(2, { ...spread(zone), ...selecting(zone, 'In', ['x', 'y']) })), 'xyxy');
+  t.equal(
+    await values(zone, workload(2, { ...spread(zone), ...withNodeAffinity(zone, 'In', ['x', 'y']) })),
+    'xyxy',
+  );
   t.equal(await values('pool', inPool('a'), inPool('b'), workload(2)), 'aabb');
-  t.equal(await values('pool', workload(1, selecting('pool', 'DoesNotExist')), inPool('a')), '--aa');
-  t.equal(await values('cores', workload(1, selecting('cores', 'Gt', ['4']))), '55');
+  t.equal(await values('pool', workload(1, withNodeAffinity('pool', 'DoesNotExist')), inPool('a')), '--aa');
+  t.equal(await values('cores', workload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
   const containers = [{ name: 'web', resources: { requests: { cpu: 4 }, limits: { memory: '8Gi' } } }];
   t.strictSame((await workersOf(workload(1, { containers })))[0], { labels: {}, cpu: '8', memory: '16Gi' });
 });

@@ -1,11 +1,11 @@
 import t from 'tap';
-import { diagnosed, fails, pod, type Scene, webEvents, workload } from './failover-evidence.js';
+import { diagnoseScene, failsBetween, pod, type Scene, webEvents, workload } from './failover-evidence.js';
 
 const rollout = { fault: 'rolling-restart', rule: 'no-errors', hit: ['web-a', 'web-b'] } as const;
 const freeze = { fault: 'freeze', rule: 'recovers' } as const;
 const stopsAt = (seconds: number, code = 0) =>
   `0 ready, 10 ready terminating, ${seconds} terminating exit=${code}`;
-const replaced = (seconds: number, code = 0) => [
+const rolloutPods = (seconds: number, code = 0) => [
   pod('web-a', stopsAt(seconds, code)),
   pod('web-b'),
   pod('web-c', '10.01 ready'),
@@ -16,14 +16,14 @@ const listening = (timeMs: number, ...ports: number[]) => ({
   connected: [],
   stalled: [],
 });
-const bothWebs = (history: string) => [pod('web-a', history), pod('web-b', history)];
+const bothWebPods = (history: string) => [pod('web-a', history), pod('web-b', history)];
 const livenessProbe = { httpGet: { path: '/live', port: 8080 } };
 const unready = '0 ready, 16, 71 ready';
 const frozenBackend = {
   ...freeze,
   hit: ['api-c'],
   workloads: [workload('web'), workload('api', {}, { replicas: 1 })],
-  pods: [...bothWebs(unready), pod('api-c', unready)],
+  pods: [...bothWebPods(unready), pod('api-c', unready)],
   events: webEvents(12, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 503'),
 };
 const livenessKills = [
@@ -40,7 +40,7 @@ const crashLoop: Scene = {
   rule: 'stays-up',
   pods: [pod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }), pod('web-b')],
 };
-const loses = (from: number): Scene => {
+const losesWritesFrom = (from: number): Scene => {
   const read = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
     (value) => value < from || value > 10,
   );
@@ -58,18 +58,21 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...rollout,
       workloads: [workload('web', { lifecycle: {} })],
-      pods: replaced(10.3),
-      client: fails(10, 11),
+      pods: rolloutPods(10.3),
+      client: failsBetween(10, 11),
     },
   ],
-  ['requests-dropped', { ...rollout, pods: replaced(15.3), client: fails(14.9, 15.1, 'ms=6000 ECONNRESET') }],
+  [
+    'requests-dropped',
+    { ...rollout, pods: rolloutPods(15.3), client: failsBetween(14.9, 15.1, 'ms=6000 ECONNRESET') },
+  ],
   [
     'grace-period-too-short',
     {
       ...rollout,
       workloads: [workload('web', {}, { spec: { containers: [], terminationGracePeriodSeconds: 3 } })],
-      pods: replaced(15.3, 137),
-      client: fails(14.9, 15.1, 'ms=6000 ECONNRESET'),
+      pods: rolloutPods(15.3, 137),
+      client: failsBetween(14.9, 15.1, 'ms=6000 ECONNRESET'),
     },
   ],
   [
@@ -78,11 +81,17 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       ...rollout,
       workloads: [workload('web', {}, { spec: { containers: [{ name: 'proxy' }] } })],
       pods: [pod('web-a', stopsAt(15.3)), pod('web-b')],
-      client: fails(10.1, 11, 'status 503'),
+      client: failsBetween(10.1, 11, 'status 503'),
     },
   ],
-  ['connections-not-drained?', { ...rollout, pods: replaced(15.3), client: fails(14.9, 15.1, 'ECONNRESET') }],
-  ['ready-too-early?', { ...rollout, pods: replaced(15.3), client: fails(10.5, 18, 'status 503', 2) }],
+  [
+    'connections-not-drained?',
+    { ...rollout, pods: rolloutPods(15.3), client: failsBetween(14.9, 15.1, 'ECONNRESET') },
+  ],
+  [
+    'ready-too-early?',
+    { ...rollout, pods: rolloutPods(15.3), client: failsBetween(10.5, 18, 'status 503', 2) },
+  ],
   [
     'no-readiness-probe',
     {
@@ -92,7 +101,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
         pod('web-a'),
         pod('web-c', '11 ready', { sockets: [listening(11_500), listening(15_500, 8080)] }),
       ],
-      client: fails(11, 14),
+      client: failsBetween(11, 14),
     },
   ],
   [
@@ -100,7 +109,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...freeze,
       workloads: [workload('web', { readinessProbe: undefined })],
-      client: fails(10, 70, 'timeout', 2),
+      client: failsBetween(10, 70, 'timeout', 2),
     },
   ],
   [
@@ -108,7 +117,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...freeze,
       workloads: [workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } })],
-      client: fails(10, 70, 'timeout', 2),
+      client: failsBetween(10, 70, 'timeout', 2),
     },
   ],
   [
@@ -116,7 +125,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...freeze,
       workloads: [workload('web', { readinessProbe: { ...livenessProbe, periodSeconds: 60 } })],
-      client: fails(10, 70, 'timeout', 2),
+      client: failsBetween(10, 70, 'timeout', 2),
     },
   ],
   [
@@ -124,13 +133,13 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...rollout,
       workloads: [workload('web', {}, { strategy: { type: 'Recreate' } })],
-      pods: [...bothWebs(stopsAt(15.3)), pod('web-c', '16, 20 ready')],
-      client: fails(15, 21),
+      pods: [...bothWebPods(stopsAt(15.3)), pod('web-c', '16, 20 ready')],
+      client: failsBetween(15, 21),
     },
   ],
   [
     'no-room-to-surge',
-    { ...rollout, rule: 'completes', pods: [...bothWebs('0 ready'), pod('web-c', '11 pending')] },
+    { ...rollout, rule: 'completes', pods: [...bothWebPods('0 ready'), pod('web-c', '11 pending')] },
   ],
   [
     'budget-blocks-drain',
@@ -154,12 +163,12 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       fault: 'power-off',
       rule: 'recovers',
       pods: [pod('web-a'), pod('web-b', '0 ready', { node: 'node-a' })],
-      client: fails(10, 70),
+      client: failsBetween(10, 70),
     },
   ],
   // The same probe failures mean different things, depending on whether requests needed the backend.
-  ['single-replica', { ...frozenBackend, client: fails(10, 72) }],
-  ['readiness-checks-dependency', { ...frozenBackend, client: fails(16.5, 72) }],
+  ['single-replica', { ...frozenBackend, client: failsBetween(10, 72) }],
+  ['readiness-checks-dependency', { ...frozenBackend, client: failsBetween(16.5, 72) }],
   [
     'liveness-checks-dependency',
     {
@@ -167,9 +176,9 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       rule: 'no-errors',
       hit: [],
       workloads: [workload('web', { livenessProbe })],
-      pods: bothWebs('0 ready, 72 ready restarts=1'),
+      pods: bothWebPods('0 ready, 72 ready restarts=1'),
       events: livenessKills.map((event) => ({ ...event, timeMs: 75_000 })),
-      client: fails(40, 44),
+      client: failsBetween(40, 44),
     },
   ],
   [
@@ -177,13 +186,13 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     {
       ...frozenBackend,
       workloads: [workload('web', { livenessProbe }), workload('api', {}, { replicas: 1 })],
-      pods: [...bothWebs('0 ready, 35 restarts=1, 71 ready restarts=2'), pod('api-c', unready)],
+      pods: [...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'), pod('api-c', unready)],
       events: livenessKills,
-      client: fails(35, 72),
+      client: failsBetween(35, 72),
     },
   ],
   // Events may be lost.
-  ['readiness-checks-dependency?', { ...frozenBackend, events: [], client: fails(16.5, 72) }],
+  ['readiness-checks-dependency?', { ...frozenBackend, events: [], client: failsBetween(16.5, 72) }],
   [
     'liveness-checks-dependency?',
     {
@@ -191,8 +200,8 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       rule: 'no-errors',
       hit: [],
       workloads: [workload('web', { livenessProbe })],
-      pods: bothWebs('0 ready, 72 ready restarts=1 exit=0'),
-      client: fails(40, 44),
+      pods: bothWebPods('0 ready, 72 ready restarts=1 exit=0'),
+      client: failsBetween(40, 44),
     },
   ],
   ['crash-loop', crashLoop],
@@ -212,26 +221,32 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       fault: 'crash',
       rule: 'recovers',
       pods: [pod('web-a', '0 ready, 10.5 exit=137, 14 ready restarts=1'), pod('web-b')],
-      client: fails(10, 100, 'closed'),
+      client: failsBetween(10, 100, 'closed'),
     },
   ],
-  ['needs-api?', { fault: 'api-outage', rule: 'no-errors', hit: [], client: fails(10, 70, 'status 500') }],
-  ['acknowledged-too-early?', loses(8)],
-  ['data-not-replicated?', loses(0)],
-  ['data-not-persistent', { ...loses(0), workloads: [workload('web', {}, { replicas: 1 })] }],
+  [
+    'needs-api?',
+    { fault: 'api-outage', rule: 'no-errors', hit: [], client: failsBetween(10, 70, 'status 500') },
+  ],
+  ['acknowledged-too-early?', losesWritesFrom(8)],
+  ['data-not-replicated?', losesWritesFrom(0)],
+  ['data-not-persistent', { ...losesWritesFrom(0), workloads: [workload('web', {}, { replicas: 1 })] }],
   [
     'overload?',
-    { ...rollout, pods: replaced(15.3), overload: 'load 30', client: fails(11, 40, 'timeout', 2) },
+    { ...rollout, pods: rolloutPods(15.3), overload: 'load 30', client: failsBetween(11, 40, 'timeout', 2) },
   ],
-  ['single-replica? overload?', { ...frozenBackend, overload: 'load 30', client: fails(10, 100, 'timeout') }],
+  [
+    'single-replica? overload?',
+    { ...frozenBackend, overload: 'load 30', client: failsBetween(10, 100, 'timeout') },
+  ],
   // Risky settings are no cause if the errors came at another time.
   [
     'unknown?',
     {
       ...rollout,
       workloads: [workload('web', { lifecycle: {}, readinessProbe: undefined })],
-      pods: replaced(10.3),
-      client: fails(50, 51),
+      pods: rolloutPods(10.3),
+      client: failsBetween(50, 51),
     },
   ],
   ['undecided?', { ...freeze, rule: 'decided' }],
@@ -239,7 +254,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
 
 t.test('the observations decide the cause', async (t) => {
   for (const [expected, scene] of scenes) {
-    const causes = diagnosed(scene).causes?.map(({ id, certainty }) =>
+    const causes = diagnoseScene(scene).causes?.map(({ id, certainty }) =>
       certainty === 'observed' ? id : `${id}?`,
     );
     t.equal(causes?.join(' '), expected, `${scene.fault}: ${expected}`);
@@ -247,8 +262,8 @@ t.test('the observations decide the cause', async (t) => {
 });
 
 t.test("the evidence quotes the pod's log, and dates lost writes", async (t) => {
-  t.match(diagnosed(crashLoop).causes?.[0]?.evidence, 'web-a logged "FATAL: stale lock file"');
-  t.match(diagnosed(loses(8)).causes?.[0]?.evidence, 'between 2.0 s before and 0 ms before');
+  t.match(diagnoseScene(crashLoop).causes?.[0]?.evidence, 'web-a logged "FATAL: stale lock file"');
+  t.match(diagnoseScene(losesWritesFrom(8)).causes?.[0]?.evidence, 'between 2.0 s before and 0 ms before');
 });
 
 t.test('a workload that may hold state gets no suggestion to add replicas', async (t) => {
@@ -261,11 +276,11 @@ t.test('a workload that may hold state gets no suggestion to add replicas', asyn
   ];
   for (const store of stores) {
     const pods = [pod('web-a', unready, { owner: store })];
-    const { causes } = diagnosed({
+    const { causes } = diagnoseScene({
       ...freeze,
       workloads: [{ ...store, replicas: 1 }],
       pods,
-      client: fails(10, 70),
+      client: failsBetween(10, 70),
     });
     t.strictSame(
       causes?.map(({ id, changes }) => [id, changes]),

@@ -91,7 +91,7 @@ export function webEvents(seconds: number, reason: string, message: string): Eve
 }
 
 /** Each `every`th operation that ends in the period fails. */
-export function fails(from: number, to: number, text = 'ECONNREFUSED', every = 1): Scene['client'] {
+export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', every = 1): Scene['client'] {
   return (seconds) =>
     seconds > from && seconds <= to && Math.round(seconds * 10) % every === 0 ? `fail ${text}` : undefined;
 }
@@ -120,7 +120,7 @@ function evidenceOf({
   return { workloads, pods, services, endpoints, ...empty, ...scene };
 }
 
-export function diagnosed(scene: Scene): CaseResult {
+export function diagnoseScene(scene: Scene): CaseResult {
   const { fault: name, rule, hit = ['web-a'], client } = scene;
   const lines = Array.from({ length: 1_000 }, (_, tick) => {
     const text = client?.(tick / 10) ?? 'ok';

@@ -5,7 +5,7 @@ import type { CaseResult, Fixes, TestReport } from '../src/features/failover/con
 import { applyPatches, patchesOf, withApplicableChanges } from '../src/features/failover/fixes/patches.js';
 import { suggestFixes, tryFixes } from '../src/features/failover/fixes/trial.js';
 import { markdownReport } from '../src/features/failover/report/markdown.js';
-import { diagnosed, fails, pod, workload } from './failover-evidence.js';
+import { diagnoseScene, failsBetween, pod, workload } from './failover-evidence.js';
 
 const web = workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } });
 const deployment = {
@@ -15,18 +15,21 @@ const deployment = {
   spec: { template: { spec: web.spec } },
 };
 const manifests = { namespace: 'default', objects: [deployment] };
-const lone = {
+const singleReplica = {
   rule: 'recovers',
   workloads: [{ ...web, replicas: 1 }],
   pods: [pod('web-a')],
-  client: fails(10, 70),
+  client: failsBetween(10, 70),
 } as const;
-const cases = [diagnosed({ ...lone, fault: 'power-off' }), diagnosed({ ...lone, fault: 'freeze' })];
-const masked = diagnosed({
+const cases = [
+  diagnoseScene({ ...singleReplica, fault: 'power-off' }),
+  diagnoseScene({ ...singleReplica, fault: 'freeze' }),
+];
+const masked = diagnoseScene({
   fault: 'freeze',
   rule: 'recovers',
   workloads: [web],
-  client: fails(10, 70, 'timeout', 2),
+  client: failsBetween(10, 70, 'timeout', 2),
 });
 const passed = (id: string): CaseResult => ({ ...masked, id, verdict: 'passed', causes: undefined });
 const reportOf = (fixes: Fixes): TestReport => ({

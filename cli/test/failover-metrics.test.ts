@@ -231,13 +231,14 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
 });
 
 t.test('the strict rules reject lost, refused and unwritten values, and only count duplicates', async (t) => {
-  const broken = (...reads: string[]) => {
+  const violatedRules = (...reads: string[]) => {
     const log = logOf('1 ok write=a', '2 fail write=b', '3 unknown write=c', ...reads);
     return judgeData(metricsOf(log, [fault], 99_000), { limits: {}, allowsErrors: true }).map(
       ({ rule }) => rule,
     );
   };
-  t.strictSame(broken('59 read a a c'), []);
-  for (const values of ['c', 'a b', 'a d']) t.strictSame(broken(`59 read ${values}`), ['keeps-data'], values);
-  t.strictSame(broken(), ['decided']);
+  t.strictSame(violatedRules('59 read a a c'), []);
+  for (const values of ['c', 'a b', 'a d'])
+    t.strictSame(violatedRules(`59 read ${values}`), ['keeps-data'], values);
+  t.strictSame(violatedRules(), ['decided']);
 });

@@ -18,7 +18,7 @@ const backend = { service: { name: 'api', port: { number: 80 } } };
 const ingress = manifest('networking.k8s.io/v1/Ingress/shop', {
   rules: [{ host: 'shop.example.com', http: { paths: [{ path: '/v1', backend }] } }],
 });
-const printing = (text: string): string => `#!/bin/sh\necho "$*" >>calls\nprintf %s '${text}'`;
+const scriptPrinting = (text: string): string => `#!/bin/sh\necho "$*" >>calls\nprintf %s '${text}'`;
 
 async function derive(t: Test, files: Files, flags: AppFlags = {}) {
   const host = { ...hostWith(t, files), readStdin: async () => Buffer.from(documents(shop)) };
@@ -116,7 +116,7 @@ t.test('a chart is rendered once, and its saved plan is the same test', async (t
   const files = {
     'chart/Chart.yaml': 'name: My_Shop',
     'v.yaml': '',
-    'bin/helm': printing(`Pulled: a\nDigest: b\n${documents(objects)}`),
+    'bin/helm': scriptPrinting(`Pulled: a\nDigest: b\n${documents(objects)}`),
   };
   const flags = { app: 'chart', values: ['v.yaml'], set: ['db.password=$1'], namespace: 'shop' };
   const { host, test } = await derive(t, files, flags);
@@ -140,7 +140,7 @@ t.test('a chart is rendered once, and its saved plan is the same test', async (t
 });
 
 t.test('kubectl builds only the kustomizations that the built-in one refuses', async (t) => {
-  const files = { 'a.yaml': shop, 'bin/kubectl': printing(documents(tier('other'))) };
+  const files = { 'a.yaml': shop, 'bin/kubectl': scriptPrinting(documents(tier('other'))) };
   const planOf = async (field: string) =>
     (await derive(t, { ...files, 'kustomization.yaml': `resources: [a.yaml]\n${field}` })).plan;
   t.has(await planOf('namespace: shop'), { title: 'web', namespace: 'shop' });
@@ -187,14 +187,14 @@ t.test('the host of an Ingress is probed through the ingress controller', async 
 
 t.test('a wrong path fails in seconds, but a server may take time to start', async (t) => {
   const { test } = await derive(t, { 'a.yaml': shop });
-  const after = (ms: number, message: string) =>
+  const problemAfter = (ms: number, message: string) =>
     probeObstacle(
       test,
       'http://web/',
       [0, ms].map((timeMs) => ({ timeMs, message, outcome: 'fail', latencyMs: 1 })),
     );
-  t.throws(() => after(5_000, 'status 404'), /--entry web:80\/PATH/);
-  t.throws(() => after(5_000, 'HPE_INVALID_CONSTANT'), /--entry tcp:\/\/web:80/);
-  t.match(after(30_000, 'ECONNREFUSED'), /every request/);
-  t.throws(() => after(60_000, 'ECONNREFUSED'), /targetPort/);
+  t.throws(() => problemAfter(5_000, 'status 404'), /--entry web:80\/PATH/);
+  t.throws(() => problemAfter(5_000, 'HPE_INVALID_CONSTANT'), /--entry tcp:\/\/web:80/);
+  t.match(problemAfter(30_000, 'ECONNREFUSED'), /every request/);
+  t.throws(() => problemAfter(60_000, 'ECONNREFUSED'), /targetPort/);
 });

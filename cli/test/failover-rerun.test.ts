@@ -9,7 +9,7 @@ import { settledIncidents } from '../src/features/failover/run/history.js';
 import { cacheSettings } from '../src/features/images/image-cache.adapter.js';
 import { selfTestRecordOf } from '../src/features/machine/containers.js';
 import { fingerprint } from '../src/features/machine/fingerprint.adapter.js';
-import { keepOutcomes, readOutcomes } from '../src/features/machine/self-test-cache.js';
+import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 import { hostWith } from './failover-applications.js';
 import { inSession } from './failover-session.js';
 
@@ -29,7 +29,7 @@ t.test('a new cluster inherits successful self-tests, and also starts without a 
       fingerprint(host, dataDirectory),
     ] as const;
     const inherited = await readOutcomes(...record);
-    await keepOutcomes(...record, new Map(Object.entries({ crun: 'failed', runc: '' })));
+    await writeOutcomes(...record, new Map(Object.entries({ crun: 'failed', runc: '' })));
     await cache.saveSelfTests();
     await cache.close();
     return [...inherited.keys()];

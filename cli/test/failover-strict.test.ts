@@ -4,18 +4,18 @@ import { cellsOf } from '../src/features/failover/report/summary.js';
 import { type Injection, inSession, labels, object, ready, runCase } from './failover-session.js';
 
 /** The latest fault, at one moment. Times are in seconds. */
-interface Moment {
+interface FaultState {
   readonly target: string;
   readonly age: number;
   readonly isActive: boolean;
   readonly sinceHealing: number;
 }
 
-interface Model {
+interface ApplicationModel {
   readonly kind?: 'DaemonSet' | 'StatefulSet';
   /** Every second operation fails while this holds. */
-  readonly fails?: (moment: Moment) => boolean;
-  readonly restartsAgain?: (moment: Moment) => boolean;
+  readonly fails?: (moment: FaultState) => boolean;
+  readonly restartsAgain?: (moment: FaultState) => boolean;
   readonly container?: object;
   readonly nodes?: number;
   readonly leaseHolder?: string;
@@ -24,10 +24,10 @@ interface Model {
 }
 
 /** db-N runs on node-N. A node becomes NotReady after 50 s. */
-async function runRow(fault: string, model: Model = {}) {
+async function runStrictCase(fault: string, model: ApplicationModel = {}) {
   const { kind = 'DaemonSet', fails, restartsAgain, container = {}, nodes = 4 } = model;
   const injections: Injection[] = [];
-  const holds = (condition: Model['fails'], tick: number): boolean => {
+  const holds = (condition: ApplicationModel['fails'], tick: number): boolean => {
     const last = injections.findLast(({ fromTick }) => fromTick <= tick);
     if (last === undefined || condition === undefined) return false;
     const sinceHealing = (tick - last.toTick) / 10;
@@ -85,13 +85,13 @@ async function runRow(fault: string, model: Model = {}) {
   };
 }
 
-const whileActive = ({ isActive }: Moment) => isActive;
+const whileActive = ({ isActive }: FaultState) => isActive;
 const forSeconds =
   (seconds: number) =>
-  ({ age }: Moment) =>
+  ({ age }: FaultState) =>
     age < seconds;
 
-const verdicts: readonly [name: string, fault: string, model: Model, outcome: string][] = [
+const verdicts: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
   ['half of the requests fail until the healing', 'freeze', { fails: whileActive }, 'FAILED recovers'],
   [
     'an outage limit does not excuse that',
@@ -175,17 +175,17 @@ const verdicts: readonly [name: string, fault: string, model: Model, outcome: st
 ];
 
 for (const [name, fault, model, outcome] of verdicts)
-  t.test(`${fault}: ${name}`, async (t) => t.equal((await runRow(fault, model)).outcome, outcome));
+  t.test(`${fault}: ${name}`, async (t) => t.equal((await runStrictCase(fault, model)).outcome, outcome));
 
 t.test('errors before Kubernetes notices a dead node are reported, and pass', async (t) => {
-  const { outcome, notes, heldSeconds } = await runRow('power-off', { fails: forSeconds(50) });
+  const { outcome, notes, heldSeconds } = await runStrictCase('power-off', { fails: forSeconds(50) });
   t.strictSame([outcome, heldSeconds], ['passed', [60]]);
   t.match(notes.join(), /250 operations failed in the 50.* before Kubernetes marked node-0 NotReady/);
 });
 
 t.test('a fault lasts until the client has recovered and probes have had their effect', async (t) => {
-  const held = async (model: Model) =>
-    (await runRow('freeze', { fails: forSeconds(5), ...model })).heldSeconds;
+  const held = async (model: ApplicationModel) =>
+    (await runStrictCase('freeze', { fails: forSeconds(5), ...model })).heldSeconds;
   t.strictSame(await held({}), [35]);
   t.strictSame(await held({ fails: forSeconds(45) }), [55]);
   t.strictSame(await held({ fails: whileActive }), [60]);
@@ -195,12 +195,12 @@ t.test('a fault lasts until the client has recovered and probes have had their e
 t.test(
   'faults hit each StatefulSet pod, the Lease holder, or the replica that the client uses',
   async (t) => {
-    const tested = async (model: Model) =>
-      (await runRow('freeze', { fails: forSeconds(5), ...model })).tested;
+    const tested = async (model: ApplicationModel) =>
+      (await runStrictCase('freeze', { fails: forSeconds(5), ...model })).tested;
     t.equal(await tested({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
     t.equal(await tested({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
     t.equal(await tested({ leaseHolder: 'db-2_1234' }), 'db-2');
-    const pinned = await runRow('freeze', {
+    const pinned = await runStrictCase('freeze', {
       fails: ({ target, isActive }) => isActive && target.endsWith('db-1'),
     });
     t.strictSame([pinned.tested, pinned.outcome], ['db-0,db-1', 'FAILED recovers']);

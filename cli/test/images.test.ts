@@ -23,14 +23,14 @@ const write = (path: string, content: object | string) => {
   writeFileSync(join(directory, path), typeof content === 'string' ? content : JSON.stringify(content));
 };
 
-let variables: Record<string, string> = {};
+let extraEnv: Record<string, string> = {};
 t.afterEach(() => {
-  variables = {};
+  extraEnv = {};
 });
 
 /** Runs a command asynchronously, because the test's registry runs in this process. */
 function kubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
-  const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory, ...variables };
+  const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory, ...extraEnv };
   const child = spawn(process.execPath, [main, '--data', data, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -56,15 +56,15 @@ t.test('show, move and empty the image cache', async (t) => {
     sizeBytes: 0,
     bytesMax: 10 * 2 ** 30,
   });
-  variables = { KUBELAB_IMAGE_CACHE: `${directory}/ci`, KUBELAB_IMAGE_CACHE_SIZE: '1Gi' };
+  extraEnv = { KUBELAB_IMAGE_CACHE: `${directory}/ci`, KUBELAB_IMAGE_CACHE_SIZE: '1Gi' };
   write('ci/layers-1/downloaded/ab/size', String(3 * 2 ** 20));
   t.match((await kubelab('image', 'ls', '--cache')).text, /\/ci +3 MiB +0 MiB +3 MiB +1024 MiB\n$/);
   t.match(await kubelab('image', 'rm'), { code: 2, text: /missing required argument/ });
   t.match(await kubelab('image', 'rm', '--cache'), { code: 0, text: /Emptied/ });
   t.strictSame(readdirSync(`${directory}/ci/layers-1/downloaded`), []);
-  variables = { KUBELAB_IMAGE_CACHE_SIZE: 'much' };
+  extraEnv = { KUBELAB_IMAGE_CACHE_SIZE: 'much' };
   t.match(await kubelab('images', '--cache'), { code: 2, text: /must be a size/ });
-  variables = { HOME: `${directory}/missing` };
+  extraEnv = { HOME: `${directory}/missing` };
   t.match(await kubelab('images', '--cache'), { code: 1, text: /cache is off/ });
 });
 
@@ -182,10 +182,10 @@ t.test('the images of a cluster in containers are managed by a kubelet', async (
     code: 1,
     text: /layer\.tar\sis\snot\san\simage/,
   });
-  variables = { KUBELAB_NODE_IMAGES: join(directory, 'mounted') };
+  extraEnv = { KUBELAB_NODE_IMAGES: join(directory, 'mounted') };
   t.match(await command('image', 'load', archive), { code: 0 });
   t.equal(readdirSync(join(directory, 'mounted/names')).length, 1, 'a mounted volume needs no upload');
-  variables = {};
+  extraEnv = {};
   rmSync(`${folder}/layer.tar`);
   t.match(await command('image', 'load', folder), { code: 1, text: /large\slacks\slayer\.tar/ });
 });

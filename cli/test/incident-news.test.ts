@@ -1,9 +1,9 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
-import { IncidentNews } from '../src/actions/compose/incident-news.js';
+import { IncidentUpdates } from '../src/actions/compose/incident-news.js';
 
 t.test('each change of an incident is reported once', async (t) => {
-  const news = new IncidentNews();
+  const news = new IncidentUpdates();
   const incident: IncidentSummary = {
     id: 1,
     title: 'dns-0 ended',

@@ -17,13 +17,13 @@ import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, nextIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
 import { incidentEntries } from '../src/features/incidents/recorded-incidents.js';
-import { lastEndMs, lookAtIncident, lookAtStatus } from '../src/features/incidents/recovery.js';
+import { lastExitMs, recoveryFromIncident, recoveryFromStatus } from '../src/features/incidents/recovery.js';
 
 const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 const victim = 'component/etcd-raft-2';
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
-type Line = readonly [
+type StepRow = readonly [
   atMs: number,
   instance: string,
   kind: IncidentStep['kind'],
@@ -32,7 +32,7 @@ type Line = readonly [
   cause?: number,
 ];
 
-function incidentOf(lines: readonly Line[], fields: Partial<Incident> = {}): Incident {
+function incidentOf(lines: readonly StepRow[], fields: Partial<Incident> = {}): Incident {
   const steps = lines.map(([atMs, instance, kind, subject, text, cause], index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
@@ -47,7 +47,7 @@ function incidentOf(lines: readonly Line[], fields: Partial<Incident> = {}): Inc
       kind === 'raft.elected' ? { setting: '--election-ms', value: '0.5 s', kubernetes: '1 s' } : undefined,
   }));
   const times = { startMs, recoveredMs: startMs + 90, lastMs: steps.at(-1)?.timeMs ?? startMs };
-  const whole = {
+  const defaults = {
     id: 3,
     title: 'etcd-raft-2 (the leader) ended',
     open: [],
@@ -55,17 +55,17 @@ function incidentOf(lines: readonly Line[], fields: Partial<Incident> = {}): Inc
     omitted: 0,
     gaps: [],
   };
-  return { ...whole, ...times, state: 'resolved', stepCount: steps.length, steps, ...fields };
+  return { ...defaults, ...times, state: 'resolved', stepCount: steps.length, steps, ...fields };
 }
 
-const kill: readonly Line[] = [
+const kill: readonly StepRow[] = [
   [0, 'supervisor', 'command.given', 'command/kill', 'kills etcd-raft-2'],
   [10, 'etcd-raft-2', 'component.ended', victim, 'ends', 1],
   [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2],
   [1_500, 'etcd-raft-2', 'component.ready', victim, 'is ready', 2],
 ];
 
-function historyOf(known: () => readonly Incident[]): QueryHistory {
+function mockHistory(known: () => readonly Incident[]): QueryHistory {
   return async (method, request) => {
     const incident = known().find(({ id }) => id === propertiesOf(request ?? {}).id);
     return JSON.parse(JSON.stringify(method === 'incidents' ? { incidents: known() } : incident));
@@ -110,10 +110,10 @@ t.test('--follow shows each step once, also a late one, and survives a restart o
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const ongoing = { state: 'ongoing', recoveredMs: undefined } as const;
-  const late: Line = [5, 'etcd-raft-0', 'raft.leaderLost', victim, 'loses its leader', 1];
-  const corrected: Line = [5, 'etcd-raft-2', 'component.ended', victim, 'ends', 1];
-  const elected: Line = [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2];
-  const query = historyOf(() => {
+  const late: StepRow = [5, 'etcd-raft-0', 'raft.leaderLost', victim, 'loses its leader', 1];
+  const corrected: StepRow = [5, 'etcd-raft-2', 'component.ended', victim, 'ends', 1];
+  const elected: StepRow = [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2];
+  const query = mockHistory(() => {
     const nowMs = world.clock.monotonicMs();
     if (nowMs < 1_000) return [];
     if (nowMs < 2_000) return [incidentOf(kill.slice(0, 2), ongoing)];
@@ -136,16 +136,16 @@ t.test(
   'the report of `kubelab kill` has the times of the incident, and not those of an earlier kill',
   async (t) => {
     let known = incidentOf(kill);
-    const queryHistory = historyOf(() => [known]);
+    const queryHistory = mockHistory(() => [known]);
     let elapsedMs = 0;
     const observe = (earlierMs: number) =>
-      lookAtIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
+      recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
     t.same(await observe(0), {
       succession: 'etcd-raft-0 leads after 0.09 s',
       back: 'etcd-raft-2 was started again and is ready after 1.5 s',
       source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
     });
-    const earlierMs = await lastEndMs(queryHistory, 'etcd-raft-2');
+    const earlierMs = await lastExitMs(queryHistory, 'etcd-raft-2');
     t.same(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
     elapsedMs = 6_000;
     await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
@@ -165,7 +165,7 @@ t.test('without history-0, the report of `kubelab kill` has upper bounds', async
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
   const killed = status('scheduler-0', 'active', 1);
   let components = [killed, status('scheduler-1', 'standby', 2)];
-  const observe = lookAtStatus({ status: async () => ({ components }) }, killed, () => 700);
+  const observe = recoveryFromStatus({ status: async () => ({ components }) }, killed, () => 700);
   t.match(await observe(), {
     succession: undefined,
     back: undefined,
@@ -181,7 +181,7 @@ t.test('without history-0, the report of `kubelab kill` has upper bounds', async
 });
 
 t.test('`kubelab chaos report` describes a kill if the kill came after the last fault', async (t) => {
-  const queryHistory = historyOf(() => [incidentOf(kill)]);
+  const queryHistory = mockHistory(() => [incidentOf(kill)]);
   const report = await latestKillReport(queryHistory, startMs - 1);
   t.match(report, {
     faultId: null,
@@ -201,7 +201,7 @@ t.test('`kubelab chaos report` describes a kill if the kill came after the last 
   ]);
   t.equal(
     await latestKillReport(
-      historyOf(() => [byFault]),
+      mockHistory(() => [byFault]),
       startMs,
     ),
     undefined,
@@ -212,7 +212,7 @@ t.test('`kubelab chaos report` describes a kill if the kill came after the last 
 t.test('a recording includes the kill and the main steps of its incident', async (t) => {
   t.match(
     await incidentEntries(
-      historyOf(() => [incidentOf(kill)]),
+      mockHistory(() => [incidentOf(kill)]),
       startMs - 100,
     ),
     [

@@ -8,7 +8,7 @@ import { verdict } from '../src/actions/faults/verdict.js';
 import type { CommandHost } from '../src/host/command-host.js';
 import { simulatedHost } from './simulated-host.js';
 
-const clean: VerdictReport = {
+const cleanReport: VerdictReport = {
   state: 'clean',
   sinceMs: 1,
   store: { operations: 7, unknown: 0, checkedTo: 7, linearizable: true },
@@ -22,7 +22,7 @@ const kubeconfig = JSON.stringify({
   users: [{ user: { 'client-certificate-data': '', 'client-key-data': '' } }],
 });
 
-interface Told {
+interface CommandResult {
   readonly code: number;
   readonly result: string;
   readonly progress: string;
@@ -31,12 +31,12 @@ interface Told {
 /**
  * Runs a command with a chaos-0 whose streams send one message and stay open. Sends Ctrl-C after a second.
  */
-async function interrupted(
+async function runAndInterrupt(
   command: (
     host: CommandHost,
     engine: { engine: { host: string; port: number }; kubeconfig: string },
   ) => Promise<number>,
-): Promise<Told> {
+): Promise<CommandResult> {
   const simulation = createSimulation({ seed: 1 });
   const contextOf = (name: string) => {
     const world = simulation.world(name);
@@ -58,12 +58,12 @@ async function interrupted(
       services: [
         {
           unary: {
-            [liveMethods.status]: () => ({ head: clean, payload: noBytes }),
+            [liveMethods.status]: () => ({ head: cleanReport, payload: noBytes }),
             [liveMethods.labs]: () => ({ head: { labs: [] }, payload: noBytes }),
           },
           stream: {
             [liveMethods.follow]: async (stream) => {
-              stream.send({ head: clean, payload: noBytes });
+              stream.send({ head: cleanReport, payload: noBytes });
               await chaos.world.timers.sleep(60_000);
             },
             [liveMethods.run]: async (stream) => {
@@ -93,12 +93,12 @@ async function interrupted(
     const engine = { engine: { host: 'chaos-0', port: 1 }, kubeconfig: '/kubeconfig' };
     code = await command(host, engine);
   };
-  let over = false;
+  let isFinished = false;
   const done = work().finally(() => {
-    over = true;
+    isFinished = true;
   });
   done.catch(() => undefined);
-  await simulation.run({ untilMs: 30_000, until: () => over });
+  await simulation.run({ untilMs: 30_000, until: () => isFinished });
   await done;
   return { code, result: result.join('\n'), progress: progress.join('\n') };
 }
@@ -111,14 +111,14 @@ t.test('Ctrl-C stops `verdict --follow` with code 0, and says that checks contin
     picture: '',
     output: 'text',
   } as const;
-  const outcome = await interrupted((host, engine) => verdict(host, '/none', { ...options, ...engine }));
+  const outcome = await runAndInterrupt((host, engine) => verdict(host, '/none', { ...options, ...engine }));
   t.equal(outcome.code, 0);
   t.match(outcome.result, 'verdict: clean');
   t.equal(outcome.progress, "the checks continue in the background; stop them with 'kubelab verdict stop'");
 });
 
 t.test('Ctrl-C ends a lab with code 130, and explains the clean-up', async (t) => {
-  const outcome = await interrupted((host, engine) =>
+  const outcome = await runAndInterrupt((host, engine) =>
     runScenario(host, '/none', { scenario: 'leader-failover', output: 'text', ...engine }),
   );
   t.equal(outcome.code, 130);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { withOwnCommands } from '../src/cluster/data-directory.js';
+import { adaptQuotedCommands } from '../src/cluster/data-directory.js';
 import { invokedCommand } from '../src/host/invoked-command.js';
 
 const npx = 'npx --no -- kubelab';
@@ -24,5 +24,8 @@ t.test('hints repeat the command that the user typed', async (t) => {
 
 t.test('commands in messages keep their flags away from npx', async (t) => {
   const host = hostOf('/shop/node_modules/.bin/kubelab', { PATH: '/shop/node_modules/.bin' });
-  t.equal(withOwnCommands(host, '/shop/.kubelab-a', "see 'kubelab status'"), `see '${npx} --name a status'`);
+  t.equal(
+    adaptQuotedCommands(host, '/shop/.kubelab-a', "see 'kubelab status'"),
+    `see '${npx} --name a status'`,
+  );
 });

@@ -4,7 +4,7 @@ import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
 import { closeScript, countIcmpErrors, sysctlsOf, twoMachines } from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
-import { containerSite, networkCommands, processSite } from '../src/features/join/site.js';
+import { containerJoinNetwork, networkCommands, processJoinNetwork } from '../src/features/join/site.js';
 
 const cluster: ClusterOptions = {
   port: 6443,
@@ -43,16 +43,17 @@ t.test('--advertise-address takes an address for other machines, and later start
 });
 
 t.test('only the API and DNS are served at the advertised address', async (t) => {
-  const naming = components({ ...cluster, advertiseAddress: '192.0.2.77' }).flatMap(({ name, args }) =>
-    args.flatMap((value, at) => (value.includes('192.0.2.77') ? [`${name} ${args[at - 1]}`] : [])),
+  const flagsWithAddress = components({ ...cluster, advertiseAddress: '192.0.2.77' }).flatMap(
+    ({ name, args }) =>
+      args.flatMap((value, at) => (value.includes('192.0.2.77') ? [`${name} ${args[at - 1]}`] : [])),
   );
-  t.same(naming.filter((line) => line.endsWith('listen')).sort(), [
+  t.same(flagsWithAddress.filter((line) => line.endsWith('listen')).sort(), [
     'apiserver-0 --secure-listen',
     'apiserver-1 --secure-listen',
     'dns-0 --dns-listen',
     'dns-1 --dns-listen',
   ]);
-  t.ok(naming.includes('endpoint-0 --forward'));
+  t.ok(flagsWithAddress.includes('endpoint-0 --forward'));
 });
 
 t.test('a new node gets routes to the pods of all others', async (t) => {
@@ -60,7 +61,7 @@ t.test('a new node gets routes to the pods of all others', async (t) => {
     node('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
     node('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
   ];
-  t.same(routes(networkCommands(processSite(cluster, '192.0.2.7'), nodes)), [
+  t.same(routes(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
     '10.64.0.0/16 via 192.0.2.7',
     '10.64.128.0/24 via 192.0.2.8',
   ]);
@@ -70,7 +71,7 @@ t.test('a new node gets routes to the pods of all others', async (t) => {
     node('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
     node('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
-  t.same(routes(networkCommands(containerSite('172.30.64.10:6443'), containers)), [
+  t.same(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), containers)), [
     'unreachable 10.244.0.0/16',
     '10.244.1.0/24 via 172.30.64.101',
   ]);
@@ -88,7 +89,7 @@ t.test('no packet for pods or Services leaves a new node, with or without kube-p
     ip addr add 192.0.2.1/24 dev out; ip route add default dev out
     nft 'table ip test { chain out { type filter hook postrouting priority 0; oif out udp dport 9 counter drop; }; }'
     ${send}
-    ${networkCommands(containerSite('192.0.2.2:6443'), []).join('\n')}
+    ${networkCommands(containerJoinNetwork('192.0.2.2:6443'), []).join('\n')}
     ${send}
     iptables -t nat -A OUTPUT -d 10.96.0.10 -j DNAT --to-destination 192.0.2.2
     ${send}`);
@@ -101,7 +102,7 @@ t.test('no packet of a new node leaves through a Compose machine that is still s
   countIcmpErrors(router);
   machine.run(sysctlsOf('docker-compose.yml'));
   const nodes = [node('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
-  const commands = networkCommands(containerSite('192.0.2.2:6443'), nodes).join('\n');
+  const commands = networkCommands(containerJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
   joined.run(`nft() { false; }; ${commands}`);
   t.equal(leaving('10.244.2.6'), 1, 'without nftables, the node still gets its routes');
   joined.run(commands);

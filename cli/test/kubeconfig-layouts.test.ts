@@ -6,31 +6,32 @@ import { addContext, removeContext } from '../src/features/kubeconfig/merge.js';
 
 const name = 'kubelab';
 const entry = { name, cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
-const removed = (text: string) => removeContext(text, { name, authority: undefined, previous: 'prod' }) ?? '';
+const withoutContext = (text: string) =>
+  removeContext(text, { name, authority: undefined, previous: 'prod' }) ?? '';
 const commentsOf = (text: string) => text.match(/# note.*/g);
 
 /** Compares with another parser's reading of the text, and returns the text after adding and removing. */
-function roundTrip(text: string, same: (found: unknown, wanted: unknown) => void): string {
+function roundTrip(text: string, assertSame: (found: unknown, wanted: unknown) => void): string {
   const read = (yaml: string) => parse(yaml, { merge: true }) ?? {};
   const before = read(text);
   const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => before[key] ?? []);
   const merged = addContext(text, entry);
-  same(read(merged), {
+  assertSame(read(merged), {
     ...before,
     clusters: [...clusters, { name, cluster: entry.cluster }],
     users: [...users, { name, user: entry.user }],
     contexts: [...contexts, { name, context: { cluster: name, user: name } }],
     'current-context': name,
   });
-  const after = removed(merged);
-  same(read(after), {
+  const after = withoutContext(merged);
+  assertSame(read(after), {
     ...before,
     clusters,
     users,
     contexts,
     'current-context': before['current-context'] ?? '',
   });
-  same(commentsOf(after), commentsOf(text));
+  assertSame(commentsOf(after), commentsOf(text));
   return after;
 }
 
@@ -70,14 +71,20 @@ t.test('lists may be missing, null, aliases or in brackets with comments', async
 });
 
 t.test('the entry is removed wherever kubectl has sorted it', async (t) => {
-  t.equal(removed('users:\n- name: kubelab\n  user: {}\n# note\n- name: z\n'), 'users:\n# note\n- name: z\n');
-  t.equal(removed('users: [{name: kubelab},{name: z}]'), 'users: [{name: z}]');
-  t.equal(removed('users: [{name: a},{name: kubelab},{name: z}]'), 'users: [{name: a},{name: z}]');
+  t.equal(
+    withoutContext('users:\n- name: kubelab\n  user: {}\n# note\n- name: z\n'),
+    'users:\n# note\n- name: z\n',
+  );
+  t.equal(withoutContext('users: [{name: kubelab},{name: z}]'), 'users: [{name: z}]');
+  t.equal(withoutContext('users: [{name: a},{name: kubelab},{name: z}]'), 'users: [{name: a},{name: z}]');
 });
 
 t.test('a change that would reach other fields through an alias is refused', async (t) => {
   t.throws(() => addContext('users: &all\n- name: a\nx: *all\n', entry), /users cannot be changed/);
-  t.throws(() => removed('users:\n- &own {name: kubelab}\n- name: a\nx: *own\n'), /users cannot be changed/);
+  t.throws(
+    () => withoutContext('users:\n- &own {name: kubelab}\n- name: a\nx: *own\n'),
+    /users cannot be changed/,
+  );
 });
 
 t.test('values and comments stay in random layouts', async (t) => {

@@ -2,15 +2,15 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const at = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-const read = (path: string) => readFileSync(at(path), 'utf8');
+const repoPath = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+const read = (path: string) => readFileSync(repoPath(path), 'utf8');
 const file = 'THIRD_PARTY_LICENSES.txt';
 /** Licences that only require their text to be included. */
 const permissive = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1'];
 
 t.test('the programs include the licences of all their packages', async (t) => {
   const text = read(`dist/${file}`);
-  const maps = readdirSync(at('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
+  const maps = readdirSync(repoPath('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
     /\.[cm]js\.map$/.test(name),
   );
   t.ok(maps.length > 10);

@@ -6,50 +6,50 @@ import t from 'tap';
 import { printLogs } from '../src/actions/logs/logs.js';
 import { LogPrinter } from '../src/actions/logs/printer.js';
 import { NoHistoryError } from '../src/cluster/history-client.js';
-import { filterOf, type Selection } from '../src/features/logs/filter.js';
+import { buildLogFilter, type Selection } from '../src/features/logs/filter.js';
 
 const nowMs = Date.parse('2026-01-31T12:00:00Z');
-const selected = (selection: Selection) => JSON.parse(JSON.stringify(filterOf(selection, nowMs)));
+const filterFor = (selection: Selection) => JSON.parse(JSON.stringify(buildLogFilter(selection, nowMs)));
 
 t.test('a target is a kubectl-style object reference or a component name', async (t) => {
   const pods = { of: 'pods', namespace: 'default' };
-  t.same(selected({}), {});
-  t.same(selected({ target: 'web-1' }), { ...pods, pod: 'web-1' });
-  t.same(selected({ target: 'po/dns-0', namespace: 'x' }), { of: 'pods', namespace: 'x', pod: 'dns-0' });
-  t.same(selected({ target: 'deploy/web' }), { ...pods, owner: 'deployment/web' });
-  t.same(selected({ target: 'Rollout/web', allNamespaces: true }), { of: 'pods', owner: 'rollout/web' });
-  t.same(selected({ target: 'node/node-1' }), { of: 'pods', node: 'node-1' });
-  t.same(selected({ selector: 'app=web' }), { of: 'pods', selector: 'app=web' });
+  t.same(filterFor({}), {});
+  t.same(filterFor({ target: 'web-1' }), { ...pods, pod: 'web-1' });
+  t.same(filterFor({ target: 'po/dns-0', namespace: 'x' }), { of: 'pods', namespace: 'x', pod: 'dns-0' });
+  t.same(filterFor({ target: 'deploy/web' }), { ...pods, owner: 'deployment/web' });
+  t.same(filterFor({ target: 'Rollout/web', allNamespaces: true }), { of: 'pods', owner: 'rollout/web' });
+  t.same(filterFor({ target: 'node/node-1' }), { of: 'pods', node: 'node-1' });
+  t.same(filterFor({ selector: 'app=web' }), { of: 'pods', selector: 'app=web' });
   for (const target of ['node-1', 'kubelet', 'supervisor'])
-    t.same(selected({ target }), { component: target });
-  t.throws(() => selected({ target: 'dns-0', namespace: 'x' }), /write pod\/dns-0/);
-  t.throws(() => selected({ target: 'svc/web' }), /-l app=web/);
-  t.throws(() => selected({ target: 'cj/nightly' }), /job\/NAME/);
-  t.throws(() => selected({ target: 'pod/' }), /KIND\/NAME/);
-  t.throws(() => selected({ trace: '.*' }), /hexadecimal/);
+    t.same(filterFor({ target }), { component: target });
+  t.throws(() => filterFor({ target: 'dns-0', namespace: 'x' }), /write pod\/dns-0/);
+  t.throws(() => filterFor({ target: 'svc/web' }), /-l app=web/);
+  t.throws(() => filterFor({ target: 'cj/nightly' }), /job\/NAME/);
+  t.throws(() => filterFor({ target: 'pod/' }), /KIND\/NAME/);
+  t.throws(() => filterFor({ trace: '.*' }), /hexadecimal/);
 });
 
 t.test('times are ages, times of day in UTC, or full timestamps', async (t) => {
-  const since = (text: string) => new Date(selected({ since: text }).sinceMs).toISOString();
+  const since = (text: string) => new Date(filterFor({ since: text }).sinceMs).toISOString();
   t.equal(since('1h30m'), '2026-01-31T10:30:00.000Z');
   t.equal(since('11:59:01.5'), '2026-01-31T11:59:01.500Z');
   t.equal(since('23:00'), '2026-01-30T23:00:00.000Z');
   t.equal(since('2026-01-31T10:00:00+02:00'), '2026-01-31T08:00:00.000Z');
-  t.equal(filterOf({ target: 'web' }, nowMs, 'shop').namespace, 'shop');
+  t.equal(buildLogFilter({ target: 'web' }, nowMs, 'shop').namespace, 'shop');
   t.equal(since('1d'), '2026-01-30T12:00:00.000Z');
   t.equal(since('1w1d12h'), since('2026-01-23'));
   t.equal(since('9:05'), since('2026-01-31 09:05'));
   for (const start of ['11:58', '5m', '23:00'])
-    t.equal(selected({ since: start, until: '12:03' }).untilMs, nowMs + 180_000);
-  t.equal(selected({ until: '12:03' }).untilMs, nowMs + 180_000);
-  t.throws(() => selected({ since: '11:30', until: '11:00' }), /is before/);
+    t.equal(filterFor({ since: start, until: '12:03' }).untilMs, nowMs + 180_000);
+  t.equal(filterFor({ until: '12:03' }).untilMs, nowMs + 180_000);
+  t.throws(() => filterFor({ since: '11:30', until: '11:00' }), /is before/);
   for (const text of ['', 'd', '2026-02-30T00:00:00Z', '5', '-5m', '25:00', 'yesterday'])
     t.throws(() => since(text), /--since needs/);
-  t.throws(() => selected({ since: '1m', until: '5m' }), /is before/);
+  t.throws(() => filterFor({ since: '1m', until: '5m' }), /is before/);
 });
 
 /** The command with a history-0 that puts at most three lines into a response. */
-function command(texts: readonly (string | Partial<LogLine>)[]) {
+function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const startMs = world.clock.nowMs();
@@ -96,7 +96,7 @@ function command(texts: readonly (string | Partial<LogLine>)[]) {
 }
 
 t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
-  const { run, gap } = command([...'abcdefghijk']);
+  const { run, gap } = setUpCommand([...'abcdefghijk']);
   t.same(await run({}), [...'abcdefghijk']);
   t.same(await run({}, { tail: 7 }), [...'efghijk']);
   gap(2);
@@ -108,7 +108,7 @@ t.test('several pages of lines are printed in order, with each gap in its place'
 });
 
 t.test('--follow prints every line and gap once, also after history-0 was down', async (t) => {
-  const { simulation, world, history, printed, add, gap, start } = command([...'ab']);
+  const { simulation, world, history, printed, add, gap, start } = setUpCommand([...'ab']);
   const work = async () => {
     const finished = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);
     await world.timers.sleep(2_000);
@@ -136,7 +136,7 @@ t.test('--follow prints every line and gap once, also after history-0 was down',
 t.test('lines of components are readable, and control characters are escaped', async (t) => {
   const text = 'a\u001b[2J\u009b\r\ufdd2b';
   const json = { level: 'warn', time: '2026-01-31T12:00:00.000Z', instance: 'dns-0', msg: 'slow', ms: 7 };
-  const { run } = command([text, { component: 'dns-0', text: JSON.stringify(json) }]);
+  const { run } = setUpCommand([text, { component: 'dns-0', text: JSON.stringify(json) }]);
   const [pod, component] = await run({}, { output: 'text' });
   t.equal(pod?.slice(12), ' shop/web-1 main a^[[2J\\u009b\\r\ufdd2b');
   t.match(component, /^12:00:00.000 W dns-0 +slow ms=7$/);
@@ -147,13 +147,13 @@ t.test('lines of components are readable, and control characters are escaped', a
 
 t.test('--trace takes a prefix of a trace id', async (t) => {
   const traceId = '0af76519'.repeat(4);
-  const { run } = command([{ text: traceId, traceId }, 'only mentions 0af76519']);
+  const { run } = setUpCommand([{ text: traceId, traceId }, 'only mentions 0af76519']);
   t.same(await run({ traceId: '0af76519' }), [traceId]);
   await t.rejects(run({ traceId: 'ffffffff' }), /no stored log line has a trace ID/);
 });
 
 t.test('an empty result says what to try', async (t) => {
-  const { run } = command(['a']);
+  const { run } = setUpCommand(['a']);
   const pod = { namespace: 'shop', pod: 'web-1' };
   t.match(await run({ ...pod, grep: 'b' }), [/^-- no line matches; .* the last line is from \d{4}-/]);
   t.match(await run({ grep: 'role=leader' }), [/Components write JSON/]);

@@ -6,8 +6,8 @@ import t from 'tap';
 import type { ContainerFacts } from '../src/features/machine/facts.js';
 import { findingsOf } from '../src/features/machine/findings.js';
 import { fingerprint } from '../src/features/machine/fingerprint.adapter.js';
-import { type MachineChecks, searchContainers } from '../src/features/machine/search.js';
-import { keepOutcomes, readOutcomes } from '../src/features/machine/self-test-cache.js';
+import { findWorkingRuntime, type MachineChecks } from '../src/features/machine/search.js';
+import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 
 interface Faults {
   readonly network?: string;
@@ -30,7 +30,7 @@ async function search({ network, rights = {}, runtimes = {} }: Faults, fixed?: P
       return rights[placement] === undefined ? runtimes[ociRuntime] : 'not permitted';
     },
   };
-  return { ...(await searchContainers(machine, fixed)), attempts };
+  return { ...(await findWorkingRuntime(machine, fixed)), attempts };
 }
 
 t.test('the first runtime that starts a container is chosen', async (t) => {
@@ -77,17 +77,17 @@ t.test('the results of test containers are cached until a program or a script ch
   const root = t.testdir({ node: 'a', supervisor: { assets: {} }, services: { kubelet: { assets: {} } } });
   const { disk } = createRealWorld({ host: 'machine-test' });
   const path = `${root}/outcomes.json`;
-  const now = () => fingerprint({ root, node: `${root}/node`, version: '1' }, root);
+  const currentFingerprint = () => fingerprint({ root, node: `${root}/node`, version: '1' }, root);
   const outcomes = new Map([['machine crun', '']]);
   mkdirSync(`${root}/dist`);
   for (const file of ['node', 'dist/kubelet.mjs', 'supervisor/assets/init.sh']) {
-    await keepOutcomes(disk, path, now(), outcomes);
-    t.same(await readOutcomes(disk, path, now()), outcomes);
+    await writeOutcomes(disk, path, currentFingerprint(), outcomes);
+    t.same(await readOutcomes(disk, path, currentFingerprint()), outcomes);
     writeFileSync(`${root}/${file}`, 'changed');
-    t.equal((await readOutcomes(disk, path, now())).size, 0, file);
+    t.equal((await readOutcomes(disk, path, currentFingerprint())).size, 0, file);
   }
   writeFileSync(path, '{');
-  t.equal((await readOutcomes(disk, path, now())).size, 0, 'a damaged file');
+  t.equal((await readOutcomes(disk, path, currentFingerprint())).size, 0, 'a damaged file');
 });
 
 t.test('doctor gives advice for each failed check', async (t) => {

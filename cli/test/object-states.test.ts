@@ -4,7 +4,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import type { Terminal } from '@kubelab/terminal';
 import t from 'tap';
 import { historyLines } from '../src/actions/trace/history-lines.js';
-import { wayToRevision } from '../src/actions/trace/trace-object.js';
+import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
 import { historyOf } from '../src/features/trace/object-history.js';
 import { statesOf } from '../src/features/trace/object-states.js';
 
@@ -111,7 +111,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     'apiserver-1: POST pods/binding by my-scheduler',
   ]);
   t.match(
-    wayToRevision(terminal, found.states, spans).join('\n'),
+    revisionCauseLines(terminal, found.states, spans).join('\n'),
     /node lost.* my-scheduler +choosing a node/s,
   );
 });

@@ -7,7 +7,7 @@ const url = (path: string) => new URL(path, import.meta.url).href;
 const main = fileURLToPath(url('../../../dist/kubelab.mjs'));
 
 /** Runs Node.js as if on this system. */
-function on(system: 'darwin' | 'win32', ...args: readonly string[]) {
+function runOn(system: 'darwin' | 'win32', ...args: readonly string[]) {
   const env = { ...process.env, SIMULATED_SYSTEM: system };
   return spawnSync(process.execPath, ['--import', url('./simulated-system.js'), ...args], {
     encoding: 'utf8',
@@ -29,7 +29,7 @@ t.test('startCluster() with simulated nodes works on simulated macOS and Windows
     ['darwin', /^ann@kubelab\n$/],
     ['win32', /^ann@kubelab\nnodes must be 0 on Windows.*WSL 2 or simulated nodes\n$/],
   ] as const) {
-    const { stdout, stderr } = on(
+    const { stdout, stderr } = runOn(
       system,
       '--input-type=module',
       '-e',
@@ -53,7 +53,7 @@ t.test(
       ],
       ['win32', /^kubelab: .* does not work on Windows\. Run kubelab in WSL 2 .*\n$/],
     ] as const) {
-      const { status, stderr } = on(
+      const { status, stderr } = runOn(
         system,
         main,
         '--data',

@@ -2,7 +2,7 @@ import { nodeNames } from '@kubelab/kubelet';
 import { type ClusterOptions, defaultPort } from '@kubelab/supervisor/cluster';
 import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
-import { requireOwnPodRange } from '../src/features/machine/preflight.js';
+import { requireUnusedPodRange } from '../src/features/machine/preflight.js';
 
 const real = createRealWorld({ host: 'pod-range-test' });
 const cluster: ClusterOptions = {
@@ -31,9 +31,9 @@ function machineWith(devices: readonly string[]): World {
 
 t.test('a cluster does not start with the pod addresses of another one', async (t) => {
   const bridge = nodeNames('/data/node-2').bridge;
-  await requireOwnPodRange(machineWith([]), cluster);
-  await requireOwnPodRange(machineWith([bridge, 'cni0']), cluster);
-  await t.rejects(requireOwnPodRange(machineWith([bridge, 'kl-00000001']), cluster), {
+  await requireUnusedPodRange(machineWith([]), cluster);
+  await requireUnusedPodRange(machineWith([bridge, 'cni0']), cluster);
+  await t.rejects(requireUnusedPodRange(machineWith([bridge, 'kl-00000001']), cluster), {
     message:
       /^another cluster .* \(10\.64\.0\.0\/16\)\. To avoid this, choose another port, for example --port 7443$/,
   });

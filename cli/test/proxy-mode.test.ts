@@ -7,7 +7,7 @@ import {
 } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { requireFittingRuntime } from '../src/features/machine/preflight.js';
+import { requireCompatibleRuntime } from '../src/features/machine/preflight.js';
 
 const world = createRealWorld({ host: 'proxy-mode-test' });
 const cluster: ClusterOptions = {
@@ -35,7 +35,7 @@ t.test('kube-proxy gets the mode, and the next start remembers it', async (t) =>
 
 t.test('nftables is refused for pods with loopback addresses', async (t) => {
   const options: ClusterOptions = { ...cluster, runtime: 'process', dataDirectory: t.testdir() };
-  await t.rejects(requireFittingRuntime(world, options), {
+  await t.rejects(requireCompatibleRuntime(world, options), {
     message: /^--proxy-mode nftables needs --runtime namespace: /,
   });
 });

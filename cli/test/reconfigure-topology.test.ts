@@ -1,6 +1,6 @@
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
-import { begin, finish, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
+import { beginChange, finish, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
 import { reconfigureMethods } from '@kubelab/supervisor/service';
 import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -9,7 +9,7 @@ import { parseClusterConfig } from '../src/features/reconfigure/config-file.js';
 import { additionOf } from '../src/features/reconfigure/requests.js';
 import { withConfig } from '../src/features/reconfigure/with-config.js';
 
-const plain: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
+const baseCluster: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
 
 const addition = (word: string, flags: object = {}, args: string[] = []) =>
   additionOf({ resolvePath: (path) => `/home/${path}` }, { word, args, flags: { wait: true, ...flags } });
@@ -25,18 +25,18 @@ const phasesOf = ({ own = {} }: ClusterOptions) =>
     .sort();
 
 t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
-  const { cluster: leaving } = begin(plain, { action: 'remove', name: 'node-1', force: false });
+  const { cluster: leaving } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
   const smaller = finish(leaving, 'node-1');
   t.same([smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own], [1, ['kube-proxy-2'], undefined]);
-  t.same(begin(smaller, addition('node')).names, ['node-1']);
-  t.same(begin(leaving, addition('node')).names, ['node-3']);
-  t.throws(() => begin(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
+  t.same(beginChange(smaller, addition('node')).names, ['node-1']);
+  t.same(beginChange(leaving, addition('node')).names, ['node-3']);
+  t.throws(() => beginChange(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
 });
 
 t.test(
   'clients only know members that have joined, and no member bootstraps a store afterwards',
   async (t) => {
-    const { cluster } = begin(plain, addition('member'));
+    const { cluster } = beginChange(baseCluster, addition('member'));
     t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
     t.match(flagOf(cluster, 'etcd-raft-3', '--initial-cluster'), 'etcd-raft-3=127.0.0.1:6467');
     t.match(flagOf(finish(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
@@ -45,14 +45,14 @@ t.test(
 );
 
 t.test('the largest cluster has no duplicate ports, and cannot grow', async (t) => {
-  let cluster = plain;
+  let cluster = baseCluster;
   for (const { kind, word, max } of scalableKinds) {
     cluster = withNumbers(
       cluster,
       kind,
       Array.from({ length: max }, (_, at) => at + Number(word === 'node')),
     );
-    t.throws(() => begin(cluster, addition(word)), new RegExp(`at most ${max} ${word}s`));
+    t.throws(() => beginChange(cluster, addition(word)), new RegExp(`at most ${max} ${word}s`));
   }
   const ports = components(cluster).flatMap((spec) => spec.ports);
   t.equal(new Set(ports).size, ports.length);
@@ -62,8 +62,8 @@ t.test(
   "a node's settings become flags of its kubelet, except labels that a kubelet may not set",
   async (t) => {
     const label = ['disk=ssd', 'node-role.kubernetes.io/worker='];
-    const { cluster } = begin(
-      plain,
+    const { cluster } = beginChange(
+      baseCluster,
       addition('node', { cpu: '500m', zone: 'b', label, taint: ['a:NoExecute'] }),
     );
     t.same(
@@ -83,7 +83,7 @@ t.test('invalid additions are refused', async (t) => {
   t.throws(() => addition('node', { taint: ['a=b'] }), /--taint: 'a=b' is not KEY=VALUE:EFFECT/);
   t.throws(() => addition('member', { zone: 'a' }), /--zone applies only to 'add node'/);
   t.throws(() => addition('node', {}, ['node-7']), /lowest free number/);
-  t.throws(() => begin(plain, addition('dns')), /started with '--without dns'/);
+  t.throws(() => beginChange(baseCluster, addition('dns')), /started with '--without dns'/);
 });
 
 t.test('operators such as chaos-0 may not change the topology', async (t) => {
@@ -99,11 +99,11 @@ t.test('operators such as chaos-0 may not change the topology', async (t) => {
 });
 
 t.test('an omitted kind can be added back', async (t) => {
-  const cluster = withoutKinds(plain, ['kube-proxy', 'scheduler']);
+  const cluster = withoutKinds(baseCluster, ['kube-proxy', 'scheduler']);
   t.same([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
-  t.same(begin(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
-  t.same(begin(cluster, addition('scheduler')).names, ['scheduler-0']);
-  t.throws(() => withoutKinds(plain, ['apiserver']), /omitted, not 'apiserver'/);
+  t.same(beginChange(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
+  t.same(beginChange(cluster, addition('scheduler')).names, ['scheduler-0']);
+  t.throws(() => withoutKinds(baseCluster, ['apiserver']), /omitted, not 'apiserver'/);
 });
 
 t.test('cluster.json keeps the topology, and has format 1 if the topology is unchanged', async (t) => {
@@ -115,9 +115,12 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
     const { format } = JSON.parse(Buffer.from(await world.disk.readFile('/d/cluster.json')).toString());
     return { format, read: await readCluster(world, '/d') };
   };
-  const node = begin(plain, addition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }));
-  const { cluster } = begin(node.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
-  const results = stored(plain).then(async (first) => [first, await stored(cluster)]);
+  const node = beginChange(
+    baseCluster,
+    addition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
+  );
+  const { cluster } = beginChange(node.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
+  const results = stored(baseCluster).then(async (first) => [first, await stored(cluster)]);
   await simulation.run({ untilMs: 10_000 });
   const [first, second] = await results;
   t.same([first?.format, second?.format], [1, 2]);
@@ -133,7 +136,7 @@ schedulers: [{}, {program: ./mine, args: [--v=2]}]
 nodes: [{cpu: 2}, {zone: no, labels: {gpu: yes}}, ~]
 without: [dns]
 schedulerConfig: s.yaml`);
-  const cluster = withConfig(plain, config, false);
+  const cluster = withConfig(baseCluster, config, false);
   t.same([cluster.members, cluster.nodes, namesIn(cluster, 'dns')], [5, 3, []]);
   t.same(cluster.own, {
     'node-1': { cpu: '2' },
@@ -144,11 +147,11 @@ schedulerConfig: s.yaml`);
 });
 
 t.test('in a cluster that has run, the file lets members and nodes join and leave', async (t) => {
-  const grown = withConfig(withoutKinds(plain, ['dns']), configOf('members: 5\nnodes: 1'), true);
+  const grown = withConfig(withoutKinds(baseCluster, ['dns']), configOf('members: 5\nnodes: 1'), true);
   t.same(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
   t.same([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
   t.same(withConfig(grown, configOf('members: 5\nnodes: 1'), true), grown);
-  const shrunk = withConfig(plain, configOf('members: 1'), true);
+  const shrunk = withConfig(baseCluster, configOf('members: 1'), true);
   t.same(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
 });
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { chooseRuntime, runtimeFor } from '../src/features/settings/runtime-choice.js';
+import { chooseRuntime, resolveRuntime } from '../src/features/settings/runtime-choice.js';
 
 t.test('flags and the cluster determine the runtime, or leave it to the machine', async (t) => {
   const remote = { runtime: 'namespace', containerRuntimeEndpoint: 'unix:///run/a.sock' } as const;
@@ -35,11 +35,11 @@ t.test('new clusters have containers where the machine allows them', async (t) =
   const unavailable: string[] = [];
   const found = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
-    requested: Parameters<typeof runtimeFor>[0],
-    cluster: Partial<Parameters<typeof runtimeFor>[1]>,
+    requested: Parameters<typeof resolveRuntime>[0],
+    cluster: Partial<Parameters<typeof resolveRuntime>[1]>,
     ...missing: string[]
   ) =>
-    runtimeFor(
+    resolveRuntime(
       requested,
       { before: undefined, nodes: 2, ...cluster },
       {

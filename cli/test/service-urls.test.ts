@@ -28,7 +28,7 @@ function lines(inContainers: boolean, range: string): string[] {
   const ports = Object.entries({ http: 80, https: 443, 'http-alt': 8080, 'https-alt': 8443 }).map(
     ([name, port]) => ({ name, port }),
   );
-  const ofIngress = '80/TCP=127.0.0.1:51080, 443/TCP=127.0.0.1:51443';
+  const ingressPorts = '80/TCP=127.0.0.1:51080, 443/TCP=127.0.0.1:51443';
   const urls = serviceUrls({
     services: [
       service('inner', { type: 'ClusterIP', ports: [{ port: 80 }] }),
@@ -36,7 +36,7 @@ function lines(inContainers: boolean, range: string): string[] {
       service('dns', dns, '', '53/UDP=none'),
     ],
     ingresses: [ingress('shop', `${range}.2`), ingress('of-nginx', `${range}.3`)],
-    ingressService: service('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ofIngress),
+    ingressService: service('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),
     inContainers,
   });
   return urlLines(urls, false);

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import t from 'tap';
-import { endingSignals } from '../src/host/signals.adapter.js';
+import { terminationSignals } from '../src/host/signals.adapter.js';
 
 /** Returns the output of a program, and then its signal or exit code. */
 function outcomeOf(program: string): string {
@@ -15,7 +15,7 @@ function outcomeOf(program: string): string {
 
 t.test('a command cleans up after each termination signal', async (t) => {
   // These two write a core file.
-  for (const signal of endingSignals.filter((name) => name !== 'SIGQUIT' && name !== 'SIGXCPU'))
+  for (const signal of terminationSignals.filter((name) => name !== 'SIGQUIT' && name !== 'SIGXCPU'))
     t.equal(outcomeOf(`await send('${signal}')`), `clean ${signal}`);
   const handler = "s.onInterrupt(() => say('handled'));";
   t.equal(outcomeOf(`${handler} await send('SIGQUIT'); await send('SIGINT')`), 'handled clean 130');

@@ -40,11 +40,11 @@ explanation: None.`;
     t.match(readFileSync(join(folder, 'index.html'), 'utf8'), 'kubelab-only-own');
     await t.rejects(writeSite(host, folder, { onlyOwn: true }), /needs --exercises or --labs/);
 
-    const forPeople = exercise.replace(
+    const interactiveExercise = exercise.replace(
       /^solution:.*\nwrong:.*/m,
       'solution: kubectl -n exercise edit deploy web',
     );
-    writeFileSync(join(options.exercises, 'mine.yaml'), forPeople);
+    writeFileSync(join(options.exercises, 'mine.yaml'), interactiveExercise);
     await writeSite(host, join(directory, 'warned'), options);
     t.match(lines.join('\n'), /WARNING .* the solution.*opens an editor/s);
     t.ok(existsSync(join(directory, 'warned/index.html')), 'a file of version 0.12 is still published');

@@ -54,10 +54,10 @@ t.test('mistakes are reported before anything is written', async (t) => {
     exercises: { 'mine.yaml': 'title: [' },
     labs: { mine: { 'lab.yaml': labApplying('../../outside.yaml') } },
   });
-  const at = (name: string) => join(directory, name);
+  const pathTo = (name: string) => join(directory, name);
   await t.rejects(writeSite(host, directory, {}), /contains other files/);
-  await t.rejects(writeSite(host, at('site'), { exercises: at('exercises') }), /mine.yaml, line/);
-  await t.rejects(writeSite(host, at('site'), { labs: at('empty') }), /has no NAME\/lab.yaml/);
-  await t.rejects(writeSite(host, at('site'), { labs: at('labs') }), /outside.yaml/);
-  t.notOk(existsSync(at('site')));
+  await t.rejects(writeSite(host, pathTo('site'), { exercises: pathTo('exercises') }), /mine.yaml, line/);
+  await t.rejects(writeSite(host, pathTo('site'), { labs: pathTo('empty') }), /has no NAME\/lab.yaml/);
+  await t.rejects(writeSite(host, pathTo('site'), { labs: pathTo('labs') }), /outside.yaml/);
+  t.notOk(existsSync(pathTo('site')));
 });

@@ -9,7 +9,7 @@ import { swarmFile } from '../src/features/compose/swarm-file.js';
 
 const containers = swarmContainers(swarmTopology);
 const machines = [1, 2, 3];
-const on = (machine: number) => containers.filter((container) => container.machine === machine);
+const containersOn = (machine: number) => containers.filter((container) => container.machine === machine);
 
 interface Stack {
   readonly services: Record<
@@ -35,10 +35,10 @@ t.test('each component runs in one container of the stack', async (t) => {
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
   const needed = descriptions.filter(({ observer, count }) => !observer && count(swarmTopology) > 0);
   for (const failed of machines) {
-    const left = containers
+    const survivors = containers
       .filter(({ machine }) => machine !== failed)
       .flatMap(({ components }) => components);
-    const missing = needed.filter((kind) => !left.some(({ description }) => description === kind));
+    const missing = needed.filter((kind) => !survivors.some(({ description }) => description === kind));
     t.same(
       missing.map(({ kind }) => kind),
       [],
@@ -48,17 +48,17 @@ t.test('if any one machine fails, each kind of component still runs, except for 
 });
 
 t.test('the network has addresses for all tasks, and for the replacements of a failed machine', async (t) => {
-  const replacements = Math.max(...machines.map((machine) => on(machine).length));
+  const replacements = Math.max(...machines.map((machine) => containersOn(machine).length));
   t.ok(containers.length + machines.length + replacements <= swarmAddresses('10.0.77').length);
 });
 
 t.test('each volume stays on the same machine as in released versions', async (t) => {
-  const places = Object.values(stack.services).flatMap(({ volumes = [], deploy }) =>
+  const placements = Object.values(stack.services).flatMap(({ volumes = [], deploy }) =>
     volumes.map((volume) => `${volume} ${deploy.placement.constraints}`),
   );
   const released = { 'etcd-raft-0': 1, 'etcd-raft-1': 2, 'etcd-raft-2': 3, 'chaos-0': 3 };
   for (const [volume, machine] of Object.entries({ ...released, 'node-1': 1, 'node-2': 2, 'node-3': 3 }))
-    t.ok(places.includes(`${volume}:/data node.labels.kubelab == ${machine}`), volume);
+    t.ok(placements.includes(`${volume}:/data node.labels.kubelab == ${machine}`), volume);
 });
 
 t.test('each /pki file that a flag names is a Swarm secret, and the CA key is left out', async (t) => {
@@ -76,8 +76,13 @@ t.test('for pods as containers, each node gets the capabilities that it has in d
 
 t.test('components get the version from a secret, so a deploy cannot forget it', async (t) => {
   const flag = '--kubernetes-version=';
-  const informed = Object.values(stack.services).filter(({ command }) => command.join().includes(flag));
-  t.same(new Set(informed.map(({ entrypoint }) => entrypoint?.[0])), new Set(['deploy/swarm/run.sh']));
+  const versionedServices = Object.values(stack.services).filter(({ command }) =>
+    command.join().includes(flag),
+  );
+  t.same(
+    new Set(versionedServices.map(({ entrypoint }) => entrypoint?.[0])),
+    new Set(['deploy/swarm/run.sh']),
+  );
   const cwd = t.testdir({ version: '1.36-lenient' });
   for (const name of ['start', 'hostname'])
     writeFileSync(`${cwd}/${name}`, '#!/bin/sh\necho "$@"\n', { mode: 0o755 });

@@ -6,7 +6,14 @@ import t, { type Test } from 'tap';
 import { startProcessTree } from '../src/features/test-run/process-tree.adapter.js';
 
 const kubelab = [process.execPath, fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url))];
-const light = [...kubelab, 'test', '--no-controllers', '--no-scheduler', '--ready-timeout', '5m'];
+const minimalTestCommand = [
+  ...kubelab,
+  'test',
+  '--no-controllers',
+  '--no-scheduler',
+  '--ready-timeout',
+  '5m',
+];
 
 /** `ended` resolves when no process holds the output open any more, so a leaked process fails the test. */
 function run(t: Test, [program = '', ...args]: readonly string[], env: object = {}) {
@@ -32,7 +39,7 @@ function run(t: Test, [program = '', ...args]: readonly string[], env: object = 
 t.test('the command gets the cluster, its arguments and the streams, and no file is left', async (t) => {
   const script =
     'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
-  const { child, ended } = run(t, [...light, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
+  const { child, ended } = run(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
   });
   child.stdin.end('input\n');
@@ -41,7 +48,7 @@ t.test('the command gets the cluster, its arguments and the streams, and no file
 
 t.test('a signal reaches the command, and an interrupted run is not kept', async (t) => {
   const { child, printed, ended } = run(t, [
-    ...light,
+    ...minimalTestCommand,
     '--keep',
     '--',
     'sh',
@@ -59,7 +66,7 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
   const counter = `require('fs').openSync('/dev/tty'); let count = 0; setInterval(() => {}, 1000);
     process.on('SIGINT', () => { count += 1; process.kill(process.ppid, 'SIGTERM'); });
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
-  const words = [...light, '--', process.execPath, '-e', counter];
+  const words = [...minimalTestCommand, '--', process.execPath, '-e', counter];
   const line = words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
   const { child, printed, ended } = run(t, ['script', '-qec', `exec ${line}`, '/dev/null'], {
     SHELL: '/bin/sh',
@@ -70,7 +77,7 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
 });
 
 t.test('--keep prints a link that signs in to the dashboard', async (t) => {
-  const { child, printed, ended } = run(t, [...light, '--keep', '--', 'sh', '-c', 'exit 3']);
+  const { child, printed, ended } = run(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
   const link = new URL(await printed('stderr', /http:\S+(?=\n)/));
   const login = await fetch(link, { redirect: 'manual' });
   const headers = { cookie: login.headers.get('set-cookie')?.split(';')[0] ?? '' };
@@ -85,7 +92,8 @@ t.test('--keep prints a link that signs in to the dashboard', async (t) => {
 });
 
 t.test('the error names a wrong flag, and no file is left', async (t) => {
-  const { code, files, stderr } = await run(t, [...light, '--crds', 'missing', '--', 'true']).ended;
+  const { code, files, stderr } = await run(t, [...minimalTestCommand, '--crds', 'missing', '--', 'true'])
+    .ended;
   t.same([code, files], [2, []]);
   t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
 });
@@ -96,11 +104,11 @@ t.test('errors name flags, not the options of the library', async (t) => {
     ['--ready-timeout', '1h30m', /^kubelab: --ready-timeout must be from 1s to 10m/],
     ['--controllers', 'typo', /^kubelab: --controllers must be names from deployment, /],
   ] as const)
-    t.match(await run(t, [...light, flag, value, '--', 'true']).ended, { code: 2, stderr });
+    t.match(await run(t, [...minimalTestCommand, flag, value, '--', 'true']).ended, { code: 2, stderr });
 });
 
 t.test('the wrapper for Compose points to npx', async (t) => {
-  const { ended } = run(t, [...light, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
+  const { ended } = run(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
   t.match(await ended, { code: 2, stderr: /Use npx --no kubelab test/ });
 });
 

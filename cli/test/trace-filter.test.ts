@@ -2,7 +2,7 @@ import { findResourceByName } from '@kubelab/api';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { Merger } from '../src/actions/trace/merger.js';
+import { TraceMerger } from '../src/actions/trace/merger.js';
 import { objectOfKind } from '../src/cluster/named-object.js';
 import { matches, requireKnown } from '../src/features/trace/message-filter.js';
 import { RoutineMessages } from '../src/features/trace/routine-messages.js';
@@ -27,7 +27,7 @@ function shown(follow: boolean, limit: number): string[] {
     colour: false,
   };
   const world = createSimulation({ seed: 1 }).world('cli');
-  const merger = new Merger({ world, terminal }, { all: false, follow, output: 'text', limit });
+  const merger = new TraceMerger({ world, terminal }, { all: false, follow, output: 'text', limit });
   for (const n of [5, 1, 4, 2, 3]) {
     merger.add(record(n));
     merger.flush(false);
@@ -69,8 +69,8 @@ t.test(
     const lease = message('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
     const pod = message('store.txn', '/registry/core/pods/default/web', 5_000);
     const routine = new RoutineMessages();
-    for (const each of [lease, pod]) routine.observe(each);
-    for (const each of [
+    for (const entry of [lease, pod]) routine.observe(entry);
+    for (const entry of [
       lease,
       message('Heartbeat', 'term 2'),
       message('GET /readyz', ''),
@@ -80,8 +80,8 @@ t.test(
       message('Commit', 'term 2 commit 7', 1_090),
       message('dns AAAA', 'web.default.svc.cluster.local NODATA'),
     ])
-      t.ok(routine.isRoutine(each), `${each.kind} ${each.key}`);
-    for (const each of [
+      t.ok(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
+    for (const entry of [
       pod,
       message('AppendEntries', 'term 2 idx 8..8', 5_010),
       message('PreVote', 'term 3', 1_010),
@@ -90,7 +90,7 @@ t.test(
       message('dns AAAA', 'web NXDOMAIN'),
       message('store.watch', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1 and 2 more'),
     ])
-      t.notOk(routine.isRoutine(each), `${each.kind} ${each.key}`);
+      t.notOk(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
   },
 );
 
@@ -120,12 +120,12 @@ t.test("the messages of history-0 and the commands' own reads are hidden unless 
     sent('history-0', 'apiserver-1', 'POST'),
     sent('node-1', 'history-0', 'kubelet.logs'),
   ];
-  for (const each of observations) {
-    const name = `${each.from} > ${each.to}`;
-    t.ok(routine.hides(each, { all: false }), name);
-    t.notOk(routine.hides(each, { all: true }), name);
-    t.notOk(routine.hides(each, { all: false, kind: each.kind }), name);
-    t.notOk(routine.hides(each, { all: false, from: each.from, to: each.to }), name);
+  for (const entry of observations) {
+    const name = `${entry.from} > ${entry.to}`;
+    t.ok(routine.hides(entry, { all: false }), name);
+    t.notOk(routine.hides(entry, { all: true }), name);
+    t.notOk(routine.hides(entry, { all: false, kind: entry.kind }), name);
+    t.notOk(routine.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
   }
   t.ok(routine.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
   t.notOk(routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }), 'a change is shown');
@@ -143,7 +143,7 @@ t.test("reads of the store are hidden if only a command's request can have cause
     message('store.range', '/x', ms),
     message('ReadIndex', '', ms),
   ]);
-  for (const each of [...requests, ...reads.flat()]) routine.observe(each);
+  for (const entry of [...requests, ...reads.flat()]) routine.observe(entry);
   t.same(
     reads.map((both) => both.map((read) => routine.hides(read, { all: false }))),
     [

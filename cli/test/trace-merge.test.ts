@@ -44,14 +44,16 @@ t.test('a chain of messages is shown once and in order, whichever component has 
         all.push([to, record('receive', key, timeMs, from, to)]);
         at = (at + hop) % 3;
       }
-      const of = (name: string) =>
+      const recordsOf = (name: string) =>
         all.filter(([reporter]) => reporter === name).map(([, message]) => message);
       const logs = new Map(
         names
           .filter((name) => name !== dead)
-          .map((name) => [name, { records: of(name), sinceMs: 0, hasDropped: false }]),
+          .map((name) => [name, { records: recordsOf(name), sinceMs: 0, hasDropped: false }]),
       );
-      return keysOf(mergeLogs(logs, isStored ? names.flatMap(of) : [])).join() === [...chain.keys()].join();
+      return (
+        keysOf(mergeLogs(logs, isStored ? names.flatMap(recordsOf) : [])).join() === [...chain.keys()].join()
+      );
     },
   );
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }));

@@ -1,22 +1,22 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { historyLines } from '../src/actions/trace/history-lines.js';
-import { wayToRevision } from '../src/actions/trace/trace-object.js';
+import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
 import { treeLines } from '../src/actions/trace/trace-spans.js';
-import { wayLines } from '../src/actions/trace/way-lines.js';
+import { causalPathLines } from '../src/actions/trace/way-lines.js';
 import { historyOf } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
-import { PassingMessages } from '../src/features/trace/passing-messages.js';
-import { lastEffect, wayTo } from '../src/features/trace/trace-way.js';
+import { SeenMessageKinds } from '../src/features/trace/passing-messages.js';
+import { causalPathTo, lastEffect } from '../src/features/trace/trace-way.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = '0af7651916cd43dd8448eb211c80319c';
-const at = Date.UTC(2026, 0, 1);
+const traceStartMs = Date.UTC(2026, 0, 1);
 
 /** Creates a span. IDs are hex digits, and times count from the beginning of the trace. */
 function span(
   [id, cause]: readonly [number, number],
-  [instance, name, about]: readonly [string, string, string?],
+  [instance, name, objectName]: readonly [string, string, string?],
   [startMs, endMs]: readonly [number, number],
   attributes: SpanRecord['attributes'] = {},
 ): SpanRecord {
@@ -29,9 +29,9 @@ function span(
     kind: 'internal',
     component: instance.replace(/-\d$/, ''),
     instance,
-    startMs: at + startMs,
-    endMs: at + endMs,
-    attributes: about === undefined ? attributes : { 'k8s.object': about, ...attributes },
+    startMs: traceStartMs + startMs,
+    endMs: traceStartMs + endMs,
+    attributes: objectName === undefined ? attributes : { 'k8s.object': objectName, ...attributes },
     links: [],
     error: '',
   };
@@ -59,7 +59,7 @@ t.test('the path to an effect lists each cause, slow steps, and the time per com
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
   const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], request);
-  t.same(wayLines(terminal, 'How it came', wayTo([...spans, event], effect)), [
+  t.same(causalPathLines(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
     'How it came: 490 ms in 7 steps',
     '',
     '      0.0     10.0 ms              apiserver-0  PATCH pods',
@@ -140,7 +140,7 @@ t.test('revisions of an object: when, who, what changed and the cause', async (t
 });
 
 t.test('a filter without matches suggests values that would match', async (t) => {
-  const passing = new PassingMessages();
+  const passing = new SeenMessageKinds();
   const message = (from: string, to: string, kind: string) =>
     passing.add({ from, to, kind, key: '', bytes: 1, timeMs: 1, direction: 'send', trace: undefined });
   t.equal(passing.hint({}), 'no component has sent anything');
@@ -166,7 +166,7 @@ t.test('for an object, the latest revision with a known trace is explained', asy
     object: {},
     trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
   });
-  const lines = (...states: readonly StoredState[]) => wayToRevision(terminal, states, spans).join('\n');
+  const lines = (...states: readonly StoredState[]) => revisionCauseLines(terminal, states, spans).join('\n');
   t.match(lines(state(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
   t.match(
     lines(state(7, '8', '01'), state(8, 'ff', '00')),

@@ -5,7 +5,7 @@ import {
   topologyOf,
   writeCluster,
 } from '@kubelab/supervisor/cluster';
-import { inSwarm } from '@kubelab/supervisor/containers';
+import { toSwarmTopology } from '@kubelab/supervisor/containers';
 import { createSimulation } from '@kubelab/world';
 import { Command } from 'commander';
 import t from 'tap';
@@ -20,7 +20,7 @@ import {
 } from '../src/features/settings/tuning.js';
 import { addTuningOptions } from '../src/flags/tuning-options.js';
 
-const plain = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
+const baseCluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
 
 function flagsOf(...args: string[]): TuningFlags {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
@@ -39,30 +39,30 @@ t.test('the options reach the components, and later starts keep the values of om
   const flags = flagsOf('--history-mib', '64', '--history-hours', '8', '--elect-on-disconnect', 'false');
   const stored = world.disk
     .makeDirectory('/data')
-    .then(() => writeCluster(world, { ...plain, ...chooseTuning(flags, undefined) }))
+    .then(() => writeCluster(world, { ...baseCluster, ...chooseTuning(flags, undefined) }))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
   const later = chooseTuning(flagsOf('--history-hours', '9'), await stored);
-  t.match(argsOf({ ...plain, ...later }, 'history-0'), '--max-size 64 --max-age 9');
-  t.match(argsOf({ ...plain, ...later }, 'etcd-raft-2'), '--elect-on-disconnect false');
+  t.match(argsOf({ ...baseCluster, ...later }, 'history-0'), '--max-size 64 --max-age 9');
+  t.match(argsOf({ ...baseCluster, ...later }, 'etcd-raft-2'), '--elect-on-disconnect false');
   t.same(chooseTuning(flagsOf(...tuningArguments(later)), undefined), later, 'up --detach passes them on');
 });
 
 t.test('strict mode reaches the components, is remembered, and can be turned off', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const first = { ...plain, ...chooseTuning(flagsOf('--strict', '--endpoint-delay', '2s'), undefined) };
+  const first = { ...baseCluster, ...chooseTuning(flagsOf('--strict', '--endpoint-delay', '2s'), undefined) };
   const stored = world.disk
     .makeDirectory('/data')
     .then(() => writeCluster(world, first))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
-  const cluster = { ...plain, ...chooseTuning(flagsOf(), await stored) };
+  const cluster = { ...baseCluster, ...chooseTuning(flagsOf(), await stored) };
   for (const name of ['etcd-raft-0', 'apiserver-1', 'controller-manager-0', 'scheduler-0', 'node-1', 'dns-0'])
     t.match(argsOf(cluster, name), '--strict true', name);
   for (const name of ['kube-proxy-1', 'cloud-controller-manager-0'])
     t.match(argsOf(cluster, name), '--strict true --endpoint-delay 2s', name);
-  const lenient = { ...plain, ...chooseTuning(flagsOf('--strict=false'), cluster) };
+  const lenient = { ...baseCluster, ...chooseTuning(flagsOf('--strict=false'), cluster) };
   t.notMatch(argsOf(lenient, 'node-1'), /--strict true|--timings/);
   t.throws(() => chooseTuning(flagsOf('--timings=kubelab'), cluster), /--strict=false/);
   t.throws(() => requireUsableVariables({ KUBELAB_STRICT: 'true', KUBELAB_TIMINGS: 'kubelab' }), /unset/);
@@ -71,7 +71,7 @@ t.test('strict mode reaches the components, is remembered, and can be turned off
 });
 
 t.test('without the options, the components keep their defaults', async (t) => {
-  const cluster = { ...plain, ...chooseTuning(flagsOf(), undefined) };
+  const cluster = { ...baseCluster, ...chooseTuning(flagsOf(), undefined) };
   t.notMatch(argsOf(cluster, 'history-0'), /--max-/);
   t.notMatch(argsOf(cluster, 'etcd-raft-0'), /--elect-on-disconnect/);
   t.same(tuningArguments(cluster), []);
@@ -91,7 +91,7 @@ t.test('an invalid value is refused with the name of its option or variable', as
 
 t.test('docker compose and Swarm have a variable for each tuning option', async (t) => {
   const topology = topologyOf({ nodes: 2, containers: true });
-  for (const text of [composeFile({ nodes: 2 }), swarmFile(inSwarm(topology))]) {
+  for (const text of [composeFile({ nodes: 2 }), swarmFile(toSwarmTopology(topology))]) {
     t.match(text, `--max-size=\${KUBELAB_HISTORY_MIB:-1024}`);
     t.match(text, `--max-age=\${KUBELAB_HISTORY_HOURS:-168}`);
     t.match(text, `--elect-on-disconnect=\${KUBELAB_ELECT_ON_DISCONNECT:-true}`);
@@ -100,7 +100,7 @@ t.test('docker compose and Swarm have a variable for each tuning option', async 
 
 t.test('timings and an audit policy reach the components', async (t) => {
   const cluster = {
-    ...plain,
+    ...baseCluster,
     ...chooseTuning(flagsOf('--timings=kubernetes'), undefined),
     auditPolicyFile: '/p.yaml',
   };
@@ -110,7 +110,7 @@ t.test('timings and an audit policy reach the components', async (t) => {
     argsOf(cluster, 'apiserver-1'),
     '--audit-policy-file /p.yaml --audit-log-path /data/apiserver-1/audit.log',
   );
-  t.notMatch(argsOf(plain, 'apiserver-1'), '--audit');
+  t.notMatch(argsOf(baseCluster, 'apiserver-1'), '--audit');
   t.throws(() => flagsOf('--timings=slow'), /kubelab or kubernetes/);
   await t.rejects(
     requireUsableAuditVariable({ KUBELAB_AUDIT_POLICY: 'p.yaml' }),

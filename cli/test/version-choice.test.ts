@@ -56,11 +56,11 @@ t.test('cluster.json keeps the version, and earlier releases can read it only fo
 
 t.test('containers learn the version from their peer files', async (t) => {
   const topology = topologyOf({ nodes: 1, containers: true, kubernetesVersion });
-  const informed = instancesOf(topology).filter(
+  const withVersionFlag = instancesOf(topology).filter(
     (instance) => peerFlagsOf(composeDeployment(topology), instance)['kubernetes-version'] === '1.36',
   );
   t.same(
-    new Set(informed.map(({ description }) => description.kind)),
+    new Set(withVersionFlag.map(({ description }) => description.kind)),
     new Set(['apiserver', 'controller-manager', 'scheduler', 'kubelet']),
   );
 });

@@ -1,7 +1,7 @@
 import type { Event, ManagedFieldsEntry, Pod } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
 import t from 'tap';
-import { binderText } from '../src/features/why/why-binder.js';
+import { describeBinding } from '../src/features/why/why-binder.js';
 
 const podWith = (...managedFields: ManagedFieldsEntry[]): Pod => ({
   apiVersion: 'v1',
@@ -38,7 +38,7 @@ const scheduled = (uid: string, component: string): Event => ({
 t.test('the history names the user who bound the pod, and ignores an earlier pod of that name', async (t) => {
   const changes = [binding('old', 'system:kube-scheduler'), binding('new', 'jane')];
   t.equal(
-    binderText({ pod: podWith(creator), events: [scheduled('new', 'somebody')], changes }),
+    describeBinding({ pod: podWith(creator), events: [scheduled('new', 'somebody')], changes }),
     'pod lab/web was bound to node-2 by the user jane (client my-scheduler) at 2026-01-01T00:00:00.000Z',
   );
 });
@@ -46,16 +46,22 @@ t.test('the history names the user who bound the pod, and ignores an earlier pod
 t.test('without the history, managedFields or the Event name the scheduler', async (t) => {
   const changes = 'history-0 does not answer';
   const binder = { manager: 'mine', subresource: 'binding', fieldsV1: nodeName };
-  t.match(binderText({ pod: podWith(creator, binder), events: [], changes }), 'bound to node-2 by mine,');
+  t.match(
+    describeBinding({ pod: podWith(creator, binder), events: [], changes }),
+    'bound to node-2 by mine,',
+  );
   const events = [scheduled('old', 'default-scheduler'), scheduled('new', 'mine')];
-  t.match(binderText({ pod: podWith(creator), events, changes }), 'by mine, according to its Event');
+  t.match(describeBinding({ pod: podWith(creator), events, changes }), 'by mine, according to its Event');
 });
 
 t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {
   const author = { ...creator, fieldsV1: nodeName };
-  t.match(binderText({ pod: podWith(author), events: [], changes: [] }), 'was assigned directly to node-2');
+  t.match(
+    describeBinding({ pod: podWith(author), events: [], changes: [] }),
+    'was assigned directly to node-2',
+  );
   t.equal(
-    binderText({ pod: podWith(creator), events: [], changes: 'history-0 does not answer' }),
+    describeBinding({ pod: podWith(creator), events: [], changes: 'history-0 does not answer' }),
     'pod lab/web is on node-2, but it is not known who put it there: history-0 does not answer',
   );
 });

@@ -1,7 +1,7 @@
 import type { EndpointSlice, Ingress, IngressClass, Pod, Service } from '@kubelab/api';
 import t from 'tap';
 import { connectionLines } from '../src/actions/why/why-connection.js';
-import { type ConnectionWorld, explainConnection } from '../src/features/why/explain-connection.js';
+import { type ConnectionObjects, explainConnection } from '../src/features/why/explain-connection.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
@@ -57,7 +57,7 @@ const classNamed = (name: string, controller: string): IngressClass => ({
   metadata: { name },
   spec: { controller },
 });
-const world: ConnectionWorld = {
+const objects: ConnectionObjects = {
   ingresses: [shop],
   ingressClasses: [classNamed('kubelab', 'kubelab.dev/ingress'), classNamed('nginx', 'k8s.io/ingress-nginx')],
   pods: [pod('web-0', 1), pod('db-0', 2), pod('old-0', 3, 'Succeeded')],
@@ -78,13 +78,13 @@ const world: ConnectionWorld = {
   ],
 };
 
-function lines(to: string | undefined, changed: Partial<ConnectionWorld> = {}, from = 'web-0'): string[] {
+function explain(to: string | undefined, changed: Partial<ConnectionObjects> = {}, from = 'web-0'): string[] {
   const options = { from, to, namespace: 'default', output: 'text' } as const;
-  return connectionLines(terminal, explainConnection({ ...world, ...changed }, options));
+  return connectionLines(terminal, explainConnection({ ...objects, ...changed }, options));
 }
 
 t.test('for a blocked connection, the policy is named', async (t) => {
-  t.same(lines('service/db:80'), [
+  t.same(explain('service/db:80'), [
     'default/web-0 cannot connect to service/db:80 in default',
     '  default/db-0 port 8080/TCP: closed',
     '    egress of default/web-0: allowed, because no NetworkPolicy selects it',
@@ -95,12 +95,12 @@ t.test('for a blocked connection, the policy is named', async (t) => {
 t.test('an endpoint with both IP families is listed once', async (t) => {
   const [endpoint] = slice.endpoints ?? [];
   const second = { ...slice, addressType: 'IPv6', endpoints: [{ ...endpoint, addresses: ['fd00::7'] }] };
-  t.same(lines('service/db:80', { slices: [slice, second] }), lines('service/db:80'));
+  t.same(explain('service/db:80', { slices: [slice, second] }), explain('service/db:80'));
 });
 
 t.test('an open connection names the rule that allows it', async (t) => {
   const api = pod('api-0', 1);
-  t.same(lines('pod/db-0:http', { pods: [...world.pods, api] }, 'pod/api-0'), [
+  t.same(explain('pod/db-0:http', { pods: [...objects.pods, api] }, 'pod/api-0'), [
     'default/api-0 can connect to pod/db-0:http in default',
     '  default/db-0 port 8080/TCP: open',
     '    egress of default/api-0: allowed, because no NetworkPolicy selects it',
@@ -109,7 +109,7 @@ t.test('an open connection names the rule that allows it', async (t) => {
 });
 
 t.test('for an Ingress, the result is about the connections of its controller', async (t) => {
-  t.same(lines(undefined, {}, 'ingress/shop'), [
+  t.same(explain(undefined, {}, 'ingress/shop'), [
     'the ingress controller cannot connect to the backends of default/shop',
     '  there is no Service gone',
     '  default/db-0 port 8080/TCP: closed',
@@ -119,15 +119,15 @@ t.test('for an Ingress, the result is about the connections of its controller', 
   const kubeSystem = { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } };
   const controller = { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } };
   const from = [{ namespaceSelector: kubeSystem, podSelector: controller }];
-  const policies = world.policies.map((policy) => ({
+  const policies = objects.policies.map((policy) => ({
     ...policy,
     spec: { podSelector: {}, ingress: [{ from }] },
   }));
-  t.match(lines(undefined, { policies }, 'ing/shop')[0], /^the ingress controller can connect to /);
+  t.match(explain(undefined, { policies }, 'ing/shop')[0], /^the ingress controller can connect to /);
   const ingresses = [{ ...shop, spec: { ...shop.spec, ingressClassName: 'nginx' } }];
-  const others = lines(undefined, { policies, ingresses }, 'ingress/shop').join('\n');
+  const others = explain(undefined, { policies, ingresses }, 'ingress/shop').join('\n');
   t.match(others, /^the ingress controller cannot connect/);
-  t.throws(() => lines(undefined), /--to must be pod\/NAME:PORT/);
+  t.throws(() => explain(undefined), /--to must be pod\/NAME:PORT/);
 });
 
 t.test('the class of an Ingress may be an annotation', async (t) => {
@@ -136,15 +136,15 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
   const old = { ...shop, metadata: { ...shop.metadata, annotations }, spec };
   const without = { policies: [] };
   t.same(
-    lines(undefined, { ...without, ingresses: [old] }, 'ingress/shop'),
-    lines(undefined, without, 'ingress/shop'),
+    explain(undefined, { ...without, ingresses: [old] }, 'ingress/shop'),
+    explain(undefined, without, 'ingress/shop'),
   );
 });
 
 t.test('a pod of a namespace called ingress is not mistaken for an Ingress', async (t) => {
   const web = pod('shop', 1);
-  const pods = [...world.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
-  t.match(lines('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
+  const pods = [...objects.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
+  t.match(explain('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
 });
 
 const notReady = {
@@ -153,7 +153,7 @@ const notReady = {
 };
 const alias: Service = { ...service, spec: { type: 'ExternalName', externalName: 'db.example.org' } };
 
-const obstacles: readonly (readonly [title: string, to: string, Partial<ConnectionWorld>, RegExp])[] = [
+const problemCases: readonly (readonly [title: string, to: string, Partial<ConnectionObjects>, RegExp])[] = [
   ['a port that the Service lacks', 'service/db:81', {}, /the Service has no port 81\/TCP: 80\/TCP/],
   ['another protocol', 'service/db:80/udp', {}, /the Service has no port 80\/UDP: 80\/TCP/],
   ['no endpoints', 'svc/db', { slices: [] }, /no running pod has the Service's labels app=db/],
@@ -163,8 +163,8 @@ const obstacles: readonly (readonly [title: string, to: string, Partial<Connecti
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],
 ];
 t.test('the result also reports problems other than NetworkPolicies', async (t) => {
-  for (const [title, to, changed, expected] of obstacles) {
-    const [first = '', ...rest] = lines(to, { policies: [], ...changed });
+  for (const [title, to, changed, expected] of problemCases) {
+    const [first = '', ...rest] = explain(to, { policies: [], ...changed });
     t.match(first, /^default\/web-0 cannot connect to /, title);
     t.match(rest.join('\n'), expected, title);
   }
@@ -172,25 +172,28 @@ t.test('the result also reports problems other than NetworkPolicies', async (t) 
 
 t.test('for a node that cannot filter packets, the connection works, and the result says so', async (t) => {
   const note = /node-2 does not filter packets between pods, so this works here/;
-  t.match(lines('pod/db-0:80').at(-1), note);
+  t.match(explain('pod/db-0:80').at(-1), note);
   const conditions = [{ type: 'NetworkPolicies', status: 'True' }];
   const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-2' }, status: { conditions } };
-  t.notMatch(lines('pod/db-0:80', { nodes: [node] }).join(), note);
-  t.notMatch(lines('service/db:80').join(), note);
+  t.notMatch(explain('pod/db-0:80', { nodes: [node] }).join(), note);
+  t.notMatch(explain('service/db:80').join(), note);
 });
 
 t.test('a pod that does not run cannot connect', async (t) => {
-  const waiting = lines('pod/db-0:80', { policies: [], pods: [pod('web-0', 1, 'Pending'), pod('db-0', 2)] });
+  const waiting = explain('pod/db-0:80', {
+    policies: [],
+    pods: [pod('web-0', 1, 'Pending'), pod('db-0', 2)],
+  });
   t.match(waiting.join('\n'), /cannot connect[\s\S]*the pod web-0 is not running: its phase is Pending/);
 });
 
 t.test('an address outside the cluster is a target too', async (t) => {
-  t.match(lines('198.51.100.7:443')[0], /can connect to 198\.51\.100\.7:443$/);
-  t.match(lines('10.244.2.7:443').join('\n'), /ingress of default\/db-0: blocked/);
+  t.match(explain('198.51.100.7:443')[0], /can connect to 198\.51\.100\.7:443$/);
+  t.match(explain('10.244.2.7:443').join('\n'), /ingress of default\/db-0: blocked/);
 });
 
 t.test('missing and unreadable targets', async (t) => {
-  t.throws(() => lines('pod/none:80'), /there is no pod "none" in namespace default/);
+  t.throws(() => explain('pod/none:80'), /there is no pod "none" in namespace default/);
   for (const text of ['db:80', 'pod/db-0', 'deployment/db:80', 'service/', '', '198.51.100.7'])
-    t.throws(() => lines(text), /--to must be pod\/NAME:PORT/, text);
+    t.throws(() => explain(text), /--to must be pod\/NAME:PORT/, text);
 });

@@ -2,7 +2,7 @@ import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
 import { whyLines } from '../src/actions/why/why.js';
 import { etcdProblem } from '../src/features/why/api-outage.js';
-import { noDecision, podOf } from '../src/features/why/decisions.js';
+import { noDecisionMessage, podOf } from '../src/features/why/decisions.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const record: DecisionRecord = {
@@ -61,7 +61,7 @@ t.test('a decision shows which plugin rejected which node, and all scores', asyn
 });
 
 t.test('a decision without a node says so, with the number of nodes', async (t) => {
-  const unfit: DecisionRecord = {
+  const unschedulable: DecisionRecord = {
     ...record,
     outcome: 'unschedulable',
     node: undefined,
@@ -70,7 +70,7 @@ t.test('a decision without a node says so, with the number of nodes', async (t) 
     refused: [{ plugin: 'NodeResourcesFit', reasons: ['Insufficient cpu'], nodes: ['n1'], more: 4_999 }],
     scores: [],
   };
-  const lines = whyLines(terminal, unfit, true).join('\n');
+  const lines = whyLines(terminal, unschedulable, true).join('\n');
   t.match(lines, /^default\/web would not fit on any node \(now, /);
   t.match(lines, /0\/5000 nodes are available: 5000 Insufficient cpu\./);
   t.match(lines, /NodeResourcesFit +Insufficient cpu +n1 and 4999 more/);
@@ -104,8 +104,8 @@ t.test('the pod is read from a manifest, or from the template of a workload', as
 });
 
 t.test('the error for a missing pod differs from that for a pod without a decision', async (t) => {
-  t.match(noDecision('lab/web', null), /there is no pod lab\/web; .* -n lab/);
-  t.match(noDecision('lab/web', { node: '', scheduler: 'mine' }), /waits for the scheduler "mine"/);
+  t.match(noDecisionMessage('lab/web', null), /there is no pod lab\/web; .* -n lab/);
+  t.match(noDecisionMessage('lab/web', { node: '', scheduler: 'mine' }), /waits for the scheduler "mine"/);
 });
 
 t.test('only members that are down or unresponsive count against the quorum', async (t) => {

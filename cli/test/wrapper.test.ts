@@ -22,7 +22,7 @@ const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)
 const mock = join(checkout, 'cli/test/mock-compose.sh');
 
 /** A machine whose PATH has only the named mocks, and the tools that the wrapper needs. */
-function machine(t: Test, mocks: readonly string[]) {
+function mockMachine(t: Test, mocks: readonly string[]) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab $files ')));
   t.teardown(() => rmSync(home, { recursive: true, force: true }));
   const bin = join(home, 'bin');
@@ -51,7 +51,7 @@ function machine(t: Test, mocks: readonly string[]) {
 }
 
 t.test('the wrapper mounts the whole checkout, and passes on arguments, input and exit code', async (t) => {
-  const { run, recorded } = machine(t, ['docker', 'docker-compose']);
+  const { run, recorded } = mockMachine(t, ['docker', 'docker-compose']);
   const result = run(join(checkout, 'examples'), ['../kubelab', 'why', 'a b', '', '$(id) *'], {
     code: '3',
   });
@@ -78,7 +78,7 @@ t.test('the wrapper mounts the whole checkout, and passes on arguments, input an
 });
 
 t.test('elsewhere, the wrapper mounts the working directory, and follows its own symlink', async (t) => {
-  const { home, run, recorded } = machine(t, ['docker']);
+  const { home, run, recorded } = mockMachine(t, ['docker']);
   run(home, ['kubelab', 'status']);
   t.equal(recorded()[0], checkout);
   t.match(recorded().join(' '), `--volume ${home}:/work --workdir /work -e`);
@@ -89,7 +89,7 @@ t.test('elsewhere, the wrapper mounts the working directory, and follows its own
 });
 
 t.test('the wrapper hides the progress messages of docker-compose 1.29', async (t) => {
-  const { home, run } = machine(t, ['docker-compose']);
+  const { home, run } = mockMachine(t, ['docker-compose']);
   t.has(run(home, ['kubelab', 'status'], { code: '3' }), {
     status: 3,
     stdout: 'piped',
@@ -98,7 +98,7 @@ t.test('the wrapper hides the progress messages of docker-compose 1.29', async (
 });
 
 t.test('the wrapper runs the Docker steps that a command writes, and then `kubelab finish`', async (t) => {
-  const { home, run, recorded } = machine(t, []);
+  const { home, run, recorded } = mockMachine(t, []);
   mkdirSync(join(home, '.compose'));
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const docker = `#!/bin/sh
@@ -123,7 +123,7 @@ esac`;
 });
 
 t.test("during a scenario, the wrapper runs only the known tools, in the user's directory", async (t) => {
-  const { home, run } = machine(t, []);
+  const { home, run } = mockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const docker = `#!/bin/sh
 for word; do case $word in *:/tools) cd "\${word%:*}" ;; esac; done
@@ -148,7 +148,7 @@ done`;
 
 /** A checkout whose Compose project has the container `abc`. `state` is what Docker reports about it. */
 function withIdleContainer(t: Test) {
-  const { home, run, recorded } = machine(t, []);
+  const { home, run, recorded } = mockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const docker = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
@@ -209,7 +209,7 @@ for (const [signal, code] of [
 }
 
 t.test('without Docker, the wrapper says where to get Docker', async (t) => {
-  const { home, run } = machine(t, []);
+  const { home, run } = mockMachine(t, []);
   t.match(run(home, ['kubelab', 'status']), { status: 127, stderr: /needs Docker with Compose: https:/ });
 });
 

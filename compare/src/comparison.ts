@@ -61,8 +61,8 @@ export class Comparison {
       candidate.run(scenario),
     ]);
     const found = differences(expected, actual);
-    const isDisputed = self && found.length > 0;
-    if (!isSaved && !isDisputed && defectOf(expected) === undefined) {
+    const isNondeterministic = self && found.length > 0;
+    if (!isSaved && !isNondeterministic && defectOf(expected) === undefined) {
       mkdirSync(savedFolder, { recursive: true });
       writeFileSync(file, JSON.stringify(expected));
     }

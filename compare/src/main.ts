@@ -50,12 +50,15 @@ function print(...lines: readonly string[]): void {
   for (const line of lines) process.stdout.write(`${line}\n`);
 }
 
-function count(flag: string, text: string, most: number): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= most) return Number(text);
-  throw new Error(`--${flag} must be 1 to ${most}, not '${text}'`);
+function parseCount(flag: string, text: string, max: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= max) return Number(text);
+  throw new Error(`--${flag} must be 1 to ${max}, not '${text}'`);
 }
 
-function choose(words: readonly string[], { brief, gates }: { brief: boolean; gates: boolean }): Scenario[] {
+function chooseScenarios(
+  words: readonly string[],
+  { brief, gates }: { brief: boolean; gates: boolean },
+): Scenario[] {
   const matches = (area: string, name: string) =>
     words.length === 0 ||
     words.some((word) => (Object.hasOwn(areas, word) ? word === area : name.includes(word)));
@@ -100,11 +103,11 @@ async function main(): Promise<number> {
     return 0;
   }
   const { self, out } = values;
-  const jobs = count('jobs', values.jobs, 64);
-  const show = count('show', values.show, 100_000);
-  const firstSeed = count('seed', values.seed, 2 ** 31);
-  const sequences = values.random === undefined ? 0 : count('random', values.random, 10_000);
-  const scenarios = sequences > 0 ? [] : choose(positionals, values);
+  const jobs = parseCount('jobs', values.jobs, 64);
+  const show = parseCount('show', values.show, 100_000);
+  const firstSeed = parseCount('seed', values.seed, 2 ** 31);
+  const sequences = values.random === undefined ? 0 : parseCount('random', values.random, 10_000);
+  const scenarios = sequences > 0 ? [] : chooseScenarios(positionals, values);
   const searched = sequences > 0 ? chooseSubjects(positionals) : [];
   const kubectl = await findPrograms(values.kubernetes);
   const comparison = new Comparison({ kubectl, self, reuse: values.reuse, gates: values.gates });

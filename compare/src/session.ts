@@ -10,7 +10,7 @@ import type { Mirror } from './plane/mirror.js';
 import { type Transcript, timedOut } from './transcript/differences.js';
 import { Mask } from './transcript/mask.js';
 import { snapshotOf } from './transcript/snapshot.js';
-import { Writes } from './writes.js';
+import { WriteTracker } from './writes.js';
 
 /**
  * The quiet period must exceed the second for which Kubernetes batches changes of Jobs and EndpointSlices.
@@ -21,7 +21,7 @@ const settleRoundsMax = 150;
 /** The exit code of a program that run() has killed after its timeout. */
 const timeoutCode = 124;
 
-export interface SessionPlace {
+export interface SessionContext {
   readonly api: Api;
   readonly mirror: Mirror;
   readonly kubelet: Kubelet;
@@ -37,21 +37,21 @@ export interface SessionPlace {
 export class RecordingSession implements Session {
   readonly namespace: string;
   readonly kubelet: Kubelet;
-  readonly #place: SessionPlace;
-  readonly #writes: Writes;
+  readonly #context: SessionContext;
+  readonly #writes: WriteTracker;
   readonly #mask = new Mask();
   /** Values are masked at the end, when all hashes are known. */
   readonly #records: { readonly label: string; readonly masked: () => unknown }[] = [];
   readonly #stopListening: () => void;
   #changes = 0;
 
-  constructor(place: SessionPlace) {
-    this.#place = place;
-    this.#writes = new Writes(place.api);
-    this.namespace = place.namespace;
-    this.kubelet = place.kubelet;
-    this.#stopListening = place.mirror.listen((object) => {
-      if (!place.owns(object)) return;
+  constructor(context: SessionContext) {
+    this.#context = context;
+    this.#writes = new WriteTracker(context.api);
+    this.namespace = context.namespace;
+    this.kubelet = context.kubelet;
+    this.#stopListening = context.mirror.listen((object) => {
+      if (!context.owns(object)) return;
       this.#changes += 1;
       this.#mask.learn(object);
     });
@@ -83,7 +83,7 @@ export class RecordingSession implements Session {
   }
 
   auditEvents(): Record<string, unknown>[] {
-    const lines = readFileSync(this.#place.auditLog, 'utf8').split('\n').slice(0, -1);
+    const lines = readFileSync(this.#context.auditLog, 'utf8').split('\n').slice(0, -1);
     // Kubernetes adds latency annotations to requests that took more than half a second.
     return lines.map((line) =>
       JSON.parse(line, (key, value) => (key.includes('.latency.') ? undefined : value)),
@@ -91,7 +91,7 @@ export class RecordingSession implements Session {
   }
 
   async kubectl(args: string | readonly string[], input = ''): Promise<void> {
-    const { kubectl, kubeconfig } = this.#place;
+    const { kubectl, kubeconfig } = this.#context;
     const words = typeof args === 'string' ? args.split(' ') : args;
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
     const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...words], { env, input });
@@ -101,7 +101,7 @@ export class RecordingSession implements Session {
   }
 
   async request(request: Request): Promise<ApiResult> {
-    const { method = 'GET', path, label = `${method} ${path}`, select = (whole) => whole } = request;
+    const { method = 'GET', path, label = `${method} ${path}`, select = (response) => response } = request;
     const { answer, moved } = await this.#writes.send(request);
     if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
       this.#mask.learn(answer.body);
@@ -116,7 +116,7 @@ export class RecordingSession implements Session {
     )) {
       if (!isKubeObject(body)) throw new Error(`not an object of the API: ${JSON.stringify(body)}`);
       const { namespace = this.namespace, name, generateName } = body.metadata;
-      const path = pathOf(await this.#place.api.of(body), namespace);
+      const path = pathOf(await this.#context.api.of(body), namespace);
       await this.#write({ label: `create ${body.kind}/${name ?? generateName}`, method: 'POST', path, body });
     }
   }
@@ -137,11 +137,11 @@ export class RecordingSession implements Session {
   }
 
   async get<T extends KubeObject>(target: string): Promise<T | undefined> {
-    return this.#place.api.must<T>({ path: await this.#pathOf(target) }, [404]);
+    return this.#context.api.must<T>({ path: await this.#pathOf(target) }, [404]);
   }
 
   async list<T extends KubeObject>(resource: string, labelSelector = ''): Promise<T[]> {
-    const { api, mirror } = this.#place;
+    const { api, mirror } = this.#context;
     const path = `${await this.#pathOf(resource)}?${new URLSearchParams({ labelSelector })}`;
     const list = await api.must<{ items: T[] }>({ path });
     return list?.items.sort((a, b) => mirror.ordinalOf(a) - mirror.ordinalOf(b)) ?? [];
@@ -160,7 +160,7 @@ export class RecordingSession implements Session {
     for (let round = 0, quiet = 0; quiet < quietRounds; round += 1) {
       if (round === settleRoundsMax) return this.record('until nothing changes', timedOut);
       const before = this.#changes;
-      await this.#place.mirror.refresh();
+      await this.#context.mirror.refresh();
       await sleep(roundMs);
       // The request makes a round longer on a busy machine, where the controllers are slower too.
       await this.get('namespaces/default');
@@ -170,7 +170,7 @@ export class RecordingSession implements Session {
 
   async snapshot(label: string, { random = [] }: SnapshotOptions = {}): Promise<void> {
     await this.settle();
-    const objects = this.#place.mirror.objects().filter(this.#place.owns);
+    const objects = this.#context.mirror.objects().filter(this.#context.owns);
     this.#records.push({ label, masked: () => snapshotOf(objects, this.#mask, random) });
   }
 
@@ -187,6 +187,6 @@ export class RecordingSession implements Session {
 
   async #pathOf(target: string): Promise<string> {
     const [resource = '', ...rest] = target.split('/');
-    return [pathOf(await this.#place.api.named(resource), this.namespace), ...rest].join('/');
+    return [pathOf(await this.#context.api.named(resource), this.namespace), ...rest].join('/');
   }
 }

@@ -10,7 +10,7 @@ import { RecordingSession } from './session.js';
 import { failureLabel, type Transcript } from './transcript/differences.js';
 
 const sharedNode = 'node-0';
-const large = { cpu: '1000', memory: '4000Gi', pods: '5000' };
+const largeCapacity = { cpu: '1000', memory: '4000Gi', pods: '5000' };
 /** Limits concurrent deletions, because each needs its own connection. */
 const deletionsMax = 8;
 const waitOptions = { timeoutMs: 120_000 };
@@ -54,10 +54,10 @@ export class Side {
     const { name: namespace, alone = false, podRange } = scenario;
     await (alone ? this.#removeNodes() : this.#addSharedNode());
     const stopAllocating = podRange === undefined ? undefined : await this.#plane.allocatePodCidrs(podRange);
-    const first = this.#mirror.appeared;
+    const firstOrdinal = this.#mirror.appeared;
     const owns = (object: KubeObject) => {
-      if (this.#mirror.ordinalOf(object) < first) return false;
-      const owner = this.#ownerOf(object);
+      if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
+      const owner = this.#scenarioOf(object);
       return owner === namespace || (alone && owner === undefined && !isBackground(object));
     };
     await this.#createNamespace(namespace);
@@ -81,7 +81,7 @@ export class Side {
   }
 
   /** Returns the scenario with the longest name that is part of the object's name or namespace. */
-  #ownerOf({ metadata, involvedObject }: KubeObject): string | undefined {
+  #scenarioOf({ metadata, involvedObject }: KubeObject): string | undefined {
     const { namespace = '', name } = metadata;
     if (this.#namespaces.has(namespace)) return namespace;
     const text = `${namespace}/${isObject(involvedObject) ? involvedObject.name : name}`;
@@ -93,7 +93,7 @@ export class Side {
   #addSharedNode(): Promise<void> {
     this.#sharedNode ??= this.#kubelet
       .in('')
-      .addNode(sharedNode, { status: { capacity: large, allocatable: large } });
+      .addNode(sharedNode, { status: { capacity: largeCapacity, allocatable: largeCapacity } });
     return this.#sharedNode;
   }
 
@@ -106,23 +106,23 @@ export class Side {
   async #createNamespace(name: string): Promise<void> {
     this.#namespaces.add(name);
     await this.#api.must({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name } } });
-    const isFilled = async () => {
+    const hasDefaultObjects = async () => {
       const titles = this.#mirror
         .objects()
         .filter(({ metadata }) => metadata.namespace === name)
         .map(titleOf);
       return namespaceDefaults.every((title) => titles.includes(title));
     };
-    await until(`the namespace ${name} has its service account`, isFilled, waitOptions);
+    await until(`the namespace ${name} has its service account`, hasDefaultObjects, waitOptions);
   }
 
   /** Deletes the objects one by one, because Kubernetes takes at least 5 s for a namespace. */
   async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
     const removeAll = async () => {
-      const left = this.#mirror.objects().filter(matches);
-      for (let at = 0; at < left.length; at += deletionsMax)
-        await Promise.all(left.slice(at, at + deletionsMax).map((object) => this.#remove(object)));
-      if (left.length > 0) throw new Error(`${left.map(titleOf).join(', ')} remain`);
+      const remaining = this.#mirror.objects().filter(matches);
+      for (let at = 0; at < remaining.length; at += deletionsMax)
+        await Promise.all(remaining.slice(at, at + deletionsMax).map((object) => this.#remove(object)));
+      if (remaining.length > 0) throw new Error(`${remaining.map(titleOf).join(', ')} remain`);
       return true;
     };
     await until("the scenario's objects are deleted", removeAll, { timeoutMs: 30_000 });

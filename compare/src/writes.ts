@@ -5,10 +5,10 @@ import type { Api } from './plane/api.js';
 import { differences } from './transcript/differences.js';
 
 /** Timers and random choices of controllers change these kinds. Snapshots compare them. */
-const restlessKinds = ['Pod', 'Node', 'Event', 'Lease'];
+const volatileKinds = ['Pod', 'Node', 'Event', 'Lease'];
 
 /** Observes the effects of a scenario's writes that masked responses do not show. */
-export class Writes {
+export class WriteTracker {
   readonly #api: Api;
   /** The response to the last write of each object, by its kind, namespace and name. */
   readonly #written = new Map<string, KubeObject>();
@@ -26,7 +26,7 @@ export class Writes {
     const answer = await this.#api.send(request);
     const { body: after } = answer;
     if (!isStored(after)) return { answer };
-    if (!restlessKinds.includes(after.kind))
+    if (!volatileKinds.includes(after.kind))
       this.#written.set(`${after.kind} ${after.metadata.namespace ?? ''}/${after.metadata.name}`, after);
     if (!isStored(before)) return { answer };
     const counters = ['resourceVersion', 'generation'] as const;

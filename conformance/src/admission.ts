@@ -1,14 +1,14 @@
 import type { Lab } from './lab.js';
 import { absent, at } from './match.js';
-import type { Thing } from './thing.js';
+import type { ApiObject } from './thing.js';
 import type { ClientConfig } from './webhook-server.js';
 
 export interface AdmissionRequest {
   readonly uid: string;
   readonly operation: string;
   readonly name?: string;
-  readonly object?: Thing;
-  readonly oldObject?: Thing;
+  readonly object?: ApiObject;
+  readonly oldObject?: ApiObject;
 }
 
 /** A webhook's decision: it denies with a message, or allows with an optional JSON patch. */
@@ -29,10 +29,10 @@ export type HookKind = 'mutating' | 'validating';
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
 export const add = (path: string, value: unknown): Verdict => ({ patch: [{ op: 'add', path, value }] });
 
-function clientConfig(lab: Lab, name: string, response: Hook['answer']): ClientConfig {
+function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {
     const request = at(review, 'request') as AdmissionRequest;
-    const verdict = await response(request);
+    const verdict = await respond(request);
     const { uid } = request;
     const head = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' };
     if ('refuse' in verdict)
@@ -66,7 +66,7 @@ export async function install(
   kind: HookKind,
   hooks: readonly Hook[],
   { name = lab.id, labels = {} }: { readonly name?: string; readonly labels?: object } = {},
-): Promise<Thing> {
+): Promise<ApiObject> {
   let wasCalled = false;
   const marker: Hook = {
     name: `${name}-ready`,
@@ -91,7 +91,7 @@ export async function install(
   return configuration;
 }
 
-export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }): Promise<Thing> {
+export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }): Promise<ApiObject> {
   return lab.create('configmaps', { metadata: { name }, data });
 }
 

@@ -1,6 +1,6 @@
 import type { Lab } from './lab.js';
 import { including } from './match.js';
-import type { Draft, Thing } from './thing.js';
+import type { ApiObject, Manifest } from './thing.js';
 
 export interface Version {
   readonly name: string;
@@ -11,7 +11,7 @@ export interface Version {
 }
 
 /** A schema that keeps everything. */
-export const anything = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+export const anySchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
 /** The group of a lab's custom resources. */
 export function groupOf({ id }: Lab): string {
@@ -22,12 +22,12 @@ export function groupOf({ id }: Lab): string {
  * A CRD for `labs.GROUP` with kind Lab. The first version is stored, and all are served, unless a
  * version overrides that.
  */
-export function definition(
+export function crdManifest(
   lab: Lab,
   versions: readonly Version[],
   spec: object = {},
   plural = 'labs',
-): Draft {
+): Manifest {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
   const group = groupOf(lab);
   return {
@@ -36,7 +36,7 @@ export function definition(
       group,
       scope: 'Namespaced',
       names: { plural, singular: plural.slice(0, -1), kind, listKind: `${kind}List` },
-      versions: versions.map(({ schema = anything, ...version }, index) => ({
+      versions: versions.map(({ schema = anySchema, ...version }, index) => ({
         served: true,
         storage: index === 0,
         schema: { openAPIV3Schema: schema },
@@ -52,11 +52,11 @@ export async function define(
   lab: Lab,
   versions: readonly Version[],
   { plural = 'labs', ...spec }: { readonly plural?: string; readonly [field: string]: unknown } = {},
-): Promise<Thing> {
-  const draft = definition(lab, versions, spec, plural);
-  const crd = await lab.create('customresourcedefinitions', draft);
-  await established(lab, crd.metadata.name);
-  use(lab, versions[0]?.name ?? 'v1', plural);
+): Promise<ApiObject> {
+  const manifest = crdManifest(lab, versions, spec, plural);
+  const crd = await lab.create('customresourcedefinitions', manifest);
+  await untilEstablished(lab, crd.metadata.name);
+  useVersion(lab, versions[0]?.name ?? 'v1', plural);
   await lab.wait(async () => {
     const { code } = await lab.call('GET', lab.path(plural));
     return code === 200 ? undefined : `answers ${code}`;
@@ -65,12 +65,12 @@ export async function define(
 }
 
 /** The lab's methods use this version of its custom resource from now on. */
-export function use(lab: Lab, version: string, plural = 'labs'): void {
+export function useVersion(lab: Lab, version: string, plural = 'labs'): void {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
   lab.know({ plural, apiVersion: `${groupOf(lab)}/${version}`, kind, namespaced: true });
 }
 
-export async function established(lab: Lab, name: string): Promise<void> {
+export async function untilEstablished(lab: Lab, name: string): Promise<void> {
   const isEstablished = including({ type: 'Established', status: 'True' });
   await lab.until('customresourcedefinitions', name, { status: { conditions: isEstablished } });
 }

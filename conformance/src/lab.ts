@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  type Call,
+  type CallOptions,
   type Connection,
   type HttpResult,
   patchTypes,
@@ -8,17 +8,17 @@ import {
   Refusal,
   type Resource,
 } from '@kubelab/e2e/connection';
-import { difference, expect, shown } from './match.js';
+import { difference, expect, formatValue } from './match.js';
 import { resourceOf } from './resources.js';
-import type { Draft, Thing, ThingList } from './thing.js';
+import type { ApiObject, Manifest, ThingList } from './thing.js';
 import { Watch } from './watch.js';
 import type { WebhookServer } from './webhook-server.js';
 
 /** Selects a subresource, or a namespace other than the lab's. */
-export interface Place {
+export interface RequestTarget {
   readonly namespace?: string;
   readonly sub?: string;
-  readonly query?: Call['query'];
+  readonly query?: CallOptions['query'];
 }
 
 const waitLimitMs = 30_000;
@@ -34,7 +34,7 @@ export class Lab {
   readonly id: string;
   readonly connection: Connection;
   readonly webhooks: WebhookServer;
-  readonly #undo: (() => Promise<unknown>)[] = [];
+  readonly #cleanUps: (() => Promise<unknown>)[] = [];
   readonly #customResources = new Map<string, Resource>();
   #account: Promise<unknown> | undefined;
 
@@ -53,12 +53,12 @@ export class Lab {
 
   /** Undoes what the behaviour did, in the reverse order. */
   async end(): Promise<void> {
-    for (const undo of this.#undo.reverse()) await undo().catch(() => undefined);
+    for (const undo of this.#cleanUps.reverse()) await undo().catch(() => undefined);
   }
 
   /** Runs `undo` at the end, whether the behaviour passes or fails. */
   later(undo: () => Promise<unknown>): void {
-    this.#undo.push(undo);
+    this.#cleanUps.push(undo);
   }
 
   /** Makes a custom resource known to the other methods. */
@@ -66,15 +66,15 @@ export class Lab {
     this.#customResources.set(resource.plural, resource);
   }
 
-  request(method: string, path: string, call?: Call): Promise<unknown> {
+  request(method: string, path: string, call?: CallOptions): Promise<unknown> {
     return this.connection.must(method, path, call);
   }
 
-  call(method: string, path: string, call?: Call): Promise<HttpResult> {
+  call(method: string, path: string, call?: CallOptions): Promise<HttpResult> {
     return this.connection.call(method, path, call);
   }
 
-  path(plural: string, name?: string, { namespace = this.id, sub }: Place = {}): string {
+  path(plural: string, name?: string, { namespace = this.id, sub }: RequestTarget = {}): string {
     const path = pathOf(this.#resource(plural), namespace, name);
     return sub === undefined ? path : `${path}/${sub}`;
   }
@@ -83,30 +83,34 @@ export class Lab {
    * Creates an object. apiVersion, kind and a name (the lab's) are filled in; cluster-wide
    * objects are deleted at the end.
    */
-  async create(plural: string, draft: Draft, place: Place = {}): Promise<Thing> {
+  async create(plural: string, manifest: Manifest, target: RequestTarget = {}): Promise<ApiObject> {
     const { apiVersion, kind, namespaced } = this.#resource(plural);
-    if (plural === 'pods') await this.#accountReady(place.namespace ?? this.id);
-    const { metadata = {}, ...rest } = draft;
+    if (plural === 'pods') await this.#untilServiceAccount(target.namespace ?? this.id);
+    const { metadata = {}, ...rest } = manifest;
     const name = metadata.generateName === undefined ? { name: this.id } : {};
     const body = { apiVersion, kind, metadata: { ...name, ...metadata }, ...rest };
-    const created = thing(
-      await this.request('POST', this.path(plural, undefined, place), { body, query: place.query }),
+    const created = asApiObject(
+      await this.request('POST', this.path(plural, undefined, target), { body, query: target.query }),
     );
-    if (!namespaced && place.query?.dryRun === undefined)
+    if (!namespaced && target.query?.dryRun === undefined)
       this.later(() => this.call('DELETE', this.path(plural, created.metadata.name)));
     return created;
   }
 
-  async read(plural: string, name = this.id, place: Place = {}): Promise<Thing> {
-    return thing(await this.request('GET', this.path(plural, name, place), { query: place.query }));
+  async read(plural: string, name = this.id, target: RequestTarget = {}): Promise<ApiObject> {
+    return asApiObject(await this.request('GET', this.path(plural, name, target), { query: target.query }));
   }
 
-  async list(plural: string, query: Call['query'] = {}, place: Place = {}): Promise<ThingList> {
-    return (await this.request('GET', this.path(plural, undefined, place), { query })) as ThingList;
+  async list(
+    plural: string,
+    query: CallOptions['query'] = {},
+    target: RequestTarget = {},
+  ): Promise<ThingList> {
+    return (await this.request('GET', this.path(plural, undefined, target), { query })) as ThingList;
   }
 
   /** Lists over all namespaces. */
-  async listAll(plural: string, query: Call['query'] = {}): Promise<ThingList> {
+  async listAll(plural: string, query: CallOptions['query'] = {}): Promise<ThingList> {
     const path = pathOf(this.#resource(plural));
     return (await this.request('GET', path, { query })) as ThingList;
   }
@@ -115,14 +119,14 @@ export class Lab {
   async replace(
     plural: string,
     name: string,
-    change: (object: Thing) => object,
-    place: Place = {},
-  ): Promise<Thing> {
+    change: (object: ApiObject) => object,
+    target: RequestTarget = {},
+  ): Promise<ApiObject> {
     for (let attempt = 0; ; attempt += 1) {
-      const current = await this.read(plural, name, place);
-      const path = this.path(plural, name, place);
+      const current = await this.read(plural, name, target);
+      const path = this.path(plural, name, target);
       try {
-        return thing(await this.request('PUT', path, { body: change(current) }));
+        return asApiObject(await this.request('PUT', path, { body: change(current) }));
       } catch (error) {
         if (attempt === 10 || !(error instanceof Refusal) || error.code !== 409) throw error;
       }
@@ -133,16 +137,21 @@ export class Lab {
     plural: string,
     name: string,
     body: unknown,
-    { type = 'merge', ...place }: Place & { readonly type?: keyof typeof patchTypes } = {},
-  ): Promise<Thing> {
-    const call = { body, type: patchTypes[type], query: place.query };
-    return thing(await this.request('PATCH', this.path(plural, name, place), call));
+    { type = 'merge', ...target }: RequestTarget & { readonly type?: keyof typeof patchTypes } = {},
+  ): Promise<ApiObject> {
+    const call = { body, type: patchTypes[type], query: target.query };
+    return asApiObject(await this.request('PATCH', this.path(plural, name, target), call));
   }
 
-  async remove(plural: string, name = this.id, options: object = {}, place: Place = {}): Promise<unknown> {
-    return await this.request('DELETE', this.path(plural, name, place), {
+  async remove(
+    plural: string,
+    name = this.id,
+    options: object = {},
+    target: RequestTarget = {},
+  ): Promise<unknown> {
+    return await this.request('DELETE', this.path(plural, name, target), {
       body: options,
-      query: place.query,
+      query: target.query,
     });
   }
 
@@ -160,18 +169,18 @@ export class Lab {
     name: string,
     pattern: unknown,
     limitMs = waitLimitMs,
-    place: Place = {},
-  ): Promise<Thing> {
-    let last: Thing | undefined;
+    target: RequestTarget = {},
+  ): Promise<ApiObject> {
+    let last: ApiObject | undefined;
     await this.wait(
       async () => {
-        last = await this.read(plural, name, place);
+        last = await this.read(plural, name, target);
         return difference(last, pattern);
       },
       `${plural} ${name}`,
       limitMs,
     );
-    return last as Thing;
+    return last as ApiObject;
   }
 
   /** Waits until the list's items match `pattern` (a list, or a function of the items), and returns them. */
@@ -180,8 +189,8 @@ export class Lab {
     labelSelector: string | undefined,
     pattern: unknown,
     limitMs = waitLimitMs,
-  ): Promise<Thing[]> {
-    let items: Thing[] = [];
+  ): Promise<ApiObject[]> {
+    let items: ApiObject[] = [];
     await this.wait(
       async () => {
         items = (await this.list(plural, { labelSelector })).items;
@@ -197,10 +206,15 @@ export class Lab {
   }
 
   /** Waits until reading the object is a 404. */
-  async gone(plural: string, name = this.id, limitMs = waitLimitMs, place: Place = {}): Promise<void> {
+  async gone(
+    plural: string,
+    name = this.id,
+    limitMs = waitLimitMs,
+    target: RequestTarget = {},
+  ): Promise<void> {
     await this.wait(
       async () => {
-        const { code } = await this.call('GET', this.path(plural, name, place));
+        const { code } = await this.call('GET', this.path(plural, name, target));
         return code === 404 ? undefined : `still there (${code})`;
       },
       `${plural} ${name}`,
@@ -209,37 +223,41 @@ export class Lab {
   }
 
   /** Retries `check` until it returns undefined instead of a problem. A RequestError also causes a retry. */
-  async wait(check: () => Promise<string | undefined>, about: string, limitMs = waitLimitMs): Promise<void> {
+  async wait(
+    check: () => Promise<string | undefined>,
+    description: string,
+    limitMs = waitLimitMs,
+  ): Promise<void> {
     const endMs = performance.now() + limitMs;
     for (let pauseMs = pollFirstMs; ; pauseMs = Math.min(pauseMs * 1.5, pollLastMs)) {
-      const wrong = await check().catch((error: unknown) => {
+      const problem = await check().catch((error: unknown) => {
         if (error instanceof Refusal) return error.message;
         throw error;
       });
-      if (wrong === undefined) return;
+      if (problem === undefined) return;
       if (performance.now() > endMs)
-        throw new Error(`${about} after ${Math.round(limitMs / 1000)} s: ${wrong}`);
+        throw new Error(`${description} after ${Math.round(limitMs / 1000)} s: ${problem}`);
       await sleep(pauseMs);
     }
   }
 
-  /** Checks that a request is refused with this code (a pattern) and a message like `words`. */
-  async refused(code: unknown, words: RegExp, request: Promise<unknown>): Promise<Refusal> {
+  /** Checks that a request is refused with this code (a pattern) and a message like `messagePattern`. */
+  async refused(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<Refusal> {
     const response = await request.then(
       (done) => ({ done }),
       (error: unknown) => error,
     );
     if (!(response instanceof Refusal)) {
       if (response instanceof Error) throw response;
-      throw new Error(`accepted, not refused like ${words}: ${shown(response)}`);
+      throw new Error(`accepted, not refused like ${messagePattern}: ${formatValue(response)}`);
     }
-    const wrong = difference(response, { code, message: words });
-    if (wrong !== undefined) throw new Error(`refused with ${response.code}: ${wrong}`);
+    const problem = difference(response, { code, message: messagePattern });
+    if (problem !== undefined) throw new Error(`refused with ${response.code}: ${problem}`);
     return response;
   }
 
   /** Opens a watch of the namespace's objects, or of all for cluster-wide kinds. */
-  async watch(plural: string, query: Call['query'] = {}): Promise<Watch> {
+  async watch(plural: string, query: CallOptions['query'] = {}): Promise<Watch> {
     const path = this.path(plural);
     const response = await this.connection.watch(path, query);
     const watch = new Watch(response);
@@ -257,7 +275,7 @@ export class Lab {
   }
 
   /** Pods are refused until their namespace has its service account. */
-  #accountReady(namespace: string): Promise<unknown> {
+  #untilServiceAccount(namespace: string): Promise<unknown> {
     const ready = () => this.until('serviceaccounts', 'default', {}, waitLimitMs, { namespace });
     if (namespace !== this.id) return ready();
     this.#account ??= ready();
@@ -265,6 +283,6 @@ export class Lab {
   }
 }
 
-function thing(value: unknown): Thing {
-  return value as Thing;
+function asApiObject(value: unknown): ApiObject {
+  return value as ApiObject;
 }

@@ -11,20 +11,20 @@ import { startCluster } from 'kubelab';
 import { behaviours } from './areas/index.js';
 import { type Behaviour, type Outcome, states } from './contract.js';
 import { withKubernetes } from './kubernetes.js';
-import { factsOf } from './needs.js';
+import { detectClusterFacts } from './needs.js';
 import {
   countsByArea,
+  findOutcome,
   kubernetesRecordText,
   readRecord,
   recordJson,
   recordText,
   regressions,
-  sameIn,
 } from './record.js';
 import { runBehaviours } from './run.js';
 
 const root = resolve(fileURLToPath(import.meta.url), '../../../..');
-const record = join(root, 'conformance/record.json');
+const recordPath = join(root, 'conformance/record.json');
 const areas = [...new Set(behaviours.map(({ area }) => area))];
 const help = `Runs kubelab's own checks, which are modelled on Kubernetes' conformance suite. This is not the official suite.
 
@@ -50,7 +50,7 @@ Examples:
   npm run conformance -- --kubeconfig ~/.kube/config
 `;
 
-function argumentsOf() {
+function parseArguments() {
   try {
     return parseArgs({
       allowPositionals: true,
@@ -66,11 +66,11 @@ function argumentsOf() {
       },
     });
   } catch (error) {
-    return wrong(messageOf(error));
+    return exitWithUsageError(messageOf(error));
   }
 }
 
-function wrong(message: string): never {
+function exitWithUsageError(message: string): never {
   process.stderr.write(`${message}\nnpm run conformance -- --help lists the arguments.\n`);
   process.exit(2);
 }
@@ -79,7 +79,7 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-const { values, positionals } = argumentsOf();
+const { values, positionals } = parseArguments();
 const words = positionals.map((word) => word.toLowerCase());
 const jobs = Number(values.jobs);
 const json = values.output === 'json';
@@ -87,26 +87,29 @@ if (values.help) {
   print(help);
   process.exit(0);
 }
-if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64) wrong(`--jobs must be 1 to 64, not ${values.jobs}`);
-if (values.output !== undefined && !json) wrong(`-o must be json, not ${values.output}`);
+if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64)
+  exitWithUsageError(`--jobs must be 1 to 64, not ${values.jobs}`);
+if (values.output !== undefined && !json) exitWithUsageError(`-o must be json, not ${values.output}`);
 if (values.area !== undefined && !areas.includes(values.area))
-  wrong(`there is no area '${values.area}'; there are: ${areas.join(', ')}`);
+  exitWithUsageError(`there is no area '${values.area}'; there are: ${areas.join(', ')}`);
 const chosen = behaviours.filter(
   ({ area, title }) =>
     (values.area === undefined || area === values.area) &&
     (words.length === 0 || words.some((word) => title.toLowerCase().includes(word))),
 );
-if (chosen.length === 0) wrong(`no check has ${positionals.join(' or ')} in its title`);
+if (chosen.length === 0) exitWithUsageError(`no check has ${positionals.join(' or ')} in its title`);
 
 const startedMs = performance.now();
 const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
 const startsClusters = kubeconfig === undefined || kubeconfig === '';
 if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
 else
-  process.exitCode = finish(startsClusters ? await onTemporaryClusters() : await check(kubeconfig, chosen));
+  process.exitCode = finish(
+    startsClusters ? await runOnTemporaryClusters() : await check(kubeconfig, chosen),
+  );
 
-function recorded(): Outcome[] {
-  return existsSync(record) ? readRecord(readFileSync(record, 'utf8')) : [];
+function recordedOutcomes(): Outcome[] {
+  return existsSync(recordPath) ? readRecord(readFileSync(recordPath, 'utf8')) : [];
 }
 
 interface Result {
@@ -124,18 +127,18 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
 }
 
 /** Runs checks on a cluster with containers if they want one, and the rest on a cluster in this process. */
-async function onTemporaryClusters(): Promise<Result> {
-  const first = await inContainers(chosen.filter(wantsContainers));
-  const rest = chosen.filter((behaviour) => sameIn(first, behaviour) === undefined);
+async function runOnTemporaryClusters(): Promise<Result> {
+  const first = await runInContainers(chosen.filter(wantsContainers));
+  const rest = chosen.filter((behaviour) => findOutcome(first, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await check(cluster.kubeconfig.path, rest).finally(() => cluster.stop());
   const all = [...first, ...outcomes];
-  return { version, outcomes: chosen.flatMap((behaviour) => sameIn(all, behaviour) ?? []) };
+  return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(all, behaviour) ?? []) };
 }
 
 /** Returns no outcomes if this machine allows no containers. */
-async function inContainers(some: readonly Behaviour[]): Promise<readonly Outcome[]> {
-  if (some.length === 0) return [];
+async function runInContainers(selected: readonly Behaviour[]): Promise<readonly Outcome[]> {
+  if (selected.length === 0) return [];
   const cluster = testCluster({ port: 29_443 });
   try {
     await cluster.up('--runtime', 'namespace');
@@ -144,21 +147,21 @@ async function inContainers(some: readonly Behaviour[]): Promise<readonly Outcom
     process.stderr.write(`could not start a cluster with containers:\n${messageOf(error)}\n`);
     return [];
   }
-  return (await check(cluster.kubeconfig, some).finally(() => cluster.remove())).outcomes;
+  return (await check(cluster.kubeconfig, selected).finally(() => cluster.remove())).outcomes;
 }
 
-async function check(path: string, some: readonly Behaviour[]): Promise<Result> {
+async function check(path: string, selected: readonly Behaviour[]): Promise<Result> {
   const connection = await Connection.open(path);
-  const facts = await factsOf(connection, values);
-  if (!json) print(`${some.length} checks, ${connection.server.href} (${facts.version})`);
-  const before = recorded();
-  const outcomes = await runBehaviours(connection, facts, some, {
+  const facts = await detectClusterFacts(connection, values);
+  if (!json) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
+  const before = recordedOutcomes();
+  const outcomes = await runBehaviours(connection, facts, selected, {
     jobs,
     runId: randomBytes(3).toString('hex'),
     report: (outcome) => json || show(outcome),
     reportFirst: (outcome) =>
       json || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
-    isKnown: (outcome) => sameIn(before, outcome)?.state === 'fails',
+    isKnown: (outcome) => findOutcome(before, outcome)?.state === 'fails',
   });
   connection.close();
   return { version: facts.version, outcomes };
@@ -179,15 +182,15 @@ async function checkKubernetes(path: string): Promise<number> {
 
 /** Prints the result, writes the record, and returns the exit code. */
 function finish({ version, outcomes }: Result): number {
-  const before = recorded();
+  const before = recordedOutcomes();
   const worse = regressions(before, outcomes);
-  const writes = words.length === 0 && (worse.length === 0 || values.accept);
+  const shouldWrite = words.length === 0 && (worse.length === 0 || values.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = behaviours.flatMap(
-    (behaviour) => sameIn(outcomes, behaviour) ?? sameIn(before, behaviour) ?? [],
+    (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(before, behaviour) ?? [],
   );
-  if (writes) {
-    writeFileSync(record, recordJson(rows));
+  if (shouldWrite) {
+    writeFileSync(recordPath, recordJson(rows));
     writeFileSync(join(root, 'docs/design/conformance.md'), recordText(rows, version));
   }
   if (json) print(JSON.stringify({ version, outcomes, worse }, null, 2));
@@ -195,7 +198,7 @@ function finish({ version, outcomes }: Result): number {
     printTable(outcomes);
     print("These are kubelab's own checks, not Kubernetes' official suite.");
     print(`${Math.round((performance.now() - startedMs) / 1000)} s`);
-    if (writes) print('wrote conformance/record.json and docs/design/conformance.md');
+    if (shouldWrite) print('wrote conformance/record.json and docs/design/conformance.md');
     for (const { area, title } of worse) print(`passed before: ${area}: ${title}`);
   }
   return worse.length === 0 ? 0 : 1;

@@ -13,18 +13,19 @@ export const absent = Symbol('absent');
 export function difference(value: unknown, pattern: unknown, path = ''): string | undefined {
   const name = path === '' ? 'the answer' : path;
   if (pattern === absent)
-    return value === undefined || value === null ? undefined : `${name} is there: ${shown(value)}`;
+    return value === undefined || value === null ? undefined : `${name} is there: ${formatValue(value)}`;
   if (typeof pattern === 'function')
-    return pattern(value) === true ? undefined : `${name} is ${shown(value)}, which the check rejects`;
+    return pattern(value) === true ? undefined : `${name} is ${formatValue(value)}, which the check rejects`;
   if (pattern instanceof RegExp)
     return typeof value === 'string' && pattern.test(value)
       ? undefined
-      : `${name} is ${shown(value)}, not like ${pattern}`;
+      : `${name} is ${formatValue(value)}, not like ${pattern}`;
   if (typeof pattern !== 'object' || pattern === null)
-    return value === pattern ? undefined : `${name} is ${shown(value)}, not ${shown(pattern)}`;
-  if (typeof value !== 'object' || value === null) return `${name} is ${shown(value)}, not ${shown(pattern)}`;
+    return value === pattern ? undefined : `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
+  if (typeof value !== 'object' || value === null)
+    return `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   if (Array.isArray(pattern) && (!Array.isArray(value) || value.length !== pattern.length))
-    return `${name} is ${shown(value)}, not ${shown(pattern)}`;
+    return `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   for (const [key, part] of Object.entries(pattern)) {
     const found = difference(propertiesOf(value)[key], part, path === '' ? key : `${path}.${key}`);
     if (found !== undefined) return found;
@@ -33,9 +34,9 @@ export function difference(value: unknown, pattern: unknown, path = ''): string 
 }
 
 /** Throws with the first difference between `value` and `pattern`. */
-export function expect(value: unknown, pattern: unknown, about = ''): void {
+export function expect(value: unknown, pattern: unknown, label = ''): void {
   const found = difference(value, pattern);
-  if (found !== undefined) throw new Error(about === '' ? found : `${about}: ${found}`);
+  if (found !== undefined) throw new Error(label === '' ? found : `${label}: ${found}`);
 }
 
 /** Matches a list that has an item like `pattern`. */
@@ -48,7 +49,7 @@ export function at(value: unknown, path: string): unknown {
   return path.split('.').reduce((inner, key) => propertiesOf(inner)[key], value);
 }
 
-export function shown(value: unknown): string {
+export function formatValue(value: unknown): string {
   const text = value === undefined ? 'missing' : (JSON.stringify(value) ?? String(value));
   return text.length > 160 ? `${text.slice(0, 160)}...` : text;
 }

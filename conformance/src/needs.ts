@@ -4,14 +4,17 @@ import type { Need } from './contract.js';
 import { at, including } from './match.js';
 
 /** Facts about the cluster that decide which behaviours run. */
-export interface Facts {
+export interface ClusterFacts {
   readonly version: string;
   readonly minor: number;
   /** Needs that are not met, with the reason for the table. */
   readonly missing: ReadonlyMap<Need, string>;
 }
 
-export async function factsOf(connection: Connection, { slow }: { readonly slow: boolean }): Promise<Facts> {
+export async function detectClusterFacts(
+  connection: Connection,
+  { slow }: { readonly slow: boolean },
+): Promise<ClusterFacts> {
   const version = await connection.call('GET', '/version');
   if (version.code !== 200)
     throw new Error(

@@ -2,7 +2,7 @@ import WebSocket from 'ws';
 import type { Lab } from './lab.js';
 import { at } from './match.js';
 import { busybox, idleContainer } from './samples.js';
-import type { Thing } from './thing.js';
+import type { ApiObject } from './thing.js';
 
 export interface PodOptions {
   readonly name?: string;
@@ -25,11 +25,11 @@ export function startPod(
 }
 
 /** Creates a pod that no scheduler picks up, for checks that need only the API object. */
-export function storePod(lab: Lab, options: PodOptions = {}): Promise<Thing> {
+export function createUnscheduledPod(lab: Lab, options: PodOptions = {}): Promise<ApiObject> {
   return startPod(lab, { ...options, spec: { schedulerName: 'none', ...options.spec } });
 }
 
-export function untilRunning(lab: Lab, name = 'pod'): Promise<Thing> {
+export function untilRunning(lab: Lab, name = 'pod'): Promise<ApiObject> {
   return lab.until('pods', name, { status: { phase: 'Running', containerStatuses: [{ ready: true }] } });
 }
 
@@ -52,8 +52,8 @@ export async function output(
     container: { image: busybox, command, ...container },
     spec: { restartPolicy: 'Never', ...spec },
   });
-  const isOver = (phase: unknown) => phase === 'Succeeded' || phase === 'Failed';
-  const pod = await lab.until('pods', name, { status: { phase: isOver } });
+  const hasFinished = (phase: unknown) => phase === 'Succeeded' || phase === 'Failed';
+  const pod = await lab.until('pods', name, { status: { phase: hasFinished } });
   const text = await logOf(lab, name);
   if (at(pod, 'status.phase') === 'Failed')
     throw new Error(`${command.join(' ')} failed: ${text.slice(0, 200)}`);

@@ -64,7 +64,7 @@ function results(outcomes: readonly Outcome[]): string[] {
     '- *Not run*: the cluster or the run does not meet a requirement of the check.',
     '- *Not applicable*: the check tests a feature of a later Kubernetes version.',
     '',
-    ...exceptions(outcomes),
+    ...notPassingTable(outcomes),
     '',
   ];
 }
@@ -79,7 +79,7 @@ function summary(outcomes: readonly Outcome[]): string[] {
   ];
 }
 
-function exceptions(outcomes: readonly Outcome[]): string[] {
+function notPassingTable(outcomes: readonly Outcome[]): string[] {
   return [
     row(['check', 'result', 'reason']),
     row(['---', '---', '---']),
@@ -112,7 +112,7 @@ export function readRecord(text: string): Outcome[] {
 }
 
 /** Finds the outcome of the same behaviour. */
-export function sameIn(
+export function findOutcome(
   outcomes: readonly Outcome[],
   { area, title }: Pick<Outcome, 'area' | 'title'>,
 ): Outcome | undefined {
@@ -122,7 +122,9 @@ export function sameIn(
 /** Behaviours that fail now and passed in the record. */
 export function regressions(record: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
   const passed = record.filter(({ state }) => state === 'passes' || state === 'second try');
-  return outcomes.filter((outcome) => outcome.state === 'fails' && sameIn(passed, outcome) !== undefined);
+  return outcomes.filter(
+    (outcome) => outcome.state === 'fails' && findOutcome(passed, outcome) !== undefined,
+  );
 }
 
 function row(cells: readonly string[]): string {

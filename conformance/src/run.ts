@@ -3,7 +3,7 @@ import type { Connection } from '@kubelab/e2e/connection';
 import { messageOf } from '@kubelab/world/helpers';
 import type { Behaviour, Outcome } from './contract.js';
 import { Lab } from './lab.js';
-import type { Facts } from './needs.js';
+import type { ClusterFacts } from './needs.js';
 import { WebhookServer } from './webhook-server.js';
 
 export interface RunOptions {
@@ -28,7 +28,7 @@ const newerVersionLimitMs = 30_000;
  */
 export async function runBehaviours(
   connection: Connection,
-  facts: Facts,
+  facts: ClusterFacts,
   behaviours: readonly Behaviour[],
   { jobs, runId, report, reportFirst, isKnown = () => false }: RunOptions,
 ): Promise<Outcome[]> {
@@ -43,18 +43,18 @@ export async function runBehaviours(
     return outcome;
   };
   const waiting = [...behaviours].sort((a, b) => b.limitMs - a.limitMs);
-  const again: Behaviour[] = [];
+  const toRetry: Behaviour[] = [];
   const work = async () => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const outcome = await run(next);
       if (outcome.state === 'fails' && !isKnown(outcome)) {
-        again.push(next);
+        toRetry.push(next);
         reportFirst?.(outcome);
       } else report(outcome);
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
-  for (const behaviour of again) report(await run(behaviour));
+  for (const behaviour of toRetry) report(await run(behaviour));
   servers.webhooks.stop();
   return behaviours.flatMap((behaviour) => outcomes.get(behaviour) ?? []);
 }
@@ -67,7 +67,7 @@ export function afterRetry(first: Outcome | undefined, latest: Outcome): Outcome
 
 async function runOne(
   servers: Pick<Lab, 'connection' | 'webhooks'>,
-  facts: Facts,
+  facts: ClusterFacts,
   { area, title, needs, since, limitMs, run }: Behaviour,
   id: string,
 ): Promise<Outcome> {
@@ -76,8 +76,8 @@ async function runOne(
   const startedMs = performance.now();
   const lab = new Lab(servers, id);
   const stop = new AbortController();
-  const isLater = since > facts.minor;
-  const checkLimitMs = isLater ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
+  const needsNewerVersion = since > facts.minor;
+  const checkLimitMs = needsNewerVersion ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
   const limit = sleep(checkLimitMs, undefined, { signal: stop.signal }).then(() => {
     throw new Error(`timed out after ${checkLimitMs / 1000} s`);
   });
@@ -85,10 +85,10 @@ async function runOne(
     await Promise.race([lab.begin().then(() => run(lab)), limit]);
     return { area, title, state: 'passes', note: '', tookMs: performance.now() - startedMs };
   } catch (error) {
-    const why = messageOf(error);
-    const note = why.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
+    const message = messageOf(error);
+    const note = message.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
     const tookMs = performance.now() - startedMs;
-    return isLater
+    return needsNewerVersion
       ? { area, title, state: 'not applicable', note: `requires Kubernetes 1.${since}`, tookMs }
       : { area, title, state: 'fails', note, tookMs };
   } finally {

@@ -2,7 +2,7 @@ import { validObject } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Lab } from './lab.js';
 import { resourceOf } from './resources.js';
-import type { Draft } from './thing.js';
+import type { Manifest } from './thing.js';
 import { conditions, type Sample } from './verbs.js';
 
 export const busybox = 'busybox:1.36';
@@ -23,11 +23,11 @@ export function template(app: string, spec: object = {}): object {
 }
 
 /** The spec of a Deployment, ReplicaSet, StatefulSet or DaemonSet. */
-export function workload(app: string, spec: object = {}, podSpec: object = {}): Draft {
+export function workload(app: string, spec: object = {}, podSpec: object = {}): Manifest {
   return { spec: { selector: { matchLabels: { app } }, template: template(app, podSpec), ...spec } };
 }
 
-const deployments = [
+const deploymentRules = [
   { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] },
 ];
 const csi = { driver: 'lab.example.com', volumeHandle: 'lab' };
@@ -36,7 +36,7 @@ const csi = { driver: 'lab.example.com', volumeHandle: 'lab' };
  * Other kinds come from e2e/src/samples. The samples of the first three would claim addresses and a host's
  * folder in a cluster with nodes, and the compared version of Kubernetes does not serve the rest.
  */
-const customDrafts: Readonly<Record<string, Sample['draft']>> = {
+const customManifests: Readonly<Record<string, Sample['draft']>> = {
   services: () => ({ spec: { ports: [{ port: 80 }], selector: { app: 'none' } } }),
   nodes: () => ({ spec: { unschedulable: true, taints: [{ key: 'no-kubelet', effect: 'NoSchedule' }] } }),
   persistentvolumes: () => ({
@@ -44,7 +44,7 @@ const customDrafts: Readonly<Record<string, Sample['draft']>> = {
   }),
   mutatingadmissionpolicies: () => ({
     spec: {
-      matchConstraints: { resourceRules: deployments },
+      matchConstraints: { resourceRules: deploymentRules },
       reinvocationPolicy: 'Never',
       mutations: [
         {
@@ -67,16 +67,16 @@ const customDrafts: Readonly<Record<string, Sample['draft']>> = {
   },
 };
 
-const statusAlone = { status: conditions, statusTakesMetadata: false };
+const statusOnly = { status: conditions, statusTakesMetadata: false };
 
 /** The changes that the checks send, by plural. */
 const changes: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
-  flowschemas: { change: { spec: { matchingPrecedence: 9_001 } }, ...statusAlone },
+  flowschemas: { change: { spec: { matchingPrecedence: 9_001 } }, ...statusOnly },
   prioritylevelconfigurations: {
     change: { spec: { limited: { nominalConcurrencyShares: 3 } } },
-    ...statusAlone,
+    ...statusOnly,
   },
-  validatingadmissionpolicies: statusAlone,
+  validatingadmissionpolicies: statusOnly,
   validatingadmissionpolicybindings: { change: { spec: { validationActions: ['Warn'] } } },
   configmaps: { change: { data: { a: 'new' } } },
   secrets: { change: { data: { a: 'bmV3' } } },
@@ -99,5 +99,5 @@ const changes: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
 export function sample(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
   const shared = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
-  return { plural, draft: customDrafts[plural] ?? shared, ...changes[plural] };
+  return { plural, draft: customManifests[plural] ?? shared, ...changes[plural] };
 }

@@ -2,7 +2,7 @@
  * A Kubernetes object, as the API returns it. Its other fields are compared by pattern (match.ts) or read by
  * path.
  */
-export interface Thing {
+export interface ApiObject {
   readonly apiVersion?: string;
   readonly kind?: string;
   readonly metadata: {
@@ -18,7 +18,7 @@ export interface Thing {
 }
 
 /** An object to create. Its apiVersion, kind and name may be omitted. */
-export interface Draft {
+export interface Manifest {
   readonly metadata?: Readonly<Record<string, unknown>>;
   readonly [field: string]: unknown;
 }
@@ -29,5 +29,5 @@ export interface ThingList {
     readonly continue?: string;
     readonly remainingItemCount?: number;
   };
-  readonly items: Thing[];
+  readonly items: ApiObject[];
 }

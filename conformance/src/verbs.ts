@@ -1,25 +1,25 @@
 import { versionPath } from '@kubelab/e2e/connection';
 import type { Lab } from './lab.js';
-import { at, expect, including, shown } from './match.js';
+import { at, expect, formatValue, including } from './match.js';
 import { resourceOf } from './resources.js';
-import type { Draft, Thing } from './thing.js';
+import type { ApiObject, Manifest } from './thing.js';
 
 /** An object to try requests on. */
 export interface Sample {
   readonly plural: string;
   /** Returns the manifest of the object to create. */
-  readonly draft: (lab: Lab) => Draft | Promise<Draft>;
+  readonly draft: (lab: Lab) => Manifest | Promise<Manifest>;
   /** Names of the two objects. By default they are derived from the lab's id. */
   readonly names?: readonly [string, string];
   /** A merge patch whose fields the object must have afterwards. Default: an annotation. */
-  readonly change?: Draft;
+  readonly change?: Manifest;
   /** A status to write by PATCH and PUT of /status. The responses must contain it. */
   readonly status?: object;
   /** Whether requests to /status change labels and annotations too. Default: true. */
   readonly statusTakesMetadata?: boolean;
 }
 
-const eightVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
+const standardVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
 
 export const condition = {
   type: 'LabChecked',
@@ -36,34 +36,34 @@ async function checkDiscovery(lab: Lab, { plural, status }: Sample): Promise<voi
   const { apiVersion, plural: name } = resourceOf(plural);
   const list = await lab.request('GET', versionPath(apiVersion));
   const hasVerbs = (verbs: unknown) =>
-    Array.isArray(verbs) && eightVerbs.every((verb) => verbs.includes(verb) || plural === 'namespaces');
+    Array.isArray(verbs) && standardVerbs.every((verb) => verbs.includes(verb) || plural === 'namespaces');
   if (!including({ name })(at(list, 'resources'))) throw new Error(`discovery does not list ${name}`);
   expect(at(list, 'resources'), including({ name, verbs: hasVerbs }), `discovery of ${name}`);
   if (status !== undefined)
     expect(at(list, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
 }
 
-async function make(lab: Lab, { plural, draft, names }: Sample, index: 0 | 1): Promise<Thing> {
-  const filled = await draft(lab);
+async function createSample(lab: Lab, { plural, draft, names }: Sample, index: 0 | 1): Promise<ApiObject> {
+  const manifest = await draft(lab);
   const name = names?.[index] ?? `${lab.id}-${'ab'[index]}`;
-  const labels = { lab: lab.id, ...(filled.metadata?.labels as object | undefined) };
-  return lab.create(plural, { ...filled, metadata: { ...filled.metadata, name, labels } });
+  const labels = { lab: lab.id, ...(manifest.metadata?.labels as object | undefined) };
+  return lab.create(plural, { ...manifest, metadata: { ...manifest.metadata, name, labels } });
 }
 
 /**
  * Create, get, list, watch, patch, PUT, /status, delete and deletecollection of one
  * kind, with the watch's events.
  */
-export async function everyVerb(lab: Lab, sample: Sample): Promise<void> {
+export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   const { plural, status } = sample;
   const labelSelector = `lab=${lab.id}`;
   await checkDiscovery(lab, sample);
-  const first = await make(lab, sample, 0);
+  const first = await createSample(lab, sample, 0);
   const { name } = first.metadata;
   expect(await lab.read(plural, name), { metadata: { uid: first.metadata.uid } });
   const { resourceVersion } = (await lab.list(plural, { labelSelector })).metadata;
   const watch = await lab.watch(plural, { labelSelector, resourceVersion });
-  const second = await make(lab, sample, 1);
+  const second = await createSample(lab, sample, 1);
   await watch.until({ type: 'ADDED', object: { metadata: { name: second.metadata.name } } });
   expect((await lab.listAll(plural, { labelSelector })).items.length, 2, 'the list over all namespaces');
 
@@ -82,7 +82,7 @@ export async function everyVerb(lab: Lab, sample: Sample): Promise<void> {
 }
 
 async function putAnnotation(lab: Lab, plural: string, name: string): Promise<void> {
-  const put = (object: Thing) => ({
+  const put = (object: ApiObject) => ({
     ...object,
     metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, put: 'yes' } },
   });
@@ -99,28 +99,28 @@ export async function checkStatus(
   status: object,
   { annotations = true }: { readonly annotations?: boolean } = {},
 ): Promise<void> {
-  const place = { sub: 'status' };
-  expect(await lab.read(plural, name, place), { metadata: { name } }, 'GET of /status');
+  const subresource = { sub: 'status' };
+  expect(await lab.read(plural, name, subresource), { metadata: { name } }, 'GET of /status');
   const metadata = annotations ? { metadata: { annotations: { 'lab-status': 'patched' } } } : {};
-  const patched = await lab.patch(plural, name, { ...metadata, status }, place);
+  const patched = await lab.patch(plural, name, { ...metadata, status }, subresource);
   expect(patched, { ...metadata, status }, 'PATCH of /status');
-  const put = (object: Thing) => ({ ...object, status: { ...(object.status as object), ...status } });
-  expect(await lab.replace(plural, name, put, place), { status }, 'PUT of /status');
+  const put = (object: ApiObject) => ({ ...object, status: { ...(object.status as object), ...status } });
+  expect(await lab.replace(plural, name, put, subresource), { status }, 'PUT of /status');
 }
 
 /** Checks that deletecollection with a label selector deletes only the matching objects. */
-export async function deletedTogether(lab: Lab, sample: Sample): Promise<void> {
+export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<void> {
   const { plural } = sample;
   const draft = await sample.draft(lab);
-  const labelled = (name: string, group: string) =>
+  const createInGroup = (name: string, group: string) =>
     lab.create(plural, {
       ...draft,
       metadata: { ...draft.metadata, name: `${lab.id}-${name}`, labels: { lab: lab.id, group } },
     });
-  await Promise.all([labelled('a', 'goes'), labelled('b', 'goes'), labelled('c', 'stays')]);
-  const goes = `lab=${lab.id},group=goes`;
-  expect((await lab.listAll(plural, { labelSelector: goes })).items.length, 2, shown(goes));
-  await lab.removeAll(plural, goes);
-  await lab.untilList(plural, goes, []);
+  await Promise.all([createInGroup('a', 'goes'), createInGroup('b', 'goes'), createInGroup('c', 'stays')]);
+  const toDelete = `lab=${lab.id},group=goes`;
+  expect((await lab.listAll(plural, { labelSelector: toDelete })).items.length, 2, formatValue(toDelete));
+  await lab.removeAll(plural, toDelete);
+  await lab.untilList(plural, toDelete, []);
   expect((await lab.list(plural, { labelSelector: `lab=${lab.id}` })).items.length, 1, 'objects that stay');
 }

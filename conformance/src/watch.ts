@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { difference, shown } from './match.js';
-import type { Thing } from './thing.js';
+import { difference, formatValue } from './match.js';
+import type { ApiObject } from './thing.js';
 
 export interface WatchEvent {
   readonly type: string;
-  readonly object: Thing;
+  readonly object: ApiObject;
 }
 
 const eventLimitMs = 20_000;
@@ -15,7 +15,7 @@ const pollMs = 10;
 export class Watch {
   readonly events: WatchEvent[] = [];
   readonly #response: IncomingMessage;
-  #read = 0;
+  #nextIndex = 0;
 
   constructor(response: IncomingMessage) {
     this.#response = response;
@@ -34,13 +34,15 @@ export class Watch {
   async until(pattern: unknown, limitMs = eventLimitMs): Promise<WatchEvent> {
     const endMs = Date.now() + limitMs;
     for (;;) {
-      const event = this.events[this.#read];
+      const event = this.events[this.#nextIndex];
       if (event !== undefined) {
-        this.#read += 1;
+        this.#nextIndex += 1;
         if (difference(event, pattern) === undefined) return event;
       } else if (Date.now() > endMs) {
         const seen = this.events.slice(-5).map(({ type, object }) => `${type} ${object.metadata?.name}`);
-        throw new Error(`the watch has no event like ${shown(pattern)}; last: ${seen.join(', ') || 'none'}`);
+        throw new Error(
+          `the watch has no event like ${formatValue(pattern)}; last: ${seen.join(', ') || 'none'}`,
+        );
       } else await sleep(pollMs);
     }
   }

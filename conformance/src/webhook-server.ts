@@ -13,10 +13,10 @@ export interface ClientConfig {
 
 /** Returns a server's certificate and key, with the bundle of its new authority. */
 export async function credentialsFor(host: string) {
-  const serial = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
-  const authority = await createAuthority('conformance', serial());
+  const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
+  const authority = await createAuthority('conformance', validity());
   const subject = { commonName: 'server', organizations: [], hosts: [host] };
-  const { certPem, keyPem } = await issueCertificate(authority, subject, serial());
+  const { certPem, keyPem } = await issueCertificate(authority, subject, validity());
   return { certPem, keyPem, caBundle: btoa(authority.certPem) };
 }
 

@@ -4,8 +4,8 @@ import { Connection } from '@kubelab/e2e/connection';
 import { startCluster } from 'kubelab';
 import t from 'tap';
 import { behaviours } from '../src/areas/index.js';
-import { factsOf } from '../src/needs.js';
-import { readRecord, regressions, sameIn } from '../src/record.js';
+import { detectClusterFacts } from '../src/needs.js';
+import { findOutcome, readRecord, regressions } from '../src/record.js';
 import { runBehaviours } from '../src/run.js';
 
 const record = readRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
@@ -16,7 +16,7 @@ t.test('behaviours that need only the API agree with the record', async (t) => {
   const connection = await Connection.open(cluster.kubeconfig.path);
   t.teardown(() => connection.close());
   const chosen = behaviours.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
-  const facts = await factsOf(connection, { slow: false });
+  const facts = await detectClusterFacts(connection, { slow: false });
   const outcomes = await runBehaviours(connection, facts, chosen, {
     jobs: 4,
     runId: 'test',
@@ -26,7 +26,7 @@ t.test('behaviours that need only the API agree with the record', async (t) => {
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.same(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
   const lost = outcomes.filter(
-    (outcome) => outcome.state === 'not applicable' && sameIn(record, outcome)?.state !== outcome.state,
+    (outcome) => outcome.state === 'not applicable' && findOutcome(record, outcome)?.state !== outcome.state,
   );
   t.strictSame(lost, [], 'and so do those of a later version');
 });

@@ -4,7 +4,7 @@ import { contract, hitsNode } from '../src/fault-contract/table.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { namesOf } from '../src/load.js';
 import { until } from '../src/run.js';
-import { type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** All kinds of faults, with the expected description of each. */
@@ -31,11 +31,11 @@ const faults: readonly {
   { args: ['pod', 'default/app=echo', '--count', '1'], text: /echo/, lasts: false },
 ];
 
-/** `asObjects` injects every kind too, and the tour kills, pauses and partitions by command. */
+/** `faultObjectsTest` injects every kind too, and the tour kills, pauses and partitions by command. */
 const chosen = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
-const byCommand = chosen.map(
-  ({ args, text, lasts }): Row => ({
+const commandTests = chosen.map(
+  ({ args, text, lasts }): ClusterTest => ({
     title: `chaos inject ${args.join(' ')}`,
     run: async (t, cluster) => {
       const { kubelab, kubectl } = cluster;
@@ -62,7 +62,7 @@ const byCommand = chosen.map(
   }),
 );
 
-const ofApiClient: Row = {
+const apiFaultTest: ClusterTest = {
   title: 'a fault of the API fails one request, at whichever apiserver',
   run: async (t, { kubelab, kubectl }) => {
     const conflict = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
@@ -75,7 +75,7 @@ const ofApiClient: Row = {
   },
 };
 
-const asObjects: Row = {
+const faultObjectsTest: ClusterTest = {
   title: 'faults of every kind as API objects at once; after healing the verdict is clean',
   run: async (t, cluster) => {
     const { kubectl } = cluster;
@@ -96,9 +96,9 @@ const asObjects: Row = {
 };
 
 /** These tests need examples/echo.yaml, and a verdict that has been started. */
-export const chaosFaultRows: readonly Row[] = [...byCommand, ofApiClient, asObjects];
+export const chaosFaultRows: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
-const keepsContract: Row = {
+const contractTest: ClusterTest = {
   title: 'node faults and pod faults keep their contract',
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
@@ -114,4 +114,4 @@ const keepsContract: Row = {
   },
 };
 
-export const contractRows: readonly Row[] = isBrief ? [] : [keepsContract];
+export const contractRows: readonly ClusterTest[] = isBrief ? [] : [contractTest];

@@ -12,7 +12,7 @@ import { mustRun, type Result, requireSuccess, run, until } from '../src/run.js'
 export const waitTimeoutMs = 90_000;
 
 /** A test that shares a running cluster with others. It leaves the cluster ready, and deletes its objects. */
-export interface Row {
+export interface ClusterTest {
   readonly title: string;
   run(t: Test, cluster: ComposeCluster): Promise<void>;
 }
@@ -40,7 +40,7 @@ export interface ComposeCluster {
   /** The variables that select this project, for commands of the shell. */
   readonly env: Readonly<Record<string, string>>;
   /** Returns the port of 127.0.0.1 that stands for a port of the default cluster, such as 30080. */
-  port(usual: number): number;
+  port(defaultPort: number): number;
   /** Returns standard output, and rejects if Compose fails. */
   compose(command: string, ...args: readonly string[]): Promise<string>;
   /** Returns the id of a service's container. */
@@ -99,7 +99,7 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
     network: `${project}_cluster`,
     net,
     env,
-    port: (usual) => (prefix === '' ? usual : Number(prefix) * 10_000 + (usual % 10_000)),
+    port: (defaultPort) => (prefix === '' ? defaultPort : Number(prefix) * 10_000 + (defaultPort % 10_000)),
     compose,
     container: async (service) => (await docker('ps', '--all', '--quiet', ...labels(service))).trim(),
     kubelab,

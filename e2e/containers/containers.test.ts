@@ -4,13 +4,19 @@ import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { countLeaks } from '../src/leak-counter.js';
 import { curlLoad, namesOf } from '../src/load.js';
-import { checkOpenedSecret } from '../src/opened-secret.js';
-import { incidentOf, incidentsOf, mainChainOf, nodeChain, tracesOfLoss } from '../src/recorded-history.js';
+import { checkSecretIsRedacted } from '../src/opened-secret.js';
+import {
+  incidentsOf,
+  mainChainOf,
+  nodeChain,
+  nodeLossRecords,
+  waitForIncident,
+} from '../src/recorded-history.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, tour, withDocker } from '../src/tours.js';
 import { chaosFaultRows, contractRows } from './chaos-faults.js';
-import { composeCluster, docker, freeNetwork, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, composeCluster, docker, freeNetwork, waitTimeoutMs } from './compose-cluster.js';
 import { courseRows } from './course.js';
 import { dockerFaultRows } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
@@ -48,13 +54,13 @@ const leakedFlows = new Map<string, string>();
 t.afterEach(async ({ name }) => {
   for (const flow of (await leaks?.flows()) ?? []) if (!leakedFlows.has(flow)) leakedFlows.set(flow, name);
 });
-let firstTerminal = () => '';
+let upOutput = () => '';
 
 t.teardown(async () => {
   for (const cleanUp of cleanUps.reverse()) await cleanUp();
 });
 
-function runRows(rows: readonly Row[]): void {
+function runTests(rows: readonly ClusterTest[]): void {
   for (const { title, run } of rows) t.test(title, (t) => run(t, cluster));
 }
 
@@ -67,16 +73,18 @@ t.test(
     const up = runInBackground('sh', ['-c', `exec ${composeUp.command}`], onlyDocker);
     // Stopping `up` with SIGKILL leaves its containers running.
     cleanUps.push(up.stop);
-    const hasWelcomed = async () => {
+    const hasPrintedLink = async () => {
       const { stdout, stderr } = up.output();
       if (composeUp.prints.test(stdout)) return true;
       throw new Error(`${stdout.slice(-3_000)}\n${stderr.slice(-3_000)}`);
     };
-    await until('the link is printed', hasWelcomed, { timeoutMs: buildMsMax });
-    firstTerminal = () => up.output().stdout;
-    const ours = firstTerminal().match(/^[\w-]+ +\| .*/gm) ?? [];
-    t.ok(ours.length > 0 && ours.length <= 40, 'the containers print at most 40 lines', { ours });
-    t.notMatch(ours.join('\n'), /\{"| [WE] |warning/i, 'without JSON or warnings');
+    await until('the link is printed', hasPrintedLink, { timeoutMs: buildMsMax });
+    upOutput = () => up.output().stdout;
+    const containerLines = upOutput().match(/^[\w-]+ +\| .*/gm) ?? [];
+    t.ok(containerLines.length > 0 && containerLines.length <= 40, 'the containers print at most 40 lines', {
+      ours: containerLines,
+    });
+    t.notMatch(containerLines.join('\n'), /\{"| [WE] |warning/i, 'without JSON or warnings');
     await takeSteps(t, afterComposeUp, onlyDocker);
     const end = up.output().stdout.split('\n').slice(-30).join('\n');
     const [link = ''] = /http:\S+login\?token=\S+/.exec(end) ?? [];
@@ -92,27 +100,23 @@ t.test("README's tour with Docker works word for word", async (t) => {
   await cluster.kubectl('delete', 'deployment,service', 'nginx');
 });
 
-let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof tracesOfLoss>> } | undefined;
+let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof nodeLossRecords>> } | undefined;
 
 t.test("the tour's kills are incidents, with the lost pod's log and the earlier usage", async (t) => {
-  const incident = await incidentOf(cluster, 'node-1');
+  const incident = await waitForIncident(cluster, 'node-1');
   t.same(mainChainOf(incident), nodeChain);
   // Kills that follow each other within half a second share an incident.
   t.match((await incidentsOf(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
-  await until(
-    'the first terminal tells it',
-    async () => firstTerminal().includes(`Incident ${incident.id}: `),
-    {
-      timeoutMs: waitTimeoutMs,
-    },
-  );
-  loss = { id: incident.id, traces: await tracesOfLoss(cluster, incident.id) };
+  await until('the first terminal tells it', async () => upOutput().includes(`Incident ${incident.id}: `), {
+    timeoutMs: waitTimeoutMs,
+  });
+  loss = { id: incident.id, traces: await nodeLossRecords(cluster, incident.id) };
   t.match(loss.traces.lines.map(({ text }) => text).join('\n'), 'start worker process');
   t.match(loss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
 });
 
 t.test('a message opens with its response, and without the value of a Secret', (t) =>
-  checkOpenedSecret(t, cluster.kubelab, cluster.kubectl),
+  checkSecretIsRedacted(t, cluster.kubelab, cluster.kubectl),
 );
 
 t.test('starting one container leaves the other killed ones down', async (t) => {
@@ -143,21 +147,21 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   await t.resolves(cluster.untilReady());
 });
 
-runRows([...wrapperRows, ...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
+runTests([...wrapperRows, ...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
 
 t.test("README's other tour works from the tools container", async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });
 
-runRows(restartRows);
+runTests(restartRows);
 
 t.test('the verdict starts', async (t) => {
   await cluster.untilReady();
   t.match(await cluster.kubelab('verdict', 'start'), /./);
 });
 
-runRows([...dockerFaultRows, ...chaosFaultRows, ...reconfigureRows]);
+runTests([...dockerFaultRows, ...chaosFaultRows, ...reconfigureRows]);
 
 t.test('the state is the same after all containers have exited and started', async (t) => {
   await cluster.kubelab('verdict', 'stop');
@@ -167,11 +171,11 @@ t.test('the state is the same after all containers have exited and started', asy
   const client = curlLoad('http://127.0.0.1:30080/', 150);
   t.teardown(client.stop);
   // `down` begins with a stop.
-  const ways = [
+  const restartCommands = [
     ['down', 'up', '--detach'],
     ['stop', 'start'],
   ] as const;
-  for (const [end, ...begin] of ways.slice(0, isBrief ? 1 : 2)) {
+  for (const [end, ...begin] of restartCommands.slice(0, isBrief ? 1 : 2)) {
     await cluster.compose(end);
     await cluster.compose(...(begin as [string]));
     await cluster.untilReady();
@@ -179,7 +183,7 @@ t.test('the state is the same after all containers have exited and started', asy
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });
-    const read = () => tracesOfLoss(cluster, loss?.id ?? 0);
+    const read = () => nodeLossRecords(cluster, loss?.id ?? 0);
     const traces = await until('history-0 has read its archive', read, { timeoutMs: waitTimeoutMs });
     t.has(traces, loss?.traces, 'the history of the lost node is kept');
     const after = await lastIncident();

@@ -2,9 +2,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isBrief } from '../src/brief.js';
 import { expectNoTemporaryGrant, outageLabs } from '../src/labs.js';
-import type { Row } from './compose-cluster.js';
+import type { ClusterTest } from './compose-cluster.js';
 
-export const courseRows: readonly Row[] = [
+export const courseRows: readonly ClusterTest[] = [
   {
     title: 'an exercise fails its check until it is solved',
     run: async (t, { wrapper, kubectl }) => {
@@ -16,7 +16,7 @@ export const courseRows: readonly Row[] = [
     },
   },
   ...(isBrief ? ['removed-label'] : outageLabs).map(
-    (name): Row => ({
+    (name): ClusterTest => ({
       title: `outage lab ${name}`,
       run: async (t, { wrapper }) => {
         const result = await wrapper(['scenario', 'run', name]);

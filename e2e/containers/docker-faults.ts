@@ -4,13 +4,13 @@ import { isBrief } from '../src/brief.js';
 import { credentialsOf, sendRequest } from '../src/direct.js';
 import { curlLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
-import { type ComposeCluster, docker, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** Long pauses, so that the containers get enough CPU time. */
 const loadPauseMs = 150;
 
-interface Harm {
+interface DockerFault {
   readonly title: string;
   /** Injects the fault. */
   harm(): Promise<unknown>;
@@ -25,30 +25,33 @@ interface Victim {
 }
 
 /** A victim, with the Compose service to which its target currently resolves. */
-type Chosen = Victim & { readonly service: string };
+type ResolvedVictim = Victim & { readonly service: string };
 
 /** The commands of docs/tasks/compose.md. Each hits all victims together. */
-async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Promise<Harm[]> {
+async function dockerFaultsFor(
+  cluster: ComposeCluster,
+  victims: readonly ResolvedVictim[],
+): Promise<DockerFault[]> {
   const services = victims.map(({ service }) => service);
   const compose = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
   const ids = await Promise.all(services.map(cluster.container));
   // Compose would first run set-up again.
   const start = () => docker('start', ...ids);
-  const harms: Harm[] = [
+  const faults: DockerFault[] = [
     { title: 'kill', harm: compose('kill'), heal: start },
     { title: 'pause', harm: pauseAll, heal: compose('unpause') },
   ];
   // Only these hand their work over when they are stopped. For the peers of others, a stop is like a kill.
   if (!isBrief || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
-    harms.push({ title: 'stop', harm: compose('stop'), heal: start });
+    faults.push({ title: 'stop', harm: compose('stop'), heal: start });
   // A restart differs from stop and start only for services whose peers must notice a brief outage.
   if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
-    harms.push({ title: 'restart', harm: compose('restart'), heal: async () => undefined });
+    faults.push({ title: 'restart', harm: compose('restart'), heal: async () => undefined });
   const connected = await Promise.all(
     victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => addressOf(cluster, service)),
   );
-  if (connected.length === 0) return harms;
+  if (connected.length === 0) return faults;
   const { network } = cluster;
   const disconnect = {
     title: 'disconnect',
@@ -56,7 +59,7 @@ async function harmsOf(cluster: ComposeCluster, victims: readonly Chosen[]): Pro
     heal: () =>
       Promise.all(connected.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id))),
   };
-  return [...harms, disconnect];
+  return [...faults, disconnect];
 }
 
 export async function addressOf(
@@ -105,14 +108,14 @@ const victims: readonly Victim[] = [
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
-const together = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
+const failedTogether = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
 /** services.ts and nodes.ts also pause and kill these. */
-const repeated = isBrief ? [/^(node|kube-proxy)-/] : [];
+const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
 const groups: readonly (readonly Victim[])[] = [
   ...victims
-    .filter(({ target }) => ![...together, ...repeated].some((kinds) => kinds.test(target)))
+    .filter(({ target }) => ![...failedTogether, ...testedElsewhere].some((kinds) => kinds.test(target)))
     .map((victim) => [victim]),
-  ...together.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
+  ...failedTogether.map((kinds) => victims.filter(({ target }) => kinds.test(target))),
 ];
 const isRole = ({ target }: Victim) => target === 'leader' || target.startsWith('active ');
 
@@ -134,7 +137,7 @@ export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Lo
   };
 }
 
-function goesOn(what: string, load: Load, sinceMs: number): Promise<unknown> {
+function untilResumed(what: string, load: Load, sinceMs: number): Promise<unknown> {
   return until(`${what} go on`, async () => outageMs(load, sinceMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
@@ -148,10 +151,10 @@ function untilTakenOver(cluster: ComposeCluster, role: string, former: string): 
 }
 
 const everyKind = groups.map(
-  (group, index): Row => ({
+  (group, index): ClusterTest => ({
     title: `Docker's faults on ${group.map(({ target }) => target).join(', ')}, under load`,
     run: async (t, cluster) => {
-      const chosen: Chosen[] = [];
+      const chosen: ResolvedVictim[] = [];
       for (const victim of group)
         chosen.push({
           ...victim,
@@ -161,13 +164,13 @@ const everyKind = groups.map(
       const { writes, requests } = startLoad(cluster, `w${index}`);
       t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
       const outages: string[] = [];
-      for (const { title, harm, heal } of await harmsOf(cluster, chosen)) {
+      for (const { title, harm, heal } of await dockerFaultsFor(cluster, chosen)) {
         await harm();
-        const harmedMs = performance.now();
+        const injectedMs = performance.now();
         // endpoint-0 and load-balancer-0 hold the published ports and have no standby, so an outage is
         // expected.
-        if (!hits('endpoint-0')) await goesOn(`after ${title}, writes`, writes, harmedMs);
-        if (!hits('load-balancer-0')) await goesOn(`after ${title}, requests`, requests, harmedMs);
+        if (!hits('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedMs);
+        if (!hits('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedMs);
         // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
         for (const { target, service } of chosen.filter(isRole))
           if ((title === 'kill' || target === 'leader') && title !== 'restart')
@@ -175,8 +178,11 @@ const everyKind = groups.map(
         await heal();
         const healedMs = performance.now();
         await cluster.untilReady();
-        await Promise.all([goesOn('writes', writes, healedMs), goesOn('requests', requests, healedMs)]);
-        outages.push(`${title} ${Math.round(outageMs(writes, harmedMs))} ms`);
+        await Promise.all([
+          untilResumed('writes', writes, healedMs),
+          untilResumed('requests', requests, healedMs),
+        ]);
+        outages.push(`${title} ${Math.round(outageMs(writes, injectedMs))} ms`);
       }
       await writes.stop();
       const stored = await namesOf(cluster.kubectl, 'configmaps');
@@ -191,7 +197,7 @@ const everyKind = groups.map(
   }),
 );
 
-const longPartition: Row = {
+const longPartition: ClusterTest = {
   title: 'a node that stays disconnected becomes NotReady, its pods move, and it comes back',
   run: async (t, cluster) => {
     const { kubectl, network, net } = cluster;
@@ -216,4 +222,4 @@ const longPartition: Row = {
 };
 
 /** These tests need examples/echo.yaml, and a verdict that has been started. */
-export const dockerFaultRows: readonly Row[] = isBrief ? everyKind : [...everyKind, longPartition];
+export const dockerFaultRows: readonly ClusterTest[] = isBrief ? everyKind : [...everyKind, longPartition];

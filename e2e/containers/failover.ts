@@ -2,7 +2,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { isBrief } from '../src/brief.js';
 import { namesOf } from '../src/load.js';
 import { sleep, until } from '../src/run.js';
-import { docker, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
 import { configMapWriter, pause } from './docker-faults.js';
 
 const waitOptions = { timeoutMs: waitTimeoutMs };
@@ -11,7 +11,7 @@ const kills = 20;
 /** README promises 10 to 12 s. A node that merely stops responding keeps its pods for at least 35 s. */
 const replacedMsMax = 20_000;
 
-const toldOutage: Row = {
+const reportedOutageTest: ClusterTest = {
   title: 'the outage in the story of a paused leader is the one that a steady client sees',
   run: async (t, cluster) => {
     const leader = (await cluster.kubelab('which', 'leader')).trim();
@@ -30,7 +30,7 @@ const toldOutage: Row = {
     await pause(cluster, leader);
     const before = servedAtMs.length;
     const isServed = async () => servedAtMs.length > before + 20;
-    const report = async () => {
+    const findIncident = async () => {
       const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
       return all.findLast(
         ({ subjects, lastMs }) => lastMs > sinceMs && subjects.includes(`component/${leader}`),
@@ -39,23 +39,23 @@ const toldOutage: Row = {
     try {
       await until('writes succeed again', isServed, waitOptions);
       clearInterval(writing);
-      await until('a story names the leader', report, { ...waitOptions, everyMs: 500 });
+      await until('a story names the leader', findIncident, { ...waitOptions, everyMs: 500 });
     } finally {
       await cluster.compose('unpause', leader);
     }
-    const seenMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
-    const told = () => report().then((found) => found?.state !== 'ongoing' && found?.effect);
-    const { noWrites } = await until('the story has an effect', told, waitOptions);
-    const toldMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
+    const observedMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
+    const reportedEffect = () => findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
+    const { noWrites } = await until('the story has an effect', reportedEffect, waitOptions);
+    const reportedMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
     t.ok(
-      Math.abs(toldMs - seenMs) <= Math.max(1_000, seenMs / 10),
-      `told: ${Math.round(toldMs)} ms, seen: ${seenMs} ms`,
+      Math.abs(reportedMs - observedMs) <= Math.max(1_000, observedMs / 10),
+      `told: ${Math.round(reportedMs)} ms, seen: ${observedMs} ms`,
     );
     await cluster.untilReady();
   },
 };
 
-const killedMachines: Row = {
+const killedMachines: ClusterTest = {
   title: `the pod of a killed machine is replaced in time, in ${kills} of ${kills} kills`,
   run: async (t, cluster) => {
     const { kubectl } = cluster;
@@ -81,4 +81,7 @@ const killedMachines: Row = {
   },
 };
 
-export const failoverRows: readonly Row[] = [toldOutage, ...(isBrief ? [] : [killedMachines])];
+export const failoverRows: readonly ClusterTest[] = [
+  reportedOutageTest,
+  ...(isBrief ? [] : [killedMachines]),
+];

@@ -7,7 +7,7 @@ import type { Test } from 'tap';
 import { writeLayout } from '../src/machine-images.js';
 import { mustRun, run, until } from '../src/run.js';
 import { greeterImage } from '../systems/images.js';
-import { type ComposeCluster, docker, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const echo = { name: 'main', image: 'kubelab/echo' };
@@ -38,7 +38,7 @@ function fetchIn({ kubectl }: ComposeCluster, pod: string, url: string): Promise
   return kubectl('exec', pod, '--', 'node', '-e', script, url);
 }
 
-const isolation: Row = {
+const isolation: ClusterTest = {
   title: "containers start under Docker's seccomp filter, also with namespaces that runc does not make",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
@@ -55,7 +55,7 @@ const isolation: Row = {
   },
 };
 
-const limits: Row = {
+const limits: ClusterTest = {
   title: 'a pod reads its own limits, and an Event names a capability that the node lacks',
   run: async (t, cluster) => {
     const resources = { limits: { cpu: '900m', memory: '256Mi' } };
@@ -69,7 +69,7 @@ const limits: Row = {
   },
 };
 
-const network: Row = {
+const network: ClusterTest = {
   title: 'pods keep their addresses among each other, and reach other networks as their node',
   run: async (t, cluster) => {
     const outside = createServer((request, response) => void response.end(request.socket.remoteAddress));
@@ -98,7 +98,7 @@ const network: Row = {
   },
 };
 
-const podFaults: Row = {
+const podFaults: ClusterTest = {
   title: 'a partition and a delay affect pods on different nodes',
   run: async (t, cluster) => {
     await startPods(t, cluster, {
@@ -107,17 +107,17 @@ const podFaults: Row = {
     });
     const url = `http://${await fieldOf(cluster, 'far', 'status.podIP')}:8080`;
     const untilResponds = () => until('far answers', () => fetchIn(cluster, 'near', url), waitOptions);
-    const during = async (fault: readonly string[], check: () => Promise<unknown>) => {
+    const withFault = async (fault: readonly string[], check: () => Promise<unknown>) => {
       const { id, warnings } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...fault, '-o', 'json'));
       t.comment(`${fault.join(' ')}: ${warnings.join('; ') || 'no warnings'}`);
       await check().finally(() => cluster.kubelab('chaos', 'heal', id));
     };
     await untilResponds();
-    await during(['pod-partition', 'near', 'far'], () =>
+    await withFault(['pod-partition', 'near', 'far'], () =>
       t.rejects(fetchIn(cluster, 'near', url), /TimeoutError/),
     );
     await untilResponds();
-    await during(['pod-delay', 'near', 'far', '--delay=500ms'], async () => {
+    await withFault(['pod-delay', 'near', 'far', '--delay=500ms'], async () => {
       const script =
         'const start = Date.now(); http.get(process.argv[1], { agent: false }, (r) => r.resume() && console.log(Date.now() - start))';
       const tookMs = Number(await cluster.kubectl('exec', 'near', '--', 'node', '-e', script, url));
@@ -126,7 +126,7 @@ const podFaults: Row = {
   },
 };
 
-const images: Row = {
+const images: ClusterTest = {
   title: 'all nodes have the images that kubelab loads and pulls, from a container and from the machine',
   run: async (t, cluster) => {
     const layout = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
@@ -153,7 +153,7 @@ const images: Row = {
   },
 };
 
-const registryConfig: Row = {
+const registryConfig: ClusterTest = {
   title: "certs.d is the user's folder, and errors name it as the user does",
   run: async (t, cluster) => {
     const folder = join(cluster.data, 'certs.d');
@@ -170,7 +170,7 @@ const registryConfig: Row = {
   },
 };
 
-const faults: Row = {
+const faults: ClusterTest = {
   title: "pods survive their kubelet, but end with their node's container and with their machine",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
@@ -178,7 +178,7 @@ const faults: Row = {
       witness: { nodeName: 'node-1', containers: [echo] },
     });
     const url = `http://${await fieldOf(cluster, 'victim', 'status.podIP')}:8080/healthz`;
-    const untilBack = async (restarts: number) => {
+    const untilRecovered = async (restarts: number) => {
       const isCounted = async () =>
         (await fieldOf(cluster, 'victim', 'status.containerStatuses.0.restartCount')) === restarts;
       await until(`the pod has ${restarts} restarts`, isCounted, waitOptions);
@@ -191,11 +191,11 @@ const faults: Row = {
     const before = await pidsOfPods();
     t.ok(before);
     await cluster.kubelab('kill', 'node-2');
-    await untilBack(0);
+    await untilRecovered(0);
     t.same(await pidsOfPods(), before, 'the same processes run after the kubelet was killed');
 
     await cluster.compose('restart', 'node-2');
-    await untilBack(1);
+    await untilRecovered(1);
 
     await cluster.compose('kill', 'machine-2');
     for (const service of ['node-2', 'kube-proxy-2'])
@@ -205,12 +205,12 @@ const faults: Row = {
         waitOptions,
       );
     await cluster.compose('start', 'machine-2');
-    await t.resolves(untilBack(2), 'one command brings the whole node back');
+    await t.resolves(untilRecovered(2), 'one command brings the whole node back');
   },
 };
 
 /** These tests need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
-export const nodeRows: readonly Row[] = [
+export const nodeRows: readonly ClusterTest[] = [
   isolation,
   limits,
   podFaults,

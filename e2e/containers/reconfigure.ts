@@ -2,17 +2,17 @@ import type { Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { namesOf } from '../src/load.js';
 import { until } from '../src/run.js';
-import { type ComposeCluster, docker, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** Runs `./kubelab`, and expects the last line of its output. */
-async function change(t: Test, cluster: ComposeCluster, words: string, result: string): Promise<void> {
+async function expectChange(t: Test, cluster: ComposeCluster, words: string, result: string): Promise<void> {
   t.match(await cluster.wrapper(words.split(' ')), { code: 0, stdout: `${result}\n` }, words);
 }
 
 /** Returns the times at which the containers of components have started, by their names. */
-async function startsOf({ compose }: ComposeCluster): Promise<Record<string, string>> {
+async function startTimesOf({ compose }: ComposeCluster): Promise<Record<string, string>> {
   const ids = (await compose('ps', '--quiet')).trim().split('\n');
   const format = '--format={{index .Config.Labels "com.docker.compose.service"}} {{.State.StartedAt}}';
   const lines = (await docker('inspect', format, ...ids)).trim().split('\n');
@@ -22,46 +22,46 @@ async function startsOf({ compose }: ComposeCluster): Promise<Record<string, str
 const membersIn = (status: string) => status.match(/^etcd-raft-\d+(?= +running)/gm);
 const volumeOf = ({ env }: ComposeCluster, name: string) => `${env.COMPOSE_PROJECT_NAME}_${name}`;
 
-const growsAndShrinks: Row = {
+const growsAndShrinks: ClusterTest = {
   title: 'under load, members and nodes are added and removed',
   run: async (t, cluster) => {
     const { kubectl, kubelab, compose } = cluster;
     const { writes, requests } = startLoad(cluster, 'reshape');
     t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
-    const before = await startsOf(cluster);
-    await change(t, cluster, 'add member', 'etcd-raft-3 added');
-    if (!isBrief) await change(t, cluster, 'add member', 'etcd-raft-4 added');
-    await change(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
+    const before = await startTimesOf(cluster);
+    await expectChange(t, cluster, 'add member', 'etcd-raft-3 added');
+    if (!isBrief) await expectChange(t, cluster, 'add member', 'etcd-raft-4 added');
+    await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
     t.match(await kubelab('add', 'node'), 'node-4 added', 'also from the machine');
     const node = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
     t.same(
       node.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
       [['node-3', '3']],
     );
-    const grown = await startsOf(cluster);
+    const grown = await startTimesOf(cluster);
     t.has(grown, before, 'no container was started again');
     t.hasProps(grown, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
-    t.same(await startsOf(cluster), grown, '`docker compose up` restarts none either');
+    t.same(await startTimesOf(cluster), grown, '`docker compose up` restarts none either');
 
-    await change(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
-    await change(t, cluster, 'remove node-1', 'node-1 removed');
-    if (!isBrief) await change(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
-    await change(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
+    await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
+    await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
+    if (!isBrief) await expectChange(t, cluster, 'remove etcd-raft-4', 'etcd-raft-4 removed');
+    await expectChange(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
     await compose('kill', 'supervisor');
-    const namesRemedy = async () => {
+    const suggestsFinish = async () => {
       const { stdout, stderr } = await cluster.wrapper(['status']);
       if (stdout.includes('If that command was interrupted')) return true;
       throw new Error(`${stderr}${stdout}`);
     };
-    await until('status names the remedy', namesRemedy, { timeoutMs: waitTimeoutMs });
-    await change(t, cluster, 'finish', 'all changes are complete');
+    await until('status names the remedy', suggestsFinish, { timeoutMs: waitTimeoutMs });
+    await expectChange(t, cluster, 'finish', 'all changes are complete');
 
     const status = await cluster.untilReady();
     t.same(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
     t.same([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
-    const { 'cloud-controller-manager-2': moved, ...others } = await startsOf(cluster);
+    const { 'cloud-controller-manager-2': moved, ...others } = await startTimesOf(cluster);
     t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
     t.has(grown, others, 'the other containers kept running');
     t.notMatch(Object.keys(others).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
@@ -78,7 +78,7 @@ const growsAndShrinks: Row = {
   },
 };
 
-const losesTwoDisks: Row = {
+const losesTwoDisks: ClusterTest = {
   title: 'a backup brings the cluster back after two of three members have lost their volumes',
   run: async (t, cluster) => {
     const { kubectl, kubelab, compose } = cluster;
@@ -119,10 +119,10 @@ const losesTwoDisks: Row = {
  * These tests need examples/echo.yaml, and a verdict that has been started. Afterwards, some components have
  * different names.
  */
-export const reconfigureRows: readonly Row[] = [growsAndShrinks, losesTwoDisks];
+export const reconfigureRows: readonly ClusterTest[] = [growsAndShrinks, losesTwoDisks];
 
 /** For a cluster whose COMPOSE_FILE is set in the shell. */
-export const replacesDamagedMember: Row = {
+export const replacesDamagedMember: ClusterTest = {
   title: 'a member that cannot start is replaced',
   run: async (t, cluster) => {
     await cluster.compose('kill', 'etcd-raft-1');

@@ -3,7 +3,7 @@ import { descriptions, instancesOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
 import { curl } from '../src/http.js';
 import { mustRun, until } from '../src/run.js';
-import { type ComposeCluster, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
 import { untilEchoRuns } from './echo-and-verdict.js';
 
 const recreate = 'docker compose up -d --force-recreate';
@@ -18,7 +18,7 @@ async function untilRecovered(cluster: ComposeCluster): Promise<void> {
   await untilEchoRuns(cluster);
 }
 
-const recoversAfter = (command: string): Row => ({
+const recoversAfter = (command: string): ClusterTest => ({
   title: `the cluster recovers after: ${command}`,
   run: async (t, cluster) => {
     await shell(cluster, command);
@@ -27,7 +27,7 @@ const recoversAfter = (command: string): Row => ({
 });
 
 /** Docker cannot move a container into the network of a recreated machine. */
-const isRepairedAfter = (command: string): Row => ({
+const isRepairedAfter = (command: string): ClusterTest => ({
   title: `status prints one command that repairs the cluster after: ${command}`,
   run: async (t, cluster) => {
     await shell(cluster, command);
@@ -43,7 +43,7 @@ const isRepairedAfter = (command: string): Row => ({
 });
 
 /** Each command on one service of each kind. docker-faults.ts covers `stop` and `start`. */
-function matrix(): Row[] {
+function matrix(): ClusterTest[] {
   const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
   const components = descriptions.flatMap(
     (kind) => instances.find(({ description }) => description === kind)?.name ?? [],
@@ -65,7 +65,7 @@ function matrix(): Row[] {
 }
 
 /** These tests need examples/echo.yaml. */
-export const restartRows: readonly Row[] = [
+export const restartRows: readonly ClusterTest[] = [
   recoversAfter('docker compose restart'),
   isRepairedAfter(`${recreate} machine-2`),
   ...(isBrief ? [] : matrix()),

@@ -2,19 +2,19 @@ import { get } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { join } from 'node:path';
 import { until } from '../src/run.js';
-import { type ComposeCluster, docker, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 
 const namespace = 'published';
-const [echo, local, ingress, secureIngress] = [30_080, 30_081, 31_080, 31_443];
+const [echoPort, localPort, ingressPort, secureIngressPort] = [30_080, 30_081, 31_080, 31_443];
 /** A paused or disconnected node stays Ready for 40 s, so an earlier recovery comes from health checks. */
 const recoveryMs = 15_000;
 
 /** Returns the status of a request on a new connection, or the code of its error. */
-function sendRequest(cluster: ComposeCluster, usual: number): Promise<number | string> {
-  const options = { host: '127.0.0.1', port: cluster.port(usual), agent: false, timeout: 1_000 };
+function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<number | string> {
+  const options = { host: '127.0.0.1', port: cluster.port(defaultPort), agent: false, timeout: 1_000 };
   return new Promise((resolve) => {
     const request =
-      usual === secureIngress ? getSecure({ ...options, rejectUnauthorized: false }) : get(options);
+      defaultPort === secureIngressPort ? getSecure({ ...options, rejectUnauthorized: false }) : get(options);
     request.on('response', (response) => resolve(response.resume().statusCode ?? 0));
     request.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? 'error'));
     request.on('timeout', () => {
@@ -27,7 +27,9 @@ function sendRequest(cluster: ComposeCluster, usual: number): Promise<number | s
 /** Waits until six requests to each port succeed at once, which is two for each pod. */
 async function untilServed(cluster: ComposeCluster, what: string, timeoutMs: number): Promise<number> {
   const startedMs = performance.now();
-  const ports = [echo, local, ingress, secureIngress].flatMap((port) => Array<number>(6).fill(port));
+  const ports = [echoPort, localPort, ingressPort, secureIngressPort].flatMap((port) =>
+    Array<number>(6).fill(port),
+  );
   const allSucceed = async () => {
     const responses = await Promise.all(ports.map((port) => sendRequest(cluster, port)));
     const failures = responses.flatMap((response, at) =>
@@ -49,7 +51,7 @@ async function ingressMachine({ kubectl }: ComposeCluster): Promise<number> {
 }
 
 /** The first test creates the objects, and the last deletes them. 30080 and 30081 must be free. */
-export const serviceRows: readonly Row[] = [
+export const serviceRows: readonly ClusterTest[] = [
   {
     title: 'NodePorts, load balancers and the Ingress answer at 127.0.0.1',
     run: async (t, cluster) => {
@@ -73,7 +75,7 @@ export const serviceRows: readonly Row[] = [
       await until(
         'the trace has the whole way of a connection and of a request',
         async () => {
-          for (const port of [echo, ingress]) await sendRequest(cluster, port);
+          for (const port of [echoPort, ingressPort]) await sendRequest(cluster, port);
           const lines = await cluster.kubelab(
             'trace',
             '--about',
@@ -83,24 +85,25 @@ export const serviceRows: readonly Row[] = [
             '--from',
             'load-balancer',
           );
-          const way = 'client > load-balancer-0 > kube-proxy-\\d > ';
+          const pathPrefix = 'client > load-balancer-0 > kube-proxy-\\d > ';
           return ['echo-', `ingress/${namespace}/web > echo-`].every((rest) =>
-            new RegExp(`${way}${rest}.* ok `).test(lines),
+            new RegExp(`${pathPrefix}${rest}.* ok `).test(lines),
           );
         },
         { timeoutMs: waitTimeoutMs },
       );
       t.match(await sendRequest(cluster, 30_099), /^ECONN/, 'a port without a Service fails at once');
       const urls = await cluster.kubelab('services', '-n', namespace);
-      for (const port of [echo, local, ingress]) t.match(urls, `http://127.0.0.1:${cluster.port(port)}`);
+      for (const port of [echoPort, localPort, ingressPort])
+        t.match(urls, `http://127.0.0.1:${cluster.port(port)}`);
       t.match(urls, /far +NodePort +80\/TCP +<none>/);
       const described = await kubectl(cluster, 'describe', 'service', 'local', 'far');
-      t.match(described, `80/TCP=127.0.0.1:${cluster.port(local)}`);
+      t.match(described, `80/TCP=127.0.0.1:${cluster.port(localPort)}`);
       t.match(described, 'its NodePort 32000 is not published');
     },
   },
   ...['kube-proxy-1', 'node-2'].map(
-    (service): Row => ({
+    (service): ClusterTest => ({
       title: `Services answer while ${service} is paused`,
       run: async (t, cluster) => {
         const container = await cluster.container(service);

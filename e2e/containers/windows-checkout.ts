@@ -45,11 +45,11 @@ export async function windowsCheckout(): Promise<WindowsCheckout> {
   };
 }
 
-function linkProgramsExcept(missing: RegExp, bin: string): string {
+function linkProgramsExcept(excluded: RegExp, bin: string): string {
   const programs = new Map<string, string>();
   const folders = (process.env.PATH ?? '').split(':').filter((folder) => existsSync(folder));
   for (const folder of folders.reverse())
-    for (const name of readdirSync(folder)) if (!missing.test(name)) programs.set(name, join(folder, name));
+    for (const name of readdirSync(folder)) if (!excluded.test(name)) programs.set(name, join(folder, name));
   mkdirSync(bin);
   for (const [name, target] of programs) symlinkSync(target, join(bin, name));
   return bin;

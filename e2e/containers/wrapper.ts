@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { run, until } from '../src/run.js';
-import { docker, type Row, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
 
 const watch = 'kubectl get leases --all-namespaces --watch';
 
-const idleContainer: Row = {
+const idleContainer: ClusterTest = {
   title: './kubelab reuses the idle container, leaves no process in it, and works without it',
   run: async (t, cluster) => {
     const container = await cluster.container('cli');
@@ -30,4 +30,4 @@ const idleContainer: Row = {
   },
 };
 
-export const wrapperRows: readonly Row[] = [idleContainer];
+export const wrapperRows: readonly ClusterTest[] = [idleContainer];

@@ -5,7 +5,7 @@ import type { TestCluster } from './cluster.js';
 /** Long enough for a view to appear on a busy machine. */
 const waitTimeoutMs = 90_000;
 /** The headless shell has the same engine, and saves the CPU time for the browser's own windows. */
-const places = [
+const chromiumPaths = [
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
   '/usr/bin/chromium-browser',
@@ -71,7 +71,7 @@ export async function openDashboard(cluster: Pick<TestCluster, 'kubelab'>): Prom
 
 /** Path of Chromium: KUBELAB_CHROMIUM, or the one that `apt-get install chromium` installs. */
 function chromiumPath(): string {
-  const path = process.env.KUBELAB_CHROMIUM ?? places.find((place) => existsSync(place));
+  const path = process.env.KUBELAB_CHROMIUM ?? chromiumPaths.find((candidate) => existsSync(candidate));
   if (path === undefined)
     throw new Error('no Chromium is on this machine; install one (apt-get install chromium)');
   return path;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
-import { builtInKubectl, overHttps, type Server, userFiles } from '@kubelab/kubectl';
+import { builtInKubectl, createHttpsLink, type Server, userFiles } from '@kubelab/kubectl';
 import { createRealWorld } from '@kubelab/world';
 
 const world = createRealWorld({ host: 'test' });
@@ -16,7 +16,7 @@ export function serverOf(kubeconfig: string): Server {
   };
 }
 
-interface Surroundings {
+interface KubectlOptions {
   readonly server: Server;
   readonly directory: string;
   readonly input?: string;
@@ -27,9 +27,9 @@ interface Surroundings {
  * Starts the built-in kubectl in this process, which takes a tenth of the time of starting a program. Its
  * editor replaces `old` with `new`.
  */
-export function startBuiltIn(
+export function startBuiltInKubectl(
   args: readonly string[],
-  { server, directory, input = '', inputIsTerminal = false }: Surroundings,
+  { server, directory, input = '', inputIsTerminal = false }: KubectlOptions,
 ) {
   const output = { stdout: '', stderr: '', both: '' };
   const writer = (name: 'stdout' | 'stderr') => (bytes: Uint8Array | string) => {
@@ -42,11 +42,11 @@ export function startBuiltIn(
     stdout: new PassThrough().on('data', write),
     stderr: new PassThrough().on('data', warn),
   };
-  const ending = new AbortController();
+  const abortController = new AbortController();
   const reach = (url = server.url) => {
-    const { transport, ...link } = overHttps({ ...server, url }, stdio);
+    const { transport, ...link } = createHttpsLink({ ...server, url }, stdio);
     const stream: typeof transport.stream = (request) =>
-      transport.stream({ signal: ending.signal, ...request });
+      transport.stream({ signal: abortController.signal, ...request });
     return { ...link, transport: { ...transport, stream }, inputIsTerminal };
   };
   const context = {
@@ -65,5 +65,5 @@ export function startBuiltIn(
     readStdin: async () => Buffer.from(input),
     edit: async (_name: string, text: string) => Buffer.from(text.replaceAll('old', 'new')),
   };
-  return { output, code: builtInKubectl(context, args), stop: () => ending.abort() };
+  return { output, code: builtInKubectl(context, args), stop: () => abortController.abort() };
 }

@@ -20,13 +20,13 @@ export function guideSteps(): Step[] {
  * Throws unless the command prints what the guide shows. The command must fail if and only if the guide shows
  * an error.
  */
-export async function takeStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
+export async function runGuideStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
   const expectedCode = step.expected.some((line) => failure.test(line)) ? 1 : 0;
   const attempt = async () => {
     const { output, code } = await shell.type(command);
-    const wrong = mismatch(step.expected, printedLines(output, 0), '');
-    if (wrong === undefined && code === expectedCode) return true;
-    throw new Error(`'${command}' ended with ${code}; ${wrong ?? 'its output is right'}:\n${output}`);
+    const difference = mismatch(step.expected, printedLines(output, 0), '');
+    if (difference === undefined && code === expectedCode) return true;
+    throw new Error(`'${command}' ended with ${code}; ${difference ?? 'its output is right'}:\n${output}`);
   };
   if (readOnlyCommand.test(step.command))
     await until('the guide is right', attempt, { timeoutMs: retryMsMax });

@@ -1,7 +1,7 @@
 /** Runs the commands of the course's chapters, in the shell of a browser tab or of this machine. */
-import { hasPromisedResult, splitComment } from '@kubelab/chaos';
+import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
-import { courseText, type TypeLine } from './course.js';
+import { courseText, type RunLine } from './course.js';
 import { fetchHelmAndKubectl } from './foreign-clients.js';
 import { learnerShell } from './learner-shell.js';
 
@@ -12,7 +12,7 @@ const readOnlyCommand = /^(sleep \d+; )?(kubectl (get|describe|logs|exec)|kubela
 const attemptsMax = 20;
 
 /** Returns the commands of each page. Those in `bash` blocks need a machine. */
-function pagesOf(file: string, languages: readonly string[]): string[][] {
+function commandsByPage(file: string, languages: readonly string[]): string[][] {
   return courseText(file)
     .split(/^## /m)
     .map((page) =>
@@ -25,32 +25,36 @@ function pagesOf(file: string, languages: readonly string[]): string[][] {
 /**
  * Clicks a command each second. It must be marked as done immediately, with output that needs no scrolling.
  */
-export async function readInTab(t: Test, type: TypeLine, file: string): Promise<void> {
-  for (const commands of pagesOf(file, ['sh'])) {
+export async function runChapterInTab(t: Test, runLine: RunLine, file: string): Promise<void> {
+  for (const commands of commandsByPage(file, ['sh'])) {
     t.same([...new Set(commands)], commands, 'the steps of a page differ, so that each has its own tick');
     for (const { line, comment } of commands.map(splitComment)) {
-      await type('sleep 1');
-      const printed = await type(line);
+      await runLine('sleep 1');
+      const printed = await runLine(line);
       const output = printed.output.split('\n', visibleLines).join('\n');
-      t.ok(hasPromisedResult(comment, { code: printed.code, output }), line, printed);
+      t.ok(hasExpectedResult(comment, { code: printed.code, output }), line, printed);
     }
   }
 }
 
-async function readOnMachine(t: Test, type: TypeLine, file: string): Promise<void> {
-  for (const { line, comment } of pagesOf(file, ['sh', 'bash']).flat().map(splitComment)) {
-    let printed = await type(line);
+async function runChapterOnMachine(t: Test, runLine: RunLine, file: string): Promise<void> {
+  for (const { line, comment } of commandsByPage(file, ['sh', 'bash']).flat().map(splitComment)) {
+    let printed = await runLine(line);
     const attempts = readOnlyCommand.test(line) ? attemptsMax : 1;
-    for (let attempt = 1; attempt < attempts && !hasPromisedResult(comment, printed); attempt += 1)
-      printed = await type(`sleep 1; ${line}`);
-    if (!t.ok(hasPromisedResult(comment, printed), line, printed)) return;
+    for (let attempt = 1; attempt < attempts && !hasExpectedResult(comment, printed); attempt += 1)
+      printed = await runLine(`sleep 1; ${line}`);
+    if (!t.ok(hasExpectedResult(comment, printed), line, printed)) return;
   }
 }
 
 /** Repeats the chapters of course.long.test.ts with processes, a real kubectl and Helm. */
-export async function readWithProcesses(t: Test, port: number, files: readonly string[]): Promise<void> {
+export async function runChaptersWithProcesses(
+  t: Test,
+  port: number,
+  files: readonly string[],
+): Promise<void> {
   const clients = await fetchHelmAndKubectl();
-  const type = await learnerShell(t, port);
-  await type(`helm() { HOME="$PWD" "${clients}/helm/helm" "$@"; }`);
-  for (const file of files) await t.test(file, (t) => readOnMachine(t, type, file));
+  const runLine = await learnerShell(t, port);
+  await runLine(`helm() { HOME="$PWD" "${clients}/helm/helm" "$@"; }`);
+  for (const file of files) await t.test(file, (t) => runChapterOnMachine(t, runLine, file));
 }

@@ -11,7 +11,7 @@ import { until } from './run.js';
 const waitTimeoutMs = 120_000;
 
 /** The faults that a component reports about itself. */
-export interface Suffered {
+export interface ReportedFaults {
   readonly links: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
   readonly disk?: Readonly<Record<string, unknown>>;
   readonly skewMs: number;
@@ -71,8 +71,8 @@ export class ClusterUnderTest {
   }
 
   /** Returns the faults that are active on a component. */
-  async suffers(name: string): Promise<Suffered> {
-    return (await this.#request((await this.component(name)).address, 'debug.faults')) as Suffered;
+  async suffers(name: string): Promise<ReportedFaults> {
+    return (await this.#request((await this.component(name)).address, 'debug.faults')) as ReportedFaults;
   }
 
   async isInState(name: string, state: string): Promise<boolean> {
@@ -84,14 +84,14 @@ export class ClusterUnderTest {
     const found = await Promise.all(
       (await this.components()).map(async ({ name, state, address }) => {
         if (state === 'paused' || state === 'stopped') return [`${name} is ${state}`];
-        const { links, disk, skewMs } = (await this.#request(address, 'debug.faults')) as Suffered;
+        const { links, disk, skewMs } = (await this.#request(address, 'debug.faults')) as ReportedFaults;
         return Object.keys(links).length > 0 || disk !== undefined || skewMs !== 0 ? [name] : [];
       }),
     );
     return found.flat();
   }
 
-  async untilWhole(): Promise<void> {
+  async untilFaultFree(): Promise<void> {
     await eventually('nothing is broken', async () => {
       const broken = await this.broken();
       if (broken.length > 0) throw new Error(broken.join(', '));
@@ -117,17 +117,17 @@ export class ClusterUnderTest {
   async write(): Promise<{ readonly name: string; readonly tookMs: number }> {
     this.#writes += 1;
     const name = `probe-${this.#writes}`;
-    const began = performance.now();
+    const startedMs = performance.now();
     await this.#cluster.kubectl()('create', 'configmap', name, '--request-timeout=3s');
-    return { name, tookMs: performance.now() - began };
+    return { name, tookMs: performance.now() - startedMs };
   }
 
   async close(): Promise<void> {
     await Promise.all([...this.#clients.values()].map((client) => client.close()));
   }
 
-  async #find(what: string, fits: (component: Component) => boolean): Promise<Component> {
-    const found = (await this.components()).find(fits);
+  async #find(what: string, matches: (component: Component) => boolean): Promise<Component> {
+    const found = (await this.components()).find(matches);
     if (found === undefined) throw new Error(`no component is ${what}`);
     return found;
   }

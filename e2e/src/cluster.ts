@@ -10,7 +10,7 @@ import { untilSubnetIsFree } from './turns.js';
 
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 /** When a test is killed, its cluster needs up to this long to notice, stop its pods and free its ports. */
-const lateEndMs = 30_000;
+const portReleaseMs = 30_000;
 /** `status` waits 0.6 s for each component. On a busy machine, a healthy one can miss that. */
 const unresponsiveRetries = 5;
 /** A stalled leader causes an election, during which no component has the role. */
@@ -123,7 +123,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     port: options.port,
     kubeconfig,
     certificate: (name) => {
-      const file = (ending: string) => readFileSync(join(dataDirectory, 'pki', ending));
+      const file = (fileName: string) => readFileSync(join(dataDirectory, 'pki', fileName));
       return { ca: file('ca.crt'), cert: file(`${name}.crt`), key: file(`${name}.key`) };
     },
     kubelab,
@@ -153,7 +153,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.
       const start = () => kubelabResult(...args, '--until-exit-of', String(process.pid), ...flags);
       await untilSubnetIsFree(options.port);
-      const untilMs = performance.now() + lateEndMs;
+      const untilMs = performance.now() + portReleaseMs;
       let result = await start();
       while (result.code !== 0 && portTaken.test(result.stderr) && performance.now() < untilMs) {
         await sleep(500);

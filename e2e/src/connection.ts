@@ -31,7 +31,7 @@ export function pathOf(
   return name === undefined ? collection : `${collection}/${encodeURIComponent(name)}`;
 }
 
-export interface Call {
+export interface CallOptions {
   readonly query?: Readonly<Record<string, string | number | undefined>> | undefined;
   readonly body?: unknown;
   /** The Content-Type; default `application/json`. */
@@ -52,9 +52,9 @@ export class Refusal extends Error {
   readonly code: number;
   readonly body: unknown;
 
-  constructor(what: string, response: HttpResult) {
+  constructor(requestLine: string, response: HttpResult) {
     const message = propertiesOf(response.body).message;
-    super(`${what}: ${response.code} ${String(message ?? response.text).slice(0, 300)}`);
+    super(`${requestLine}: ${response.code} ${String(message ?? response.text).slice(0, 300)}`);
     this.code = response.code;
     this.body = response.body;
   }
@@ -94,9 +94,9 @@ export class Connection {
     const [first = '', ...others] = kubeconfig.split(delimiter).filter((path) => path !== '');
     config.loadFromFile(first);
     for (const path of others) {
-      const more = new KubeConfig();
-      more.loadFromFile(path);
-      config.mergeConfig(more, true);
+      const extraConfig = new KubeConfig();
+      extraConfig.loadFromFile(path);
+      config.mergeConfig(extraConfig, true);
     }
     const server = config.getCurrentCluster()?.server;
     if (server === undefined) throw new Error('the kubeconfig names no cluster: set its current-context');
@@ -111,13 +111,13 @@ export class Connection {
       ...(servername === undefined ? {} : { servername }),
     };
     const basic = auth ? { Authorization: `Basic ${Buffer.from(auth).toString('base64')}` } : {};
-    const given = Object.entries(options.headers ?? {}).map(([name, value]) => [name, String(value)]);
-    const headers = { ...Object.fromEntries(given), ...basic };
+    const configHeaders = Object.entries(options.headers ?? {}).map(([name, value]) => [name, String(value)]);
+    const headers = { ...Object.fromEntries(configHeaders), ...basic };
     return new Connection(kubeconfig, new URL(server), { tls, headers });
   }
 
   /** Resolves with the response, even for an error status. */
-  async call(method: string, path: string, call: Call = {}): Promise<HttpResult> {
+  async call(method: string, path: string, call: CallOptions = {}): Promise<HttpResult> {
     const response = await this.#send(method, path, call, this.#agent);
     const chunks: Buffer[] = [];
     for await (const chunk of response) chunks.push(chunk);
@@ -129,13 +129,18 @@ export class Connection {
       text,
       // Not parsed before it is used: /openapi/v2 has megabytes.
       get body() {
-        return parsed(text);
+        return tryParseJson(text);
       },
     };
   }
 
   /** Returns the body, or undefined for the `tolerated` codes. Throws a RequestError for other failures. */
-  async must(method: string, path: string, call?: Call, tolerated: readonly number[] = []): Promise<unknown> {
+  async must(
+    method: string,
+    path: string,
+    call?: CallOptions,
+    tolerated: readonly number[] = [],
+  ): Promise<unknown> {
     const response = await this.call(method, path, call);
     if (response.code >= 200 && response.code < 300) return response.body;
     if (tolerated.includes(response.code)) return undefined;
@@ -143,12 +148,12 @@ export class Connection {
   }
 
   /** Resolves when the headers arrive. Watches may stay idle, and do not count towards `connectionsMax`. */
-  async watch(path: string, query: Call['query']): Promise<IncomingMessage> {
+  async watch(path: string, query: CallOptions['query']): Promise<IncomingMessage> {
     const response = await this.#send('GET', path, { query: { watch: 'true', ...query } }, this.#watchAgent);
     return response.setTimeout(0);
   }
 
-  #send(method: string, path: string, call: Call, agent: Agent): Promise<IncomingMessage> {
+  #send(method: string, path: string, call: CallOptions, agent: Agent): Promise<IncomingMessage> {
     const url = this.url(path, call.query);
     const body =
       typeof call.body === 'string' || call.body === undefined ? call.body : JSON.stringify(call.body);
@@ -169,7 +174,7 @@ export class Connection {
     });
   }
 
-  url(path: string, query: Call['query'] = {}): URL {
+  url(path: string, query: CallOptions['query'] = {}): URL {
     const url = new URL(this.server.href.replace(/\/$/, '') + path);
     for (const [key, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.append(key, String(value));
@@ -182,7 +187,7 @@ export class Connection {
   }
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   if (!/^\s*[[{]/.test(text)) return undefined;
   try {
     return JSON.parse(text);

@@ -17,7 +17,7 @@ export interface EmbeddedCluster {
   remove(): Promise<void>;
 }
 
-interface Running {
+interface ClusterAccess {
   readonly kubeconfig: string;
   readonly url: string;
 }
@@ -30,8 +30,8 @@ interface Running {
  */
 export function embeddedCluster({ nodes }: { readonly nodes: number }): EmbeddedCluster {
   let child: ChildProcess | undefined;
-  let cluster: Running | undefined;
-  const running = (): Running => {
+  let cluster: ClusterAccess | undefined;
+  const running = (): ClusterAccess => {
     if (cluster === undefined) throw new Error('the cluster has not been started');
     return cluster;
   };
@@ -54,8 +54,8 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
       const main = fileURLToPath(new URL('./embedded-main.js', import.meta.url));
       const started = fork(main, [String(nodes)], { execArgv: [] });
       child = started;
-      cluster = await new Promise<Running>((resolve, reject) => {
-        started.once('message', (message: Running) => resolve(message));
+      cluster = await new Promise<ClusterAccess>((resolve, reject) => {
+        started.once('message', (message: ClusterAccess) => resolve(message));
         started.once('exit', (code) => reject(new Error(`the cluster ended with ${code} while starting`)));
       });
     },

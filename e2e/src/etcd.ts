@@ -21,9 +21,9 @@ export interface Etcdctl {
 /** A busy machine can miss etcdctl's timeouts: 5 s for a command, and 2 s for dialling and the login. */
 const longTimeout = '30s';
 
-export function createEtcdctl(given: Readonly<Record<string, string>>): Etcdctl {
+export function createEtcdctl(variables: Readonly<Record<string, string>>): Etcdctl {
   const timeouts = { ETCDCTL_COMMAND_TIMEOUT: longTimeout, ETCDCTL_DIAL_TIMEOUT: longTimeout };
-  const environment = { ETCDCTL_API: '3', ...timeouts, ...given };
+  const environment = { ETCDCTL_API: '3', ...timeouts, ...variables };
   const call = (...args: readonly string[]) => mustRun('etcdctl', args, { env: environment });
   return Object.assign(call, {
     environment,
@@ -63,9 +63,9 @@ export function pkiFiles(directory: string): PkiFiles {
 
 /** Creates certificates below `directory` for members of kubelab's store without the rest of a cluster. */
 export async function memberPki(directory: string): Promise<PkiFiles> {
-  const none = { apiservers: 0, electedInstances: 0, nodes: 0, addressesOf: () => [] };
+  const noOtherComponents = { apiservers: 0, electedInstances: 0, nodes: 0, addressesOf: () => [] };
   const requests = componentCertificates({
-    ...none,
+    ...noOtherComponents,
     etcdMembers: 1,
     kubernetesServiceAddress: '10.96.0.1',
   });
@@ -127,7 +127,7 @@ export function startMember(options: MemberOptions): Promise<StoreProcess> {
     ...flags,
   ];
   const endpoint = `https://127.0.0.1:${ports.client}`;
-  return started(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTls(pki) });
+  return spawnStore(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTls(pki) });
 }
 
 /**
@@ -194,7 +194,10 @@ export function startEtcd(
     ...tls,
     ...flags,
   ];
-  return started('etcd', args, { ETCDCTL_ENDPOINTS: client, ...(pki === undefined ? {} : clientTls(pki)) });
+  return spawnStore('etcd', args, {
+    ETCDCTL_ENDPOINTS: client,
+    ...(pki === undefined ? {} : clientTls(pki)),
+  });
 }
 
 function clientTls(pki: PkiFiles): Readonly<Record<string, string>> {
@@ -205,7 +208,7 @@ export function etcdPeerUrl({ ports }: Pick<MemberOptions, 'ports'>): string {
   return `http://127.0.0.1:${ports.peer}`;
 }
 
-async function started(
+async function spawnStore(
   command: string,
   args: readonly string[],
   environment: Readonly<Record<string, string>>,

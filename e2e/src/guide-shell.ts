@@ -2,7 +2,7 @@ import { type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
-export interface Printed {
+export interface CommandOutput {
   /** Standard output and standard error, interleaved as they were written. */
   readonly output: string;
   readonly code: number;
@@ -11,7 +11,7 @@ export interface Printed {
 /** One shell for all commands of a guide, so that its aliases and variables stay. */
 export interface GuideShell {
   /** Runs a command line, as if a user had typed it. */
-  type(command: string): Promise<Printed>;
+  type(command: string): Promise<CommandOutput>;
   /** Closes the shell's input, and waits until the shell exits. */
   close(): Promise<void>;
 }

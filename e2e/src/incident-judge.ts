@@ -20,22 +20,26 @@ export interface Period {
 const outageMsMin = 1_000;
 const resolutionMs = 20;
 
-type Claim = StateInterval['state'] | 'partial' | 'absent';
+type ReportedState = StateInterval['state'] | 'partial' | 'absent';
 
-function claimAt(timelines: readonly Timeline[], target: string, timeMs: number): Claim {
+function reportedStateAt(timelines: readonly Timeline[], target: string, timeMs: number): ReportedState {
   const statesOf = (name: string) =>
     timelines
       .filter((timeline) => timeline.target === name)
       .flatMap(({ intervals }) => intervals)
       .filter(({ fromMs, toMs = Number.POSITIVE_INFINITY }) => fromMs <= timeMs && timeMs < toMs)
-      .map(({ state, isPartial }): Claim => (isPartial ? 'partial' : state));
-  const ofPath =
+      .map(({ state, isPartial }): ReportedState => (isPartial ? 'partial' : state));
+  const loadBalancerStates =
     target === 'api'
       ? []
-      : statesOf('load-balancer').filter((claim) => claim === 'down' || claim === 'partial');
-  const claims = [...statesOf(target), ...ofPath];
+      : statesOf('load-balancer').filter(
+          (reportedState) => reportedState === 'down' || reportedState === 'partial',
+        );
+  const states = [...statesOf(target), ...loadBalancerStates];
   return (
-    (['down', 'partial', 'up', 'not-observed'] as const).find((claim) => claims.includes(claim)) ?? 'absent'
+    (['down', 'partial', 'up', 'not-observed'] as const).find((reportedState) =>
+      states.includes(reportedState),
+    ) ?? 'absent'
   );
 }
 
@@ -63,22 +67,31 @@ export function judge(
   period: Period,
 ): { readonly summary: string; readonly problems: readonly string[] } {
   const outages = outagesOf(client, period);
-  const failing: Record<Claim, number> = { up: 0, down: 0, partial: 0, 'not-observed': 0, absent: 0 };
-  let inventedMs = 0;
+  const outageMsByState: Record<ReportedState, number> = {
+    up: 0,
+    down: 0,
+    partial: 0,
+    'not-observed': 0,
+    absent: 0,
+  };
+  let falseOutageMs = 0;
   for (let timeMs = period.fromMs; timeMs < period.toMs; timeMs += resolutionMs) {
-    const claim = claimAt(timelines, client.target, timeMs);
-    if (outages.some(({ fromMs, toMs }) => fromMs <= timeMs && timeMs < toMs)) failing[claim] += resolutionMs;
-    else if (claim === 'down') inventedMs += resolutionMs;
+    const reportedState = reportedStateAt(timelines, client.target, timeMs);
+    if (outages.some(({ fromMs, toMs }) => fromMs <= timeMs && timeMs < toMs))
+      outageMsByState[reportedState] += resolutionMs;
+    else if (reportedState === 'down') falseOutageMs += resolutionMs;
   }
-  const outageMs = Object.values(failing).reduce((sum, part) => sum + part);
+  const outageMs = Object.values(outageMsByState).reduce((sum, part) => sum + part);
   const toleranceMs = Math.max(1_000, outageMs / 10);
   const problems: string[] = [];
-  if (failing.up + failing.absent > toleranceMs)
-    problems.push(`${failing.up} ms of the outage are reported as up, and ${failing.absent} ms not at all`);
+  if (outageMsByState.up + outageMsByState.absent > toleranceMs)
+    problems.push(
+      `${outageMsByState.up} ms of the outage are reported as up, and ${outageMsByState.absent} ms not at all`,
+    );
   // An open connection can outlive an outage of new ones.
-  if (client.connections === 'new' && inventedMs > toleranceMs)
-    problems.push(`${inventedMs} ms are reported as down while the client was served`);
-  const reported = `${failing.down + failing.partial + inventedMs} ms down, ${failing['not-observed']} ms not observed`;
+  if (client.connections === 'new' && falseOutageMs > toleranceMs)
+    problems.push(`${falseOutageMs} ms are reported as down while the client was served`);
+  const reported = `${outageMsByState.down + outageMsByState.partial + falseOutageMs} ms down, ${outageMsByState['not-observed']} ms not observed`;
   return {
     summary: `${client.target}, ${client.connections}: outage of ${outageMs} ms; reported ${reported}`,
     problems,

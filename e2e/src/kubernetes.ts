@@ -66,7 +66,7 @@ export async function startRealControlPlane(
   const etcd = await startEtcd({ name: 'etcd', dataDirectory: file('etcd'), ports, flags: [progress] });
   const { client: port } = await freePorts();
   const client = await writeCredentials(directory, `https://127.0.0.1:${port}`, hosts);
-  const { run, killAll } = programsIn(directory);
+  const { run, killAll } = createProcessRunner(directory);
   const kubeconfigOf = (user: User) => file(`${user}.conf`);
   const stop = async () => {
     await killAll();
@@ -97,9 +97,9 @@ export async function startRealControlPlane(
     await stop();
     throw new Error(`${error.message}\n${last}`);
   });
-  const startServer = async (name: Exclude<Server, 'kube-apiserver'>, more: readonly string[]) => {
+  const startServer = async (name: Exclude<Server, 'kube-apiserver'>, extraFlags: readonly string[]) => {
     const common = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
-    run(name, await kubernetesProgram(name), [...common, ...more]);
+    run(name, await kubernetesProgram(name), [...common, ...extraFlags]);
   };
   const startControllers = async ({ scheduler = [], controllerManager = [] }: ControllerFlags = {}) => {
     await startServer('kube-scheduler', scheduler);
@@ -150,7 +150,7 @@ async function writeCredentials(
   return new Client(httpsTransport({ url: server, tls, userAgent: 'e2e', broken: (error) => error }));
 }
 
-function programsIn(directory: string) {
+function createProcessRunner(directory: string) {
   const kills: (() => Promise<Parameters<RealControlPlane['run']>>)[] = [];
   const run: RealControlPlane['run'] = (name, command, args) => {
     const path = join(directory, `${name}.log`);

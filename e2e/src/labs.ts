@@ -1,9 +1,9 @@
-import { hasPromisedResult, splitComment } from '@kubelab/chaos';
+import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import type { TestCluster } from './cluster.js';
-import type { TypeLine } from './course.js';
+import type { RunLine } from './course.js';
 
-interface Event {
+interface ScenarioEvent {
   readonly step?: number;
   readonly state?: string;
   readonly text?: string;
@@ -21,7 +21,7 @@ interface Event {
 export async function runLab(t: Test, cluster: TestCluster, name: string): Promise<void> {
   await cluster.untilReady();
   const { code, stdout, stderr } = await cluster.kubelabResult('scenario', 'run', name, '-o', 'json');
-  const events: Event[] = stdout
+  const events: ScenarioEvent[] = stdout
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line));
@@ -64,7 +64,7 @@ export interface SteppedLab {
 }
 
 /** Takes a lab step by step, and types the commands of each answer in a second terminal. */
-export async function takeLab(t: Test, lab: SteppedLab, type: TypeLine): Promise<void> {
+export async function stepThroughLab(t: Test, lab: SteppedLab, runLine: RunLine): Promise<void> {
   for (;;) {
     const { output, code } = await lab.read();
     if (code !== undefined) {
@@ -72,27 +72,27 @@ export async function takeLab(t: Test, lab: SteppedLab, type: TypeLine): Promise
       break;
     }
     const commands = /second terminal:\n((?: {2}.*\n)+)/.exec(output)?.[1]?.match(/kube.*/g) ?? [];
-    for (const command of commands) await expectPromise(t, type, command);
+    for (const command of commands) await expectDocumentedResult(t, runLine, command);
     await lab.pressEnter();
   }
-  await expectNoTemporaryGrant(t, type);
+  await expectNoTemporaryGrant(t, runLine);
 }
 
-export async function expectPromise(t: Test, type: TypeLine, command: string): Promise<void> {
+export async function expectDocumentedResult(t: Test, runLine: RunLine, command: string): Promise<void> {
   const { line, comment } = splitComment(command);
-  let result = await type(line);
-  for (let attempt = 1; attempt < attemptsMax && !hasPromisedResult(comment, result); attempt += 1)
-    result = await type(`sleep 1; ${line}`);
-  t.ok(hasPromisedResult(comment, result), command, result);
+  let result = await runLine(line);
+  for (let attempt = 1; attempt < attemptsMax && !hasExpectedResult(comment, result); attempt += 1)
+    result = await runLine(`sleep 1; ${line}`);
+  t.ok(hasExpectedResult(comment, result), command, result);
 }
 
 /** The cluster-wide objects of the labs have `lab` as a word of their names. */
-export async function expectNoTemporaryGrant(t: Test, type: TypeLine): Promise<void> {
+export async function expectNoTemporaryGrant(t: Test, runLine: RunLine): Promise<void> {
   const kinds = [
     'clusterroles,clusterrolebindings,roles,rolebindings,priorityclasses,apiservices',
     'validatingwebhookconfigurations,flowschemas,prioritylevelconfigurations',
   ];
-  const { code, output } = await type(`kubectl get ${kinds.join()} -A -o name`);
+  const { code, output } = await runLine(`kubectl get ${kinds.join()} -A -o name`);
   t.same(
     { code, left: output.match(/.*(scenario-loan|\blab\b).*/g) },
     { code: 0, left: null },

@@ -7,11 +7,11 @@ const ranges = [containerRanges.clusterCidr, containerRanges.serviceCidr, contai
 const flowsMax = 100;
 
 /**
- * Counts and drops the packets for pods and Services that match `way` at a hook of this network namespace.
+ * Counts and drops the packets for pods and Services that match `filter` at a hook of this network namespace.
  * Needs root.
  */
-export async function countLeaks(hook: 'forward' | 'prerouting', way: string) {
-  const match = `${way} ip daddr { ${ranges.join(', ')} }`;
+export async function countLeaks(hook: 'forward' | 'prerouting', filter: string) {
+  const match = `${filter} ip daddr { ${ranges.join(', ')} }`;
   await mustRun('nft', [
     `add table ${name}; delete table ${name}
     table ${name} {

@@ -2,20 +2,20 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { root, type TestCluster, testCluster } from './cluster.js';
-import type { TypeLine } from './course.js';
+import type { RunLine } from './course.js';
 import { type GuideShell, guideShell } from './guide-shell.js';
 
 /** Starts a cluster of processes for a test, and a shell in which `kubelab` and `kubectl` reach it. */
-export async function learnerShell(t: Test, port: number): Promise<TypeLine> {
+export async function learnerShell(t: Test, port: number): Promise<RunLine> {
   const cluster = testCluster({ port });
   symlinkSync(join(root, 'examples'), join(cluster.dataDirectory, 'examples'));
-  const shell = await shellOf(cluster);
+  const shell = await openShell(cluster);
   t.teardown(() => Promise.all([shell.close(), cluster.remove()]));
   await cluster.up();
   return shell.type;
 }
 
-export async function shellOf(cluster: TestCluster): Promise<GuideShell> {
+export async function openShell(cluster: TestCluster): Promise<GuideShell> {
   const { dataDirectory, kubeconfig } = cluster;
   const programs = {
     node: process.execPath,

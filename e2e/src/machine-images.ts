@@ -55,12 +55,12 @@ function librariesOf(program: string): string[] {
 function layerOfFiles({ files = {}, links = {} }: MachineImage): Buffer {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-layer-'));
   try {
-    const place = (path: string) => {
+    const preparePath = (path: string) => {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       return join(folder, path);
     };
-    for (const [path, text] of Object.entries(files)) writeFileSync(place(path), text);
-    for (const [path, target] of Object.entries(links)) symlinkSync(target, place(path));
+    for (const [path, text] of Object.entries(files)) writeFileSync(preparePath(path), text);
+    for (const [path, target] of Object.entries(links)) symlinkSync(target, preparePath(path));
     return execFileSync('tar', ['-cz', '--owner=0', '--group=0', '--mode=a+rX', '-C', folder, '.'], {
       maxBuffer,
     });

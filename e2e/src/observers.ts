@@ -4,7 +4,7 @@ const retryTimeoutMs = 20_000;
 const retryDelayMs = 500;
 
 /** These commands only read recorded or current state, so they are safe to repeat. */
-const observer = /^(why|which|incidents|history|logs|chaos report|trace(?! (apply|record)))( |$)/;
+const readOnlyCommand = /^(why|which|incidents|history|logs|chaos report|trace(?! (apply|record)))( |$)/;
 /** A second run would miss the events that the first one saw. */
 const liveFlags = ['--follow', '--bodies'];
 
@@ -21,7 +21,7 @@ export async function retryOnTimeout(
   args: readonly string[],
   attempt: () => Promise<Result>,
 ): Promise<Result> {
-  if (!observer.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg))) return attempt();
+  if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg))) return attempt();
   const deadlineMs = performance.now() + retryTimeoutMs;
   for (;;) {
     const result = await attempt();

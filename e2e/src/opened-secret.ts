@@ -3,7 +3,7 @@ import type { Kubectl } from './kubectl.js';
 import { until } from './run.js';
 
 /** Checks that `trace --bodies` shows how kubectl creates a Secret, without its value. */
-export async function checkOpenedSecret(
+export async function checkSecretIsRedacted(
   t: Test,
   kubelab: (...args: string[]) => Promise<string>,
   kubectl: Kubectl,

@@ -144,16 +144,16 @@ async function connect(
     );
   };
   boot();
-  const takesPods = async () => {
+  const isSchedulable = async () => {
     const { spec, status } = await objects.get(undefined, name);
     if (
       spec?.taints === undefined &&
-      status?.conditions?.some((is) => is.type === 'Ready' && is.status === 'True')
+      status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True')
     )
       return true;
     throw new Error(await node.logs());
   };
-  await until(`${name} is ready`, takesPods, { timeoutMs: 180_000, everyMs: 1_000 });
+  await until(`${name} is ready`, isSchedulable, { timeoutMs: 180_000, everyMs: 1_000 });
   const setConnected = (isConnected: boolean) =>
     shell(`ip link set ${name} ${isConnected ? 'master lan arp on' : 'nomaster arp off'}`);
   return { ...node, name, boot, setConnected };

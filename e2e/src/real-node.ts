@@ -11,7 +11,7 @@ const timeoutMs = 120_000;
 const busybox = '/bin/busybox';
 const plugins = '/usr/lib/cni';
 /** Files that the node needs, with the Debian package or the feature that brings each. */
-const needed = {
+const requiredFiles = {
   '/usr/bin/containerd': 'containerd',
   '/usr/sbin/iptables': 'iptables',
   [`${plugins}/ptp`]: 'containernetworking-plugins',
@@ -23,7 +23,7 @@ const needed = {
 export const nodeImage = 'kubelab.test/busybox:1';
 
 export function missingForRealNode(): string[] {
-  const missing = Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
+  const missing = Object.entries(requiredFiles).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
   // Both folders are on the node's PATH.
   return ['/usr/sbin/runc', '/usr/bin/runc'].some(existsSync) ? missing : [...missing, 'runc'];
 }
@@ -53,7 +53,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   await Promise.race([once(holder.stdout, 'data'), exited]);
   if (holder.exitCode !== null) throw new Error('the namespaces of the node could not be made');
   const pid = childOf(childOf(holder.pid ?? 0));
-  const inside = (line: string) => [
+  const nsenterArgs = (line: string) => [
     '--target',
     String(pid),
     '--mount',
@@ -72,10 +72,13 @@ export async function startRealNode(name: string, programs: readonly string[]): 
     `for file in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >$file; done; ${line}`,
   ];
   const daemons: Background[] = [];
-  const shell = (line: string) => mustRun('nsenter', inside(line), { timeoutMs });
+  const shell = (line: string) => mustRun('nsenter', nsenterArgs(line), { timeoutMs });
   const daemon = (log: string, line: string) =>
     void daemons.push(
-      runInBackground('nsenter', inside(`exec >/var/log/${log}.log 2>&1; echo $$ >/run/${log}.pid; ${line}`)),
+      runInBackground(
+        'nsenter',
+        nsenterArgs(`exec >/var/log/${log}.log 2>&1; echo $$ >/run/${log}.pid; ${line}`),
+      ),
     );
   const node: RealNode = {
     pid,

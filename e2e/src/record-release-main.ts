@@ -6,12 +6,12 @@ import { declaredFacts } from './compatibility/declared.js';
 import { type Facts, fixtures } from './compatibility/facts.js';
 import { withSession } from './compatibility/session.js';
 
-const [given, release] = process.argv.slice(2);
-if (given === undefined || release === undefined) {
+const [checkoutArgument, release] = process.argv.slice(2);
+if (checkoutArgument === undefined || release === undefined) {
   process.stderr.write('Usage: node e2e/dist/src/record-release-main.js BUILT-CHECKOUT RELEASE\n');
   process.exit(2);
 }
-const checkout = resolve(given);
+const checkout = resolve(checkoutArgument);
 const folder = join(fixtures, 'releases', release);
 const save = (file: string, facts: Facts) =>
   writeFileSync(join(folder, file), `${JSON.stringify(facts, null, 1)}\n`);

@@ -48,7 +48,7 @@ export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary
 }
 
 /** Waits until the cluster has recovered from the latest incident in which this component failed. */
-export async function incidentOf(cluster: Cluster, component: string): Promise<Incident> {
+export async function waitForIncident(cluster: Cluster, component: string): Promise<Incident> {
   const recovered = async () => {
     const found = (await incidentsOf(cluster)).findLast(({ subjects }) =>
       subjects.includes(`component/${component}`),
@@ -67,7 +67,7 @@ export async function incidentOf(cluster: Cluster, component: string): Promise<I
  * Returns the report of an incident in which a node was lost, a lost pod's log, and the nodes' usage in the
  * minute before.
  */
-export async function tracesOfLoss(cluster: Cluster, id: number) {
+export async function nodeLossRecords(cluster: Cluster, id: number) {
   const incident: Incident = JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));
   const [, , pod] = incident.steps.find(({ kind }) => kind === 'pod.evicted')?.subject.split('/') ?? [];
   const output = await cluster.kubelab('logs', `pod/${pod}`, '-o', 'json');

@@ -21,7 +21,7 @@ export interface RunOptions {
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Result> {
   return new Promise((done, failed) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
-    const output = gather(child);
+    const output = collectOutput(child);
     let timedOut = false;
     const timer = setTimeout(() => {
       timedOut = true;
@@ -69,22 +69,22 @@ export function runInBackground(
   options: RunOptions = {},
 ): Background {
   const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
-  const output = gather(child);
+  const output = collectOutput(child);
   const closed = new Promise<void>((done) => child.on('close', () => done()));
   child.on('error', () => undefined);
-  const end = async (signal: 'SIGINT' | 'SIGKILL') => {
+  const killAndWait = async (signal: 'SIGINT' | 'SIGKILL') => {
     child.kill(signal);
     await closed;
   };
   return {
     output,
-    interrupt: () => end('SIGINT'),
-    stop: () => end('SIGKILL'),
+    interrupt: () => killAndWait('SIGINT'),
+    stop: () => killAndWait('SIGKILL'),
     signal: (signal) => void child.kill(signal),
   };
 }
 
-function gather(child: ChildProcess): () => Omit<Result, 'code'> {
+function collectOutput(child: ChildProcess): () => Omit<Result, 'code'> {
   const stdout: Buffer[] = [];
   const stderr: Buffer[] = [];
   child.stdout?.on('data', (chunk: Buffer) => stdout.push(chunk));

@@ -2,24 +2,24 @@
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
-import type { LoadMessage, LoadOrder } from './service-load.js';
+import type { LoadConfig, LoadMessage } from './service-load.js';
 
 /** A typical timeout of real clients, far longer than a healthy response takes. */
 const responseTimeoutMs = 10_000;
 const reportEveryMs = 100;
 
-let isOver = false;
+let isStopping = false;
 let answered = 0;
 /** Wall time, so that the test's process can compare it with its own clock. */
 const nowMs = () => performance.timeOrigin + performance.now();
 const sendToParent = (message: LoadMessage) => process.send?.(message);
 
-process.once('message', (order) => void run(order as LoadOrder));
-process.on('disconnect', () => process.exit(isOver ? 0 : 1));
+process.once('message', (config) => void run(config as LoadConfig));
+process.on('disconnect', () => process.exit(isStopping ? 0 : 1));
 
-async function run({ urls, clients, pauseMs }: LoadOrder): Promise<void> {
+async function run({ urls, clients, pauseMs }: LoadConfig): Promise<void> {
   process.on('message', () => {
-    isOver = true;
+    isStopping = true;
   });
   const timer = setInterval(() => sendToParent({ answered }), reportEveryMs);
   const count = urls.length * clients;
@@ -28,7 +28,7 @@ async function run({ urls, clients, pauseMs }: LoadOrder): Promise<void> {
       // Every other client keeps its connection, like a browser; the others make one for each request.
       const agent = new Agent({ keepAlive: index % 2 === 1, maxSockets: 1 });
       await sleep((pauseMs * index) / count);
-      await visit(urls[index % urls.length] ?? '', agent, pauseMs);
+      await runClient(urls[index % urls.length] ?? '', agent, pauseMs);
       agent.destroy();
     }),
   );
@@ -36,8 +36,8 @@ async function run({ urls, clients, pauseMs }: LoadOrder): Promise<void> {
   process.send?.({ answered }, () => process.disconnect());
 }
 
-async function visit(url: string, agent: Agent, pauseMs: number): Promise<void> {
-  while (!isOver) {
+async function runClient(url: string, agent: Agent, pauseMs: number): Promise<void> {
+  while (!isStopping) {
     const startedMs = nowMs();
     try {
       await sendRequest(url, agent);

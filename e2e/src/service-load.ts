@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Test } from 'tap';
 import type { Attempt } from './load.js';
 
-export interface LoadOrder {
+export interface LoadConfig {
   readonly urls: readonly string[];
   /** Clients for each URL. Half of them keep their connections. */
   readonly clients: number;
@@ -26,7 +26,7 @@ export interface ServiceLoad {
 
 const program = fileURLToPath(new URL('service-load-main.js', import.meta.url));
 
-export function serviceLoad(urls: readonly string[], options: Omit<LoadOrder, 'urls'>): ServiceLoad {
+export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, 'urls'>): ServiceLoad {
   const child = fork(program);
   const exited = once(child, 'exit');
   const failures: Attempt[] = [];
@@ -43,8 +43,8 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadOrder, 'u
       });
     }
   });
-  const order: LoadOrder = { urls, ...options };
-  child.send(order);
+  const config: LoadConfig = { urls, ...options };
+  child.send(config);
   // The clients must not keep the test's process alive. They exit when it does.
   child.unref();
   child.channel?.unref();
@@ -61,7 +61,7 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadOrder, 'u
   };
 }
 
-export function noneFailed(t: Test, load: ServiceLoad, during: string): void {
+export function expectNoFailures(t: Test, load: ServiceLoad, during: string): void {
   const errors = load.failures().map(({ what }) => what);
   t.same(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
 }

@@ -9,9 +9,9 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { listeningPort } from '@kubelab/world/helpers';
 
-const commandLine = fileURLToPath(new URL('../../../cli/dist/src/main.js', import.meta.url));
+const cliPath = fileURLToPath(new URL('../../../cli/dist/src/main.js', import.meta.url));
 const prefix = '/courses/autumn/';
-const types = new Map([
+const contentTypes = new Map([
   ['.html', 'text/html'],
   ['.js', 'text/javascript'],
   ['.css', 'text/css'],
@@ -29,16 +29,19 @@ export interface SiteServer {
 }
 
 /** Runs `kubelab site`, and serves its files with gzip below a path, as a school's server might. */
-export async function serveSite(more: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
+export async function serveSite(extraFiles: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
   const files = await siteFiles();
-  for (const [name, text] of Object.entries(more)) files.set(name, Buffer.from(text));
+  for (const [name, text] of Object.entries(extraFiles)) files.set(name, Buffer.from(text));
   const compressed = new Map([...files].map(([name, bytes]) => [prefix + name, gzipSync(bytes)]));
   const requests: SiteServer['requests'] = [];
   const server = createServer(({ url = '' }, response) => {
     const path = url === prefix ? `${prefix}index.html` : url;
     const body = compressed.get(path);
     requests.push({ url, bytes: body?.length ?? 0 });
-    const headers = { 'content-type': types.get(extname(path)) ?? 'text/plain', 'content-encoding': 'gzip' };
+    const headers = {
+      'content-type': contentTypes.get(extname(path)) ?? 'text/plain',
+      'content-encoding': 'gzip',
+    };
     if (body === undefined) response.writeHead(404).end();
     else response.writeHead(200, headers).end(body);
   });
@@ -50,7 +53,7 @@ export async function serveSite(more: Readonly<Record<string, string>> = {}): Pr
 async function siteFiles(): Promise<Map<string, Buffer>> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-site-'));
   try {
-    await promisify(execFile)(process.execPath, [commandLine, 'site', folder]);
+    await promisify(execFile)(process.execPath, [cliPath, 'site', folder]);
     const files = new Map<string, Buffer>();
     for (const name of await readdir(folder, { recursive: true }))
       if (extname(name) !== '') files.set(name, await readFile(join(folder, name)));

@@ -8,11 +8,11 @@ const repeatMsMax = 90_000;
 
 /** Runs the steps as if they were typed into one shell. Throws at the first unexpected result. */
 export async function takeSteps(t: Test, steps: readonly Step[], options: RunOptions): Promise<void> {
-  const settings: string[] = [];
+  const envCommands: string[] = [];
   for (const { command, prints, exitCode = 0, repeated } of steps) {
     const startedMs = performance.now();
     for (;;) {
-      const script = [...settings, command].join('\n');
+      const script = [...envCommands, command].join('\n');
       const { code, stdout, stderr } = await run('sh', ['-c', script], { ...options, timeoutMs: stepMsMax });
       if (code === exitCode && prints.test(stdout + stderr)) break;
       const mayRepeat = repeated || (code !== 0 && reportsTimeout(stdout + stderr));
@@ -23,6 +23,6 @@ export async function takeSteps(t: Test, steps: readonly Step[], options: RunOpt
       await sleep(1_000);
     }
     t.pass(`${command} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
-    if (/^(export|eval) /.test(command)) settings.push(command);
+    if (/^(export|eval) /.test(command)) envCommands.push(command);
   }
 }

@@ -9,7 +9,7 @@ const afterLayout = `(async () => {
 })()`;
 
 /** Describes each text on the page that overlaps another, is cut off, leaves its box or is too small. */
-export async function textFaults(page: Page): Promise<string[]> {
+export async function textLayoutProblems(page: Page): Promise<string[]> {
   await page.evaluate(afterLayout);
   return page.evaluate(`(() => { ${script}; return findTextFaults(); })()`);
 }

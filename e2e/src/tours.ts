@@ -9,12 +9,12 @@ export interface Step {
   readonly repeated?: true;
 }
 
-const nothing = /^$/;
+const noOutput = /^$/;
 const twoNodes = /node-1 +Ready .*\nnode-2 +Ready /;
 
 export const startWithNode: readonly Step[] = [
   { command: 'npm start -- --detach', prints: /login\?token=/ },
-  { command: 'export KUBECONFIG=$PWD/.kubelab/kubeconfig', prints: nothing },
+  { command: 'export KUBECONFIG=$PWD/.kubelab/kubeconfig', prints: noOutput },
   { command: 'kubectl get nodes', prints: twoNodes },
 ];
 
@@ -107,7 +107,7 @@ export const tour: readonly Step[] = [
   { command: 'npx --no kubelab why web', prints: /node-1[\s\S]*node-2|node-2[\s\S]*node-1/ },
   { command: 'npx --no kubelab why web --to service/echo:80', prints: /echo/ },
   { command: 'npx --no kubelab trace --limit 20', prints: / > / },
-  { command: 'eval "$(npx --no kubelab env etcdctl)"', prints: nothing },
+  { command: 'eval "$(npx --no kubelab env etcdctl)"', prints: noOutput },
   { command: 'etcdctl endpoint status -w table', prints: /(https:\/\/127\.0\.0\.1:\d+ [\s\S]*){3}/ },
   { command: 'etcdctl get /registry/core/pods --prefix --keys-only', prints: /\/default\/echo-/ },
 ];

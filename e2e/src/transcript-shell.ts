@@ -47,16 +47,16 @@ export function transcriptShell(options: {
   };
   const bash = (script: string) =>
     run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: work, timeoutMs: stepMs });
-  const once = async (step: Step): Promise<Outcome> => {
+  const runOnce = async (step: Step): Promise<Outcome> => {
     const { stdout, code } = await bash(step.command);
     const printed = printedLines(stdout, code);
     return { step, printed, wrong: mismatch(step.expected, printed, namespace) };
   };
-  const perform = async (step: Step): Promise<Outcome> => {
-    if (!step.eventually) return once(step);
-    let last = await once(step);
+  const runStep = async (step: Step): Promise<Outcome> => {
+    if (!step.eventually) return runOnce(step);
+    let last = await runOnce(step);
     const probe = async () => {
-      if (last.wrong !== undefined) last = await once(step);
+      if (last.wrong !== undefined) last = await runOnce(step);
       return last.wrong === undefined;
     };
     await until(step.command, probe, { timeoutMs: eventuallyMs, everyMs: 200 }).catch(() => undefined);
@@ -70,7 +70,7 @@ export function transcriptShell(options: {
       const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts', `${name}.txt`), 'utf8');
       await bash('kubectl create namespace $NS; kubectl config set-context --current --namespace=$NS');
       for (const step of parseTranscript(text))
-        if (step.versions.from <= minor && minor <= step.versions.to) yield await perform(step);
+        if (step.versions.from <= minor && minor <= step.versions.to) yield await runStep(step);
     },
     close: () => rmSync(folder, { recursive: true, force: true }),
   };

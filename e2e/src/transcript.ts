@@ -56,7 +56,7 @@ export function parseTranscript(text: string): Step[] {
       last.command += `\n${line.slice(2)}`;
     } else if (last !== undefined && !/^##( |$)/.test(line)) expected.push(line);
   });
-  return steps.map((step) => ({ ...step, expected: trimmed(step.expected) }));
+  return steps.map((step) => ({ ...step, expected: withoutTrailingBlanks(step.expected) }));
 }
 
 /** Parses a range of versions such as `1.30+`, `-1.29`, `1.28-1.30` or `1.31`. */
@@ -67,7 +67,7 @@ function versionRange({ first, sign, second }: Record<'first' | 'sign' | 'second
   return { from, to: second === '' ? Number.POSITIVE_INFINITY : minor(second) };
 }
 
-function trimmed(lines: readonly string[]): string[] {
+function withoutTrailingBlanks(lines: readonly string[]): string[] {
   let end = lines.length;
   while (end > 0 && lines[end - 1]?.trim() === '') end -= 1;
   return lines.slice(0, end);
@@ -75,7 +75,7 @@ function trimmed(lines: readonly string[]): string[] {
 
 /** Formats output and exit code as they appear in a transcript. */
 export function printedLines(output: string, code: number): string[] {
-  const lines = trimmed(output.split('\n').map((line) => line.trimEnd()));
+  const lines = withoutTrailingBlanks(output.split('\n').map((line) => line.trimEnd()));
   return code === 0 ? lines : [...lines, `[${code}]`];
 }
 
@@ -88,36 +88,37 @@ export function mismatch(
   const pattern = expected.map((line) => (line.trim() === '...' ? '...' : linePattern(line, namespace)));
   if (matches(pattern, printed, 0, 0)) return undefined;
   // Only for the message: the first line that differs before any `...`.
-  const differs = pattern.findIndex((line, index) => line === '...' || !fits(line, printed[index]));
+  const differs = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, printed[index]));
   return `line ${differs + 1}: expected ${expected[differs] ?? 'no more'}, printed ${printed[differs] ?? 'no more'}`;
 }
 
 type LinePattern = RegExp | '...';
 
-function fits(pattern: RegExp, line: string | undefined): boolean {
-  return line !== undefined && pattern.test(squeezed(line));
+function lineMatches(pattern: RegExp, line: string | undefined): boolean {
+  return line !== undefined && pattern.test(collapseSpaces(line));
 }
 
 function matches(
   pattern: readonly LinePattern[],
   printed: readonly string[],
-  at: number,
+  patternIndex: number,
   from: number,
 ): boolean {
-  const expected = pattern[at];
+  const expected = pattern[patternIndex];
   if (expected === undefined) return from === printed.length;
-  if (expected !== '...') return fits(expected, printed[from]) && matches(pattern, printed, at + 1, from + 1);
+  if (expected !== '...')
+    return lineMatches(expected, printed[from]) && matches(pattern, printed, patternIndex + 1, from + 1);
   for (let next = from; next <= printed.length; next += 1)
-    if (matches(pattern, printed, at + 1, next)) return true;
+    if (matches(pattern, printed, patternIndex + 1, next)) return true;
   return false;
 }
 
-function squeezed(line: string): string {
+function collapseSpaces(line: string): string {
   return line.trimEnd().replace(/(?<=\S) {2,}/g, '  ');
 }
 
 function linePattern(line: string, namespace: string): RegExp {
-  const source = squeezed(line.replaceAll('<ns>', namespace))
+  const source = collapseSpaces(line.replaceAll('<ns>', namespace))
     .replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`)
     .replace(
       /<(age|ip|uid|hash|time|n|from|\\\*)>/g,

@@ -5,7 +5,7 @@ import type { Address } from '@kubelab/world';
 import { until } from './run.js';
 
 /** How long a test file waits for a port or subnet that another test file is using. */
-const turnMs = 300_000;
+const waitTimeoutMs = 300_000;
 
 function listenWhenFree(what: string, address: Address): Promise<Server> {
   const listen = () =>
@@ -13,7 +13,7 @@ function listenWhenFree(what: string, address: Address): Promise<Server> {
       const server = createServer((socket) => socket.destroy()).unref();
       server.once('error', reject).listen(address, () => resolve(server));
     });
-  return until(`${what} is free`, listen, { timeoutMs: turnMs });
+  return until(`${what} is free`, listen, { timeoutMs: waitTimeoutMs });
 }
 
 /** Waits until the pod subnet that derives from `port` is free. An embedded cluster may have taken it. */

@@ -4,10 +4,10 @@ import { curlLoad, namesOf, outageMs, writeLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
- * Calls `harm` during writes and requests, waits until both succeed again, and lists acknowledged writes that
- * were lost. `harm` returns the time from which the outage is measured.
+ * Calls `injectFault` during writes and requests, waits until both succeed again, and lists acknowledged
+ * writes that were lost. `injectFault` returns the time from which the outage is measured.
  */
-export async function underLoad(cluster: TestCluster, prefix: string, harm: () => Promise<number>) {
+export async function underLoad(cluster: TestCluster, prefix: string, injectFault: () => Promise<number>) {
   const kubectl = cluster.kubectl();
   const create = async (name: string) => {
     const manifest = JSON.stringify({
@@ -23,7 +23,7 @@ export async function underLoad(cluster: TestCluster, prefix: string, harm: () =
   const writes = writeLoad(create, prefix);
   const requests = curlLoad(echoUrl);
   await sleep(500);
-  const atMs = await harm();
+  const atMs = await injectFault();
   await until('writes go on', async () => outageMs(writes, atMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });

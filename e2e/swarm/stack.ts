@@ -7,13 +7,13 @@ import { mustRun, run } from '../src/run.js';
 import { commandsWith } from './guide.js';
 import { Machine } from './machine.js';
 
-function required(variable: string): string {
+function requireEnv(variable: string): string {
   const value = process.env[variable];
   if (value === undefined) throw new Error(`${variable} is not set: run this test with npm run e2e -- swarm`);
   return value;
 }
 
-const directory = required('KUBELAB_SWARM_DIRECTORY');
+const directory = requireEnv('KUBELAB_SWARM_DIRECTORY');
 /** All machines share this folder, as if the user had copied the kubeconfig to each. */
 const checkout = join(directory, 'checkout');
 export const kubeconfig = join(checkout, '.kubelab/swarm/kubeconfig');
@@ -25,7 +25,7 @@ export const machines = [first, new Machine(2, checkout), new Machine(3, checkou
 export async function prepareMachines(): Promise<void> {
   for (const folder of ['deploy', 'examples'])
     cpSync(join(root, folder), join(checkout, folder), { recursive: true });
-  const image = required('KUBELAB_IMAGE');
+  const image = requireEnv('KUBELAB_IMAGE');
   const archive = join(directory, 'image.tar');
   await Promise.all([
     mustRun('docker', ['save', '--output', archive, image], { timeoutMs: 180_000 }),

@@ -98,7 +98,7 @@ const serviceClientScript = `(async () => {
 })()`;
 
 /** Waits until each service has its task, and each component and each node is ready. */
-async function untilWhole(): Promise<void> {
+async function untilClusterReady(): Promise<void> {
   const areRunning = async () => {
     const lines = await first.run('docker', 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}');
     const missing = lines.split('\n').filter((line) => line !== '' && !line.endsWith(' 1/1'));
@@ -160,7 +160,7 @@ step('the commands of docs/tasks/swarm.md start a cluster on three machines', as
   await formSwarm();
   const startMs = performance.now();
   await first.type(commandsWith('kubelab=1 HOST-1'));
-  await untilWhole();
+  await untilClusterReady();
   t.comment(`the cluster is ready after ${secondsSince(startMs)}`);
   await kubectl(first, 'apply', '--filename', 'examples/echo.yaml');
   await kubectl(first, 'create', 'ingress', 'echo', '--default-backend=echo:80');
@@ -206,7 +206,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     await victim.boot();
     await untilWriting(writers, machines);
     t.comment(`the victim's port accepts writes ${secondsSince(bootedMs)} after the boot`);
-    await untilWhole();
+    await untilClusterReady();
     await untilServed(machines);
     t.comment(`the cluster is ready ${secondsSince(bootedMs)} after the boot`);
     t.same(await lostWrites(writers, victim), [], 'no acknowledged write is lost');

@@ -14,7 +14,7 @@ const releases = {
 /** Returns the folder of a minimal Debian. Callers must not change it. */
 export async function fetchDebian(version: System['debian']): Promise<string> {
   const { suite, packages } = releases[version];
-  const place = await cached([suite, ...packages].join('-'), async (directory) => {
+  const cachePath = await cached([suite, ...packages].join('-'), async (directory) => {
     const root = join(directory, 'root');
     const settings = join(root, 'etc/dpkg/dpkg.cfg.d');
     mkdirSync(settings, { recursive: true });
@@ -34,7 +34,7 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
     ])
       rmSync(join(root, folder), { recursive: true, force: true });
   });
-  return join(place, 'root');
+  return join(cachePath, 'root');
 }
 
 /** Returns a folder with `bin/node`: this machine's if it has that version, or else conda-forge's. */

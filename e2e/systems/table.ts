@@ -28,7 +28,7 @@ export type Trait =
   | 'no-cgroups'
   | 'no-forwarding';
 
-const usual = { nodePrefix: '/usr', traits: [], without: [], flags: [] } as const;
+const defaults = { nodePrefix: '/usr', traits: [], without: [], flags: [] } as const;
 
 /**
  * Not all combinations are tested. Each runtime runs with each kind of user. The built-in launcher also runs
@@ -36,7 +36,7 @@ const usual = { nodePrefix: '/usr', traits: [], without: [], flags: [] } as cons
  */
 export const systems: readonly System[] = [
   {
-    ...usual,
+    ...defaults,
     name: 'applications',
     debian: 13,
     node: 20,
@@ -45,7 +45,7 @@ export const systems: readonly System[] = [
     hasApplications: true,
   },
   {
-    ...usual,
+    ...defaults,
     name: 'server',
     debian: 12,
     node: 20,
@@ -54,7 +54,7 @@ export const systems: readonly System[] = [
     runtime: 'crun',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'like-fedora',
     debian: 13,
     node: 22,
@@ -65,7 +65,7 @@ export const systems: readonly System[] = [
     runtime: 'crun',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'like-wsl',
     debian: 12,
     node: 24,
@@ -76,7 +76,7 @@ export const systems: readonly System[] = [
     runtime: 'runc',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'like-ubuntu',
     debian: 13,
     node: 22,
@@ -87,7 +87,7 @@ export const systems: readonly System[] = [
     runtime: 'runc',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'runc-with-a-single-id',
     debian: 13,
     node: 20,
@@ -96,7 +96,7 @@ export const systems: readonly System[] = [
     runtime: 'runc',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'no-runtime',
     debian: 13,
     node: 26,
@@ -107,7 +107,7 @@ export const systems: readonly System[] = [
     runtime: 'built-in',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'without-cgroups',
     debian: 12,
     node: 20,
@@ -118,7 +118,7 @@ export const systems: readonly System[] = [
     runtime: 'built-in',
   },
   {
-    ...usual,
+    ...defaults,
     name: 'built-in-as-root',
     debian: 13,
     node: 20,

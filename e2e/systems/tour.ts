@@ -49,7 +49,7 @@ export async function takeTour(t: Test, session: Session): Promise<void> {
     { code: 7, stdout: /^1000\n755\ninput\ntoken\n$/, stderr: /^error\n/ },
     "exec, as the image's user",
   );
-  t.match(await atTerminal(session), /\/dev\/pts\/\d+\r\n/, 'exec at a terminal');
+  t.match(await execWithTty(session), /\/dev\/pts\/\d+\r\n/, 'exec at a terminal');
 
   for (const pod of ['greeter', 'deployment/echo']) await assertContainer(t, session, pod);
   await assertRuntime(t, session);
@@ -72,7 +72,7 @@ async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session):
     t.equal(count(name), runtime === system.runtime ? containers : 0, `containers that ${runtime} runs`);
 }
 
-function atTerminal({ kubectl, kubeconfig }: Session): Promise<string> {
+function execWithTty({ kubectl, kubeconfig }: Session): Promise<string> {
   const args = ['--quiet', '--return', '--command', '"$KUBECTL" exec -it greeter -- tty', '/dev/null'];
   const env = { KUBECTL: kubectl.path, KUBECONFIG: kubeconfig };
   return mustRun(join(programsFolder, 'script'), args, { env });
@@ -88,13 +88,16 @@ async function assertContainer(t: Test, session: Session, pod: string): Promise<
 }
 
 export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Promise<void> {
-  const isAlone = async () => {
+  const hasNoOtherProcess = async () => {
     const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
     const others = pids.filter((pid) => ![1, process.ppid, process.pid].includes(Number(pid)));
     if (others.length === 0) return true;
     throw new Error(others.map((pid) => read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
   };
-  t.ok(await until('all processes have ended', isAlone, { timeoutMs: 30_000 }), 'down leaves no process');
+  t.ok(
+    await until('all processes have ended', hasNoOtherProcess, { timeoutMs: 30_000 }),
+    'down leaves no process',
+  );
   t.notOk(existsSync(dirname(kubeconfig)), 'down leaves no file');
   t.notMatch(read('/proc/self/mounts'), 'kubelab', 'down leaves no mount');
   t.notMatch(read('/proc/net/dev'), /kl|veth/, 'down leaves no network interface');

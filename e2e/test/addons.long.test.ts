@@ -27,7 +27,7 @@ function fileWith(name: string, items: readonly object[]): string {
 }
 
 /** Stands in for a Gateway API CRD. It has no schema, and so no defaults. */
-function definitionOf(kind: string) {
+function stubCrd(kind: string) {
   const plural = kind.toLowerCase().replace(/s$/, 'se').replace(/cy$/, 'cie').concat('s');
   const version = {
     name: kind === 'ReferenceGrant' ? 'v1beta1' : 'v1',
@@ -79,7 +79,7 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
   await kubectl('expose', 'deployment', 'web', '--port=8080');
   await kubectl('apply', '-f', join(root, 'deploy/addons/prometheus.yaml'));
-  const gateway = await enable('traefik', '--definitions', fileWith('gateway.json', kinds.map(definitionOf)));
+  const gateway = await enable('traefik', '--definitions', fileWith('gateway.json', kinds.map(stubCrd)));
   const prometheus = await enable('prometheus');
   await kubectl('apply', '-f', fileWith('route.json', [route]));
   await until(
@@ -91,10 +91,10 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
 
   const query = async (text: string): Promise<unknown[]> =>
     JSON.parse((await curl(`${prometheus}/api/v1/query?query=${encodeURIComponent(text)}`)).body).data.result;
-  const boards = ['apiserver', 'nodes'].map((name) =>
+  const dashboards = ['apiserver', 'nodes'].map((name) =>
     readFileSync(join(root, `deploy/monitoring/grafana/boards/kubelab-${name}.json`), 'utf8'),
   );
-  const panels = [...boards.join().matchAll(/"expr": (".*")/g)].map(([, text = '']) => JSON.parse(text));
+  const panels = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, text = '']) => JSON.parse(text));
   t.ok(panels.length > 10);
   for (const text of [...panels, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
     await until(`${text} has a result`, async () => (await query(text)).length > 0, waitOptions);

@@ -17,7 +17,7 @@ const cluster = testCluster({ port: 24_643, nodes: 2 });
 const kubectl = cluster.kubectl();
 const timeoutMs = 60_000;
 
-const needed = [
+const requiredPrograms = [
   ['/usr/sbin/nginx', 'nginx-light'],
   ['/usr/bin/redis-check-rdb', 'redis-tools'],
   ['/bin/busybox', 'busybox-static'],
@@ -62,7 +62,8 @@ const images = {
 
 t.before(async () => {
   const missing = await missingForNamespaces(createRealWorld({ host: 'test' }));
-  for (const [program, name] of needed) if (!existsSync(program)) missing.push(`apt-get install ${name}`);
+  for (const [program, name] of requiredPrograms)
+    if (!existsSync(program)) missing.push(`apt-get install ${name}`);
   if (missing.length > 0) throw new Error(`this machine cannot run the applications: ${missing.join(', ')}`);
   await cluster.up('--runtime', 'namespace');
   const layout = join(cluster.dataDirectory, 'layout');
@@ -93,7 +94,7 @@ require('http').createServer((request, answer) => {
     (text) => answer.end(text), (error) => answer.writeHead(500).end(String(error)));
 }).listen(80);`;
 
-const part = (name: string, port: number, replicas: number, container: object, service: object = {}) => [
+const tier = (name: string, port: number, replicas: number, container: object, service: object = {}) => [
   {
     apiVersion: 'v1',
     kind: 'Service',
@@ -122,9 +123,9 @@ t.test('the guestbook finds its leader and its followers by name', async (t) => 
   const nodePort = 31_643;
   const follow = ['--replicaof', 'redis-leader', '6379'];
   const items = [
-    ...part('redis-leader', 6_379, 1, { image: 'redis' }),
-    ...part('redis-follower', 6_379, 2, { image: 'redis', args: follow }),
-    ...part(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEnd] }] as const), {
+    ...tier('redis-leader', 6_379, 1, { image: 'redis' }),
+    ...tier('redis-follower', 6_379, 2, { image: 'redis', args: follow }),
+    ...tier(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEnd] }] as const), {
       type: 'NodePort',
       ports: [{ port: 80, nodePort }],
     }),

@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicated });
 const waitTimeoutMs = 60_000;
-const newest = cluster.kubectl();
+const admin = cluster.kubectl();
 
 t.teardown(() => cluster.remove());
 
@@ -22,7 +22,7 @@ function listPodsWith(token: string): Promise<HttpResponse> {
   return responseTo(get(url, { ca: cluster.certificate('admin').ca, headers, agent: false }), url);
 }
 
-const apply = (manifest: string) => newest.applyText(manifest);
+const apply = (manifest: string) => admin.applyText(manifest);
 
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Environment and volumes that the admission plugin ServiceAccount adds to every pod. */
@@ -67,21 +67,21 @@ get({ host, port, path, ca: read('ca.crt'), headers }, (answer) => {
 t.test('the cluster starts', async (t) => {
   await cluster.up();
   await cluster.untilReady();
-  await newest('create', 'serviceaccount', 'robot');
+  await admin('create', 'serviceaccount', 'robot');
 
   t.test('a program in a pod can call the API with its mounted token', async () => {
-    await newest('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
-    await newest('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
+    await admin('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
+    await admin('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
     await apply(inCluster);
-    await newest('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
-    const request = async () => (await newest('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
+    await admin('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
+    const request = async () => (await admin('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
     await until('the binding grants access', async () => (await request()) === '200', {
       timeoutMs: waitTimeoutMs,
     });
-    await newest('delete', 'rolebinding', 'reader');
+    await admin('delete', 'rolebinding', 'reader');
     await until('access is revoked', async () => (await request()) === '403', { timeoutMs: waitTimeoutMs });
-    await newest('delete', 'pod', 'in-cluster');
-    await newest('delete', 'role', 'reader');
+    await admin('delete', 'pod', 'in-cluster');
+    await admin('delete', 'role', 'reader');
   });
 
   t.test('token Secrets get a token, or are removed if their service account does not exist', async (t) => {
@@ -92,15 +92,15 @@ metadata: { name: ${name}, annotations: { kubernetes.io/service-account.name: ${
 type: kubernetes.io/service-account-token
 ---`;
     await apply(`${secret('kept', 'robot')}${secret('orphan', 'ghost')}`);
-    const data = async () => (await newest.json('get', 'secret', 'kept')).at('data.token');
+    const data = async () => (await admin.json('get', 'secret', 'kept')).at('data.token');
     const filled = await until('the Secret has a token', data, { timeoutMs: waitTimeoutMs });
     const token = Buffer.from(String(filled), 'base64').toString();
     t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
-    const names = async () => newest('get', 'secrets', '-o', 'name');
+    const names = async () => admin('get', 'secrets', '-o', 'name');
     await until('the Secret without an account is deleted', async () => !(await names()).includes('orphan'), {
       timeoutMs: waitTimeoutMs,
     });
-    await newest('delete', 'secret', 'kept');
+    await admin('delete', 'secret', 'kept');
     const gone = async () => (await listPodsWith(token)).code === 401;
     await until('the token of the deleted Secret is rejected', gone, { timeoutMs: waitTimeoutMs });
   });
@@ -118,9 +118,9 @@ stringData:
   expiration: "${expiration}"
 ---`;
     await apply(`${token('aaaaaa', '2020-01-01T00:00:00Z')}${token('bbbbbb', '2099-01-01T00:00:00Z')}`);
-    const names = () => newest('get', 'secrets', '-n', 'kube-system', '-o', 'name');
-    const onlyOne = async () => !(await names()).includes('aaaaaa');
-    await until('the expired token is deleted', onlyOne, { timeoutMs: waitTimeoutMs });
+    const names = () => admin('get', 'secrets', '-n', 'kube-system', '-o', 'name');
+    const isExpiredTokenGone = async () => !(await names()).includes('aaaaaa');
+    await until('the expired token is deleted', isExpiredTokenGone, { timeoutMs: waitTimeoutMs });
     t.match(await names(), 'bootstrap-token-bbbbbb');
   });
 

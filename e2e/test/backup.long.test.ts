@@ -13,7 +13,7 @@ const other = testCluster({ port: 29_643, nodes: 1 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const timeout = 300_000;
-const lean = ['--without', 'dashboard,chaos,dns'];
+const minimalFlags = ['--without', 'dashboard,chaos,dns'];
 const fileOf = (name: string) => join(cluster.dataDirectory, name);
 const backup = fileOf('lab.tar');
 const snapshot = fileOf('snapshot.db');
@@ -41,7 +41,7 @@ spec:
   - {name: notes, image: busybox, command: [sleep, '3600'], volumeMounts: [{name: a, mountPath: /a}, {name: b, mountPath: /b}]}
   volumes: [{name: a, persistentVolumeClaim: {claimName: notes}}, {name: b, persistentVolumeClaim: {claimName: disk}}]`;
 
-function noteIn({ dataDirectory }: TestCluster, folder = 'volumes'): string {
+function notePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
   const volumes = join(dataDirectory, folder);
   return join(volumes, readdirSync(volumes).find((name) => name.startsWith('pvc-')) ?? 'none', 'note');
 }
@@ -49,7 +49,7 @@ function noteIn({ dataDirectory }: TestCluster, folder = 'volumes'): string {
 const untilReady = (target: TestCluster, pod: string) =>
   target.kubectl()('wait', '--for=condition=Ready', `pod/${pod}`, `--timeout=${waitTimeoutMs}ms`);
 
-const runs = async (marker: string) => (await run('pgrep', ['-f', `^sleep ${marker}$`])).code === 0;
+const isSleepRunning = async (marker: string) => (await run('pgrep', ['-f', `^sleep ${marker}$`])).code === 0;
 
 async function versionOf(configMap: string): Promise<number> {
   return Number((await kubectl.json('get', 'configmap', configMap)).at('metadata.resourceVersion'));
@@ -75,22 +75,22 @@ t.test(
   { timeout },
   async (t) => {
     await requireEtcd();
-    await cluster.up(...lean);
+    await cluster.up(...minimalFlags);
     await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
     t.equal((await kubectl.result(['apply', '-f', '-'], claimAndPod)).code, 0);
     await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
     await kubectl('create', 'configmap', 'kept');
     await Promise.all([untilPods(kubectl, 3), untilReady(cluster, 'notes'), untilReady(cluster, 'early')]);
-    writeFileSync(noteIn(cluster), 'saved', { mode: 0o640 });
-    writeFileSync(noteIn(cluster, 'volumes/disks'), 'on a disk');
+    writeFileSync(notePath(cluster), 'saved', { mode: 0o640 });
+    writeFileSync(notePath(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backup), /^saved revision \d+ and 2 volumes/);
     t.equal(statSync(backup).mode & 0o777, 0o600);
     await runGuide(0);
-    writeFileSync(noteIn(cluster), 'changed');
+    writeFileSync(notePath(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
 
-    for (const whole of [backup, snapshot]) {
-      writeFileSync(fileOf('cut'), readFileSync(whole).subarray(0, -4_096));
+    for (const file of [backup, snapshot]) {
+      writeFileSync(fileOf('cut'), readFileSync(file).subarray(0, -4_096));
       t.match(await cluster.kubelabResult('restore', fileOf('cut'), '--yes'), {
         code: 1,
         stderr: /cut is damaged/,
@@ -124,11 +124,11 @@ t.test('watches, controllers and kubelets follow a restore', { timeout }, async 
   );
   await until(
     'the kubelets follow',
-    async () => (await runs('36001')) && !(await runs('36002')),
+    async () => (await isSleepRunning('36001')) && !(await isSleepRunning('36002')),
     waitOptions,
   );
   t.same(await untilPods(kubectl, 3), pods, 'other pods keep running');
-  t.equal(readFileSync(noteIn(cluster), 'utf8'), 'changed');
+  t.equal(readFileSync(notePath(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
   await untilPods(kubectl, 1);
   const incidents = (await cluster.kubelab('incidents')).split('\n').filter((line) => /^\d/.test(line));
@@ -147,14 +147,14 @@ t.test('a restore blocks a second one; if it is killed, the next one repairs it'
   t.match(await cluster.kubelabResult('restore', backup, '--yes'), { code: 1, stderr: /is in use by/ });
   await killed.stop();
   await cluster.kubelab('restore', backup, '--yes');
-  t.equal(readFileSync(noteIn(cluster), 'utf8'), 'saved');
+  t.equal(readFileSync(notePath(cluster), 'utf8'), 'saved');
   t.ok((await versionOf('kept')) > highest);
   await untilPods(kubectl, 3);
   await cluster.untilReady();
 });
 
 t.test('a retained volume is saved, and only --force deletes it with its node', { timeout }, async (t) => {
-  const volume = basename(dirname(noteIn(cluster)));
+  const volume = basename(dirname(notePath(cluster)));
   const node = String((await kubectl.json('get', 'pod', 'notes')).at('spec.nodeName'));
   await kubectl('patch', 'pv', volume, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}');
   await kubectl('delete', 'pod/notes', 'pod/early', 'pvc/notes', '--now');
@@ -170,7 +170,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');
-  t.same([noteIn(cluster), noteIn(cluster, 'volumes/disks')].map(existsSync), [false, true]);
+  t.same([notePath(cluster), notePath(cluster, 'volumes/disks')].map(existsSync), [false, true]);
 });
 
 t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
@@ -193,9 +193,9 @@ t.test(
     const kubectl = other.kubectl();
     await Promise.all([untilPods(kubectl, 3), untilReady(other, 'notes')]);
     t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');
-    const notes = [noteIn(other), noteIn(other, 'volumes/disks')];
+    const notes = [notePath(other), notePath(other, 'volumes/disks')];
     t.equal(await kubectl('exec', 'notes', '--', 'cat', ...notes), 'savedon a disk');
-    t.equal(statSync(noteIn(other)).mode & 0o777, 0o640);
+    t.equal(statSync(notePath(other)).mode & 0o777, 0o640);
     const { clusterIP, ports } = propertiesOf((await kubectl.json('get', 'service', 'echo')).at('spec'));
     await until(
       'the Service answers',

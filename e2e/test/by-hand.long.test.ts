@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { subnetOf } from '@kubelab/supervisor/cluster';
 import { subnetClaimAddress } from '@kubelab/topology';
 import t, { type Test } from 'tap';
-import { guideSteps, takeStep } from '../src/by-hand-guide.js';
+import { guideSteps, runGuideStep } from '../src/by-hand-guide.js';
 import { root } from '../src/cluster.js';
 import { guideShell } from '../src/guide-shell.js';
 import { findKubectls } from '../src/kubectl.js';
@@ -64,29 +64,33 @@ t.teardown(async () => {
   rmSync(copy, { recursive: true, force: true });
 });
 
-async function refuses(t: Test, command: string, reason: RegExp): Promise<void> {
+async function expectRefused(t: Test, command: string, reason: RegExp): Promise<void> {
   const { output, code } = await shell.type(command);
   t.match(output, reason, `${command} is refused`);
   t.not(code, 0);
 }
 
 /** Mistakes of a learner, each made after the first run of a command of the guide. */
-const detours = new Map<string, (t: Test) => Promise<void>>([
+const mistakesAfter = new Map<string, (t: Test) => Promise<void>>([
   [
     'kubelab by-hand certificates --port 10443',
     async (t) => {
       // A by-hand cluster has no supervisor to claim its subnet, so the test claims it.
       await listen(subnetClaimAddress(subnetOf(port)));
-      await refuses(t, 'kubelab by-hand start apiserver-0', /needs etcd.*by-hand start etcd-raft-0/);
-      await refuses(t, 'kubelab up', /built by hand/);
-      const squatter = await listen({ host: '127.0.0.1', port: port + 21 });
-      await refuses(t, 'kubelab by-hand start etcd-raft-0', /port 10464, which etcd-raft-0 needs, is in use/);
-      await new Promise((closed) => squatter.close(closed));
+      await expectRefused(t, 'kubelab by-hand start apiserver-0', /needs etcd.*by-hand start etcd-raft-0/);
+      await expectRefused(t, 'kubelab up', /built by hand/);
+      const portHolder = await listen({ host: '127.0.0.1', port: port + 21 });
+      await expectRefused(
+        t,
+        'kubelab by-hand start etcd-raft-0',
+        /port 10464, which etcd-raft-0 needs, is in use/,
+      );
+      await new Promise((closed) => portHolder.close(closed));
     },
   ],
   [
     'kubelab by-hand static --all',
-    (t) => refuses(t, 'kubelab by-hand stop scheduler-0', /its kubelet would restart it/),
+    (t) => expectRefused(t, 'kubelab by-hand stop scheduler-0', /its kubelet would restart it/),
   ],
 ]);
 
@@ -97,14 +101,14 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
   await shell.type("trap 'node dist/kubelab.mjs --name hand down >/dev/null' EXIT");
   for (const step of guideSteps()) {
     const startedMs = performance.now();
-    await takeStep(shell, step);
+    await runGuideStep(shell, step);
     if (/^kubectl (get|logs|exec) /.test(step.command))
-      await takeStep(shell, step, `PATH=${stock}:$PATH ${step.command}`);
+      await runGuideStep(shell, step, `PATH=${stock}:$PATH ${step.command}`);
     t.pass(`${step.command} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
-    await detours.get(step.command)?.(t);
-    detours.delete(step.command);
+    await mistakesAfter.get(step.command)?.(t);
+    mistakesAfter.delete(step.command);
   }
-  t.same([...detours.keys()], [], 'each mistake follows a command of the guide');
+  t.same([...mistakesAfter.keys()], [], 'each mistake follows a command of the guide');
   const left = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
   t.equal(left.stdout.trim().split('\n').length, 1, `only the shell is left:\n${left.stdout}`);
 });

@@ -18,17 +18,17 @@ t.test('a certificate request that kubectl approves results in a working certifi
   const skip = missingKubectl() ?? missingPrograms('openssl');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const kubectl = cluster.kubectl();
-  const at = (name: string) => join(cluster.directory, name);
+  const pathTo = (name: string) => join(cluster.directory, name);
   const subject = ['-subj', '/O=testers/CN=jane'];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
-  const files = ['-keyout', at('jane.key'), '-out', at('jane.csr')];
+  const files = ['-keyout', pathTo('jane.key'), '-out', pathTo('jane.csr')];
   await mustRun('openssl', ['req', '-new', ...curve, '-nodes', ...files, ...subject]);
   const request = {
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',
     metadata: { name: 'jane' },
     spec: {
-      request: readFileSync(at('jane.csr')).toString('base64'),
+      request: readFileSync(pathTo('jane.csr')).toString('base64'),
       signerName: 'kubernetes.io/kube-apiserver-client',
       expirationSeconds: 3_600,
       usages: ['client auth'],
@@ -43,11 +43,11 @@ t.test('a certificate request that kubectl approves results in a working certifi
     { timeoutMs: 30_000 },
   );
   t.match(await kubectl('get', 'csr', 'jane'), /Approved,Issued/);
-  writeFileSync(at('jane.crt'), Buffer.from(certificate, 'base64'));
+  writeFileSync(pathTo('jane.crt'), Buffer.from(certificate, 'base64'));
   const details = await mustRun('openssl', [
     'x509',
     '-in',
-    at('jane.crt'),
+    pathTo('jane.crt'),
     '-noout',
     '-subject',
     '-ext',
@@ -57,7 +57,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
   t.match(details, /TLS Web Client Authentication/);
   t.notMatch(details, /Server Authentication/);
 
-  const pair = [`--client-certificate=${at('jane.crt')}`, `--client-key=${at('jane.key')}`];
+  const pair = [`--client-certificate=${pathTo('jane.crt')}`, `--client-key=${pathTo('jane.key')}`];
   await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...pair);
   const refused = await kubectl.result(['--user=jane', 'get', 'pods']);
   t.match(refused.stderr, /User "jane" cannot list resource "pods"/);
@@ -109,7 +109,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
     const list = { apiVersion: 'v1', kind: 'List', items };
     await kubectl.applyText(JSON.stringify(list));
   };
-  const finished = (name: string) =>
+  const untilSucceeded = (name: string) =>
     kubectl('wait', '--for=jsonpath={.status.phase}=Succeeded', `pod/${name}`, '--timeout=60s');
   await apply(storage, claim);
   t.equal(
@@ -118,13 +118,13 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
     'the PVC waits for a pod',
   );
   await apply(pod('writer', 'echo kept > note'));
-  await finished('writer');
+  await untilSucceeded('writer');
   t.equal(await kubectl('get', 'pvc', 'data', '-o=jsonpath={.status.phase}'), 'Bound');
   const node = await kubectl('get', 'pod', 'writer', '-o=jsonpath={.spec.nodeName}');
   await kubectl('delete', 'pod', 'writer');
 
   await apply(pod('reader', 'cat note'));
-  await finished('reader');
+  await untilSucceeded('reader');
   t.equal(await kubectl('logs', 'reader'), 'kept\n');
   t.equal(
     await kubectl('get', 'pod', 'reader', '-o=jsonpath={.spec.nodeName}'),

@@ -72,8 +72,8 @@ t.test('faults of all kinds at once; deleting the objects ends them', async (t) 
 });
 
 t.test('a killed chaos engine heals its faults; a killed target gets its fault again', async (t) => {
-  const late = ['link', 'scheduler-0', 'apiserver', '--delay', '10ms', '--duration', '1h'];
-  await cluster.kubelab('chaos', 'inject', ...late);
+  const delayFault = ['link', 'scheduler-0', 'apiserver', '--delay', '10ms', '--duration', '1h'];
+  await cluster.kubelab('chaos', 'inject', ...delayFault);
   await cluster.kubelab('chaos', 'inject', 'pause', 'node-2', '--duration', '3s');
   const { pid } = await subject.component('chaos-0');
   await cluster.kubelab('kill', 'chaos-0');
@@ -100,7 +100,7 @@ t.test('impossible faults are refused, and the cluster is healthy in the end', a
   const { code, stderr } = await cluster.kubelabResult('chaos', 'inject', ...link);
   t.equal(code, 2);
   t.match(stderr, /forwards raw HTTPS traffic.*kill, pause or stop/);
-  await subject.untilWhole();
+  await subject.untilFaultFree();
   await cluster.untilReady();
   // Nodes that could not renew their leases have lost their pods. On a busy machine, new pods take some time.
   const rollout = ['rollout', 'status', 'deployment/echo', '--timeout=20s'];

@@ -15,7 +15,7 @@ t.teardown(async () => {
 });
 
 /** Injects a fault, waits for its effect, heals it, and checks that no fault is left. */
-async function breaks(
+async function injectAndHeal(
   words: readonly string[],
   effect: (targets: readonly string[]) => Promise<boolean>,
 ): Promise<void> {
@@ -42,18 +42,18 @@ t.test('the cluster starts, and the verdict runs', async () => {
 t.test('processes: kill, restart, pause, stop', async () => {
   const pids = new Map((await subject.components()).map(({ name, pid }) => [name, pid]));
   const isNew = async (name = '') => ![pids.get(name), null].includes(await pidOf(name));
-  await breaks(['kill', 'leader'], ([name]) => isNew(name));
-  await breaks(['restart', 'apiserver-1'], ([name]) => isNew(name));
-  await breaks(['pause', 'node-2'], () => subject.isInState('node-2', 'paused'));
-  await breaks(['stop', 'active', 'scheduler'], ([name = '']) => subject.isInState(name, 'stopped'));
-  await breaks(['kill', 'node-2', '--whole-node'], () => subject.isInState('kube-proxy-2', 'stopped'));
+  await injectAndHeal(['kill', 'leader'], ([name]) => isNew(name));
+  await injectAndHeal(['restart', 'apiserver-1'], ([name]) => isNew(name));
+  await injectAndHeal(['pause', 'node-2'], () => subject.isInState('node-2', 'paused'));
+  await injectAndHeal(['stop', 'active', 'scheduler'], ([name = '']) => subject.isInState(name, 'stopped'));
+  await injectAndHeal(['kill', 'node-2', '--whole-node'], () => subject.isInState('kube-proxy-2', 'stopped'));
   await cluster.untilReady();
 });
 
 t.test('partitions: the leader is cut off, and another one is elected', async () => {
   const isCutOff = async (name: string) => Object.keys((await subject.suffers(name)).links).length === 2;
   for (const flags of [[], ['--one-way']])
-    await breaks(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
+    await injectAndHeal(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
       const leaders = (await subject.components()).filter(({ role }) => role === 'leader');
       const cutOff = await Promise.all(leaders.map(({ name }) => isCutOff(name)));
       return cutOff.includes(false);
@@ -61,11 +61,11 @@ t.test('partitions: the leader is cut off, and another one is elected', async ()
 });
 
 t.test('links with delay, limited bandwidth, losses, and filters by kind', async (t) => {
-  await breaks(
+  await injectAndHeal(
     ['link', 'apiserver', 'etcd-raft', '--delay', '700ms'],
     async () => (await subject.write()).tookMs >= 700,
   );
-  await breaks(['link', 'leader', '*', '--drop', 'AppendEntries'], async () => {
+  await injectAndHeal(['link', 'leader', '*', '--drop', 'AppendEntries'], async () => {
     try {
       return (await subject.write()).tookMs >= 3_000;
     } catch {
@@ -73,40 +73,40 @@ t.test('links with delay, limited bandwidth, losses, and filters by kind', async
     }
   });
   const rates = ['--loss', '5%', '--duplicate', '5%', '--reorder', '5%', '--bandwidth', '64KB/s'];
-  await breaks(['link', 'etcd-raft-0', 'etcd-raft-1', ...rates], async () => {
+  await injectAndHeal(['link', 'etcd-raft-0', 'etcd-raft-1', ...rates], async () => {
     const { links } = await subject.suffers('etcd-raft-0');
     return links['etcd-raft-1']?.[0]?.bandwidthBytesPerSecond === 64_000;
   });
   const words = ['link', 'apiserver', 'node', '--messages', 'watch pods', '--delay', '2s'];
   t.match((await cluster.kubelabResult('chaos', 'inject', ...words)).stderr, /not "node"/);
-  await breaks(
+  await injectAndHeal(
     words.map((word) => (word === 'node' ? 'kubelet' : word)),
     async () => {
       const before = await echoPods();
-      const began = performance.now();
+      const startedMs = performance.now();
       await cluster.kubectl()('scale', 'deployment/echo', `--replicas=${before.length + 1}`);
       await cluster.kubectl()('rollout', 'status', 'deployment/echo', '--timeout=60s');
-      return performance.now() - began >= 2_000;
+      return performance.now() - startedMs >= 2_000;
     },
   );
 });
 
 t.test('disks and clocks', async () => {
-  await breaks(['disk', 'leader', '--fsync-delay', '4s'], async ([slow]) => {
+  await injectAndHeal(['disk', 'leader', '--fsync-delay', '4s'], async ([slow]) => {
     await subject.write().catch(() => undefined);
     return (await subject.withRole('etcd-raft', 'leader')).name !== slow;
   });
   const pid = await pidOf('etcd-raft-0');
-  await breaks(['disk', 'etcd-raft-0', '--full'], async () => {
+  await injectAndHeal(['disk', 'etcd-raft-0', '--full'], async () => {
     await subject.write().catch(() => undefined);
     return ![pid, null].includes(await pidOf('etcd-raft-0'));
   });
   await cluster.untilReady();
-  await breaks(['clock', 'apiserver', '--skew', '1h'], async () => {
+  await injectAndHeal(['clock', 'apiserver', '--skew', '1h'], async () => {
     const { name } = await subject.write();
     const path = 'jsonpath={.metadata.creationTimestamp}';
-    const made = await cluster.kubectl()('get', 'configmap', name, '-o', path);
-    return Date.parse(made) > Date.now() + 1_800_000;
+    const createdAt = await cluster.kubectl()('get', 'configmap', name, '-o', path);
+    return Date.parse(createdAt) > Date.now() + 1_800_000;
   });
 });
 
@@ -131,7 +131,7 @@ t.test('requests to the API: both apiservers count together, and the list shows 
 });
 
 t.test('after all faults the cluster is ready, and clients have seen only correct responses', async (t) => {
-  await subject.untilWhole();
+  await subject.untilFaultFree();
   await cluster.untilReady();
   await subject.untilVerdictIsClean(t);
   const report: unknown = JSON.parse(await cluster.kubelab('chaos', 'report', 'f1', '-o', 'json'));

@@ -1,5 +1,7 @@
 import t from 'tap';
-import { readWithProcesses } from '../src/chapters.js';
+import { runChaptersWithProcesses } from '../src/chapters.js';
 import { chapterFiles } from '../src/course.js';
 
-t.test('the chapters on the components', (t) => readWithProcesses(t, 22_843, chapterFiles.slice(0, 7)));
+t.test('the chapters on the components', (t) =>
+  runChaptersWithProcesses(t, 22_843, chapterFiles.slice(0, 7)),
+);

@@ -52,7 +52,7 @@ const core = () => config.makeApiClient(CoreV1Api);
 const apps = () => config.makeApiClient(AppsV1Api);
 
 /** Returns the error response to a request that must fail. */
-async function refusal(request: Promise<unknown>): Promise<{ code: number; status: V1Status }> {
+async function errorResponseOf(request: Promise<unknown>): Promise<{ code: number; status: V1Status }> {
   try {
     await request;
   } catch (error) {
@@ -160,7 +160,7 @@ t.test('objects of any kind, found by discovery', async (t) => {
 t.test('errors are Status objects with reason, code and causes', async (t) => {
   const body: V1ConfigMap = { metadata: { name: 'twice' } };
   const created = await core().createNamespacedConfigMap({ namespace, body });
-  const exists = await refusal(core().createNamespacedConfigMap({ namespace, body }));
+  const exists = await errorResponseOf(core().createNamespacedConfigMap({ namespace, body }));
   t.match(exists, {
     code: 409,
     status: { reason: 'AlreadyExists', details: { name: 'twice', kind: 'configmaps' } },
@@ -170,16 +170,16 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     name: 'twice',
     body: { ...created, data: { a: '1' } },
   });
-  const stale = await refusal(
+  const stale = await errorResponseOf(
     core().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...created, data: { a: '2' } } }),
   );
   t.match(stale, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
-  const missing = await refusal(core().readNamespacedConfigMap({ namespace, name: 'nothing' }));
+  const missing = await errorResponseOf(core().readNamespacedConfigMap({ namespace, name: 'nothing' }));
   t.match(missing, {
     code: 404,
     status: { reason: 'NotFound', message: 'configmaps "nothing" not found', details: { name: 'nothing' } },
   });
-  const invalid = await refusal(
+  const invalid = await errorResponseOf(
     core().createNamespacedPod({
       namespace,
       body: {
@@ -195,7 +195,7 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     'metadata.name',
     'spec.containers[0].ports[0].containerPort',
   ]);
-  const strict = await refusal(
+  const strict = await errorResponseOf(
     core().createNamespacedConfigMap({
       namespace,
       fieldValidation: 'Often',
@@ -209,7 +209,7 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
  * Creates ConfigMaps `PREFIX-0`, `PREFIX-1` and so on while `kill` kills components, and
  * repeats each write until it succeeds.
  */
-async function writeWhile(prefix: string, count: number, kill: (round: number) => Promise<void>) {
+async function writeDuringKills(prefix: string, count: number, kill: (round: number) => Promise<void>) {
   for (let round = 0; round < count; round += 1) {
     await kill(round);
     const name = `${prefix}-${round}`;
@@ -233,7 +233,7 @@ async function writeWhile(prefix: string, count: number, kill: (round: number) =
 }
 
 /** Kills one apiserver, and the other one when the first is back. */
-const killInTurn = async (round: number) => {
+const killApiserverInRound = async (round: number) => {
   if (round === 10) await cluster.kubelab('kill', 'apiserver-0');
   if (round !== 20) return;
   await cluster.untilReady();
@@ -245,19 +245,19 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   const informer = makeInformer<V1ConfigMap>(config, path, list, 'set=seen');
   const added: string[] = [];
   const removed: string[] = [];
-  let breaks = 0;
+  let disconnects = 0;
   let stopped = false;
   informer.on('add', ({ metadata }) => void added.push(metadata?.name ?? ''));
   informer.on('delete', ({ metadata }) => void removed.push(metadata?.name ?? ''));
-  const start = (): Promise<unknown> => informer.start().catch(again);
-  const again = async () => {
-    breaks += 1;
+  const start = (): Promise<unknown> => informer.start().catch(reconnect);
+  const reconnect = async () => {
+    disconnects += 1;
     await sleep(50);
     return stopped ? undefined : start();
   };
-  informer.on('error', () => void again());
+  informer.on('error', () => void reconnect());
   await start();
-  await writeWhile('seen', 30, killInTurn);
+  await writeDuringKills('seen', 30, killApiserverInRound);
   const names = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
   const { items } = await list();
   t.same(items.map(({ metadata }) => metadata?.name).sort(), [...names].sort());
@@ -271,7 +271,7 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   t.same([...removed].sort(), [...names].sort());
   stopped = true;
   await informer.stop();
-  t.comment(`the watch broke ${breaks} times`);
+  t.comment(`the watch broke ${disconnects} times`);
 });
 
 interface WatchEnd {
@@ -305,7 +305,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   const seen: string[] = [];
   let stopped = false;
   let current: AbortController | undefined;
-  let breaks = 0;
+  let disconnects = 0;
   const relist = async () => {
     const { items, metadata } = await list();
     const version = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
@@ -326,14 +326,14 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
           if (stopped) controller.abort();
         },
       );
-      breaks += 1;
+      disconnects += 1;
       // The list fails if an apiserver is killed at this moment. The next round tries again.
       if (expired) await relist().catch(() => undefined);
       await sleep(20);
     }
   };
   const following = follow();
-  await writeWhile('resumed', 30, killInTurn);
+  await writeDuringKills('resumed', 30, killApiserverInRound);
   await until('all events are seen', async () => seen.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
     () => {
       stopped = true;
@@ -343,7 +343,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   await following;
   const names = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
   t.same(seen, names, 'in order, without gap and without repetition');
-  t.ok(breaks >= 2, 'the watch broke at least twice');
+  t.ok(disconnects >= 2, 'the watch broke at least twice');
 });
 
 t.test('a Lease elects one leader, and a new leader when the first stops renewing', async (t) => {
@@ -371,7 +371,7 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
   const others = ['a', 'b', 'c'].filter((who) => who !== leader);
   const taken = await Promise.allSettled(others.map(takeOver));
   t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
-  const renewal = await refusal(
+  const renewal = await errorResponseOf(
     leases.replaceNamespacedLease({ namespace, name, body: { ...first, spec: body(String(leader)).spec } }),
   );
   t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
@@ -381,7 +381,7 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
 });
 
 /** Returns a function that gives the text received so far. */
-function collected(stream: PassThrough): () => string {
+function collectText(stream: PassThrough): () => string {
   const chunks: Buffer[] = [];
   stream.on('data', (chunk: Buffer) => chunks.push(chunk));
   return () => Buffer.concat(chunks).toString();
@@ -408,7 +408,7 @@ t.test('exec, attach, logs and ports of a pod', async (t) => {
     { timeoutMs: waitTimeoutMs },
   );
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
-  const [out, err] = [collected(stdout), collected(stderr)];
+  const [out, err] = [collectText(stdout), collectText(stderr)];
   const status = await new Promise<V1Status>((done, failed) => {
     const command = ['sh', '-c', 'read line; echo "out $line"; echo err >&2; exit 7'];
     new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, done).catch(failed);
@@ -419,13 +419,21 @@ t.test('exec, attach, logs and ports of a pod', async (t) => {
   t.equal(err(), 'err\n');
 
   const logs = new PassThrough();
-  const logText = collected(logs);
+  const logText = collectText(logs);
   const following = await new Log(config).log(namespace, 'box', 'side', logs, { follow: true });
   await until('the log begins', async () => logText().includes('begin'), { timeoutMs: waitTimeoutMs });
-  const [heard, typed] = [new PassThrough(), new PassThrough()];
-  const text = collected(heard);
-  const attached = await new Attach(config).attach(namespace, 'box', 'side', heard, null, typed, false);
-  typed.write('hello\n');
+  const [attachOutput, attachInput] = [new PassThrough(), new PassThrough()];
+  const text = collectText(attachOutput);
+  const attached = await new Attach(config).attach(
+    namespace,
+    'box',
+    'side',
+    attachOutput,
+    null,
+    attachInput,
+    false,
+  );
+  attachInput.write('hello\n');
   await until('the container answers', async () => text().includes('got hello'), {
     timeoutMs: waitTimeoutMs,
   });

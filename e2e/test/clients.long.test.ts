@@ -73,15 +73,15 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
   const env = { KUBECONFIG: cluster.kubeconfig, HOME: folder };
   const helm = (...args: readonly string[]) => mustRun(program, args, { env, timeoutMs: 120_000 });
   for (const [name, text] of Object.entries(chart)) write(`shop/${name}`, text);
-  const place = join(folder, 'shop');
+  const chartDirectory = join(folder, 'shop');
   const kubectl = cluster.kubectl();
   const replicas = () => kubectl('get', 'deployment', 'shop', '-o=jsonpath={.status.readyReplicas}');
   const greeting = () => kubectl('get', 'configmap', 'shop', '-o=jsonpath={.data.GREETING}');
 
-  t.match(await helm('install', 'shop', place, '--wait', '--timeout=60s'), /STATUS: deployed/);
+  t.match(await helm('install', 'shop', chartDirectory, '--wait', '--timeout=60s'), /STATUS: deployed/);
   t.equal(await replicas(), '1');
   t.match(await helm('test', 'shop', '--timeout=60s'), /Phase: +Succeeded/);
-  await helm('upgrade', 'shop', place, '--set=replicas=2,greeting=bye', '--wait', '--timeout=60s');
+  await helm('upgrade', 'shop', chartDirectory, '--set=replicas=2,greeting=bye', '--wait', '--timeout=60s');
   t.same([await replicas(), await greeting()], ['2', 'bye']);
   await helm('rollback', 'shop', '1', '--wait', '--timeout=60s');
   t.equal(await greeting(), 'hello');
@@ -148,10 +148,10 @@ t.test(
   'Prometheus discovers nodes, Services, endpoints, pods and Ingresses, and follows changes',
   async (t) => {
     const kubectl = cluster.kubectl();
-    const inside = (...args: readonly string[]) => kubectl('-n', 'watched', ...args);
+    const kubectlInNamespace = (...args: readonly string[]) => kubectl('-n', 'watched', ...args);
     await kubectl('create', 'namespace', 'watched');
-    await inside('apply', '-f', echoWithoutNodePort(folder));
-    await inside('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
+    await kubectlInNamespace('apply', '-f', echoWithoutNodePort(folder));
+    await kubectlInNamespace('create', 'ingress', 'echo', '--rule=echo.localhost/=echo:80');
     // For the role `endpointslice`, Prometheus 2.34 needs a version that Kubernetes 1.25 has removed.
     const roles = ['endpoints', 'ingress', 'node', 'pod', 'service'];
     const jobs = roles.map((role) => ({
@@ -177,17 +177,17 @@ t.test(
           const targets: Record<string, string>[] = data.droppedTargets.map(
             (target: { discoveredLabels: object }) => target.discoveredLabels,
           );
-          const isAsWanted = (role: string) =>
+          const hasExpectedCount = (role: string) =>
             targets.filter(({ job }) => job === role).length === wanted[role];
-          if (roles.every(isAsWanted)) return targets;
+          if (roles.every(hasExpectedCount)) return targets;
           throw new Error(`it has ${targets.map(({ job }) => job).sort()}; ${prometheus.output().stderr}`);
         },
         { timeoutMs: waitTimeoutMs, everyMs: 500 },
       );
-    await inside('rollout', 'status', 'deployment/echo', '--timeout=60s');
-    const single = { ingress: 1, node: 1, service: 1 };
-    const targets = await untilFound({ ...single, endpoints: 3, pod: 3 });
-    const addresses = await inside('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
+    await kubectlInNamespace('rollout', 'status', 'deployment/echo', '--timeout=60s');
+    const constantCounts = { ingress: 1, node: 1, service: 1 };
+    const targets = await untilFound({ ...constantCounts, endpoints: 3, pod: 3 });
+    const addresses = await kubectlInNamespace('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
     t.same(
       targets.flatMap((target) => (target.job === 'pod' ? [target.__address__] : [])).sort(),
       addresses
@@ -199,8 +199,8 @@ t.test(
       targets.find(({ job }) => job === 'endpoints'),
       { __meta_kubernetes_service_name: 'echo', __meta_kubernetes_pod_node_name: 'node-1' },
     );
-    await inside('scale', 'deployment/echo', '--replicas=1');
-    await untilFound({ ...single, endpoints: 1, pod: 1 });
+    await kubectlInNamespace('scale', 'deployment/echo', '--replicas=1');
+    await untilFound({ ...constantCounts, endpoints: 1, pod: 1 });
     t.notMatch(prometheus.output().stderr, /level=error/);
   },
 );

@@ -26,9 +26,9 @@ await withSession(root, async ({ cluster, observe }) => {
 });
 
 async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
-  const planted = 'planted-zebra';
+  const secretValue = 'planted-zebra';
   const pods = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
-  t.match(pods, planted);
+  t.match(pods, secretValue);
   const pod = `pod/${JSON.parse(pods).items[0].metadata.name}`;
   const file = join(cluster.dataDirectory, 'incident.html');
   // A stalled component may have caused an earlier incident.
@@ -43,7 +43,7 @@ async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
   };
   for (const [name, output] of Object.entries(outputs)) {
     t.match(output, 'broken', `${name} covers the workload`);
-    t.notMatch(output, planted, name);
+    t.notMatch(output, secretValue, name);
   }
   t.match(outputs.why, 'server (not kept)');
 }

@@ -9,13 +9,13 @@ t.teardown(() => cluster.remove());
 
 const container = (command: string) =>
   `[{ name: main, image: busybox, args: ['-c', '${command}'], env: [{ name: VERSION, value: one }] }]`;
-const workload = (kind: string, name: string, more: string) => `
+const workload = (kind: string, name: string, extraSpec: string) => `
 ---
 apiVersion: apps/v1
 kind: ${kind}
 metadata: { name: ${name} }
 spec:
-  ${more}
+  ${extraSpec}
   selector: { matchLabels: { app: ${name} } }
   template:
     metadata: { labels: { app: ${name} } }
@@ -49,8 +49,8 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
   await kubectl.applyText(manifest);
-  for (const what of ['deployment/web', 'statefulset/db', 'daemonset/agent'])
-    await kubectl('rollout', 'status', what, '--timeout=60s');
+  for (const resource of ['deployment/web', 'statefulset/db', 'daemonset/agent'])
+    await kubectl('rollout', 'status', resource, '--timeout=60s');
 
   await t.test('the job ran each index once', async (t) => {
     await kubectl('wait', '--for=condition=Complete', 'job/work', '--timeout=60s');
@@ -73,9 +73,9 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   await t.test(
     'an invalid image stops a rollout; undo restores the previous image, for every kind',
     async (t) => {
-      for (const what of ['deployment/web', 'statefulset/db', 'daemonset/agent']) {
-        await kubectl('set', 'image', what, 'main=no-such-image:1');
-        const app = what.split('/')[1];
+      for (const resource of ['deployment/web', 'statefulset/db', 'daemonset/agent']) {
+        await kubectl('set', 'image', resource, 'main=no-such-image:1');
+        const app = resource.split('/')[1];
         const images = async () =>
           (
             await kubectl(
@@ -91,12 +91,12 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
           async () => (await images()).includes('no-such-image:1'),
           waitOptions,
         );
-        t.ok((await images()).includes('busybox'), `${what}: pods with the old image remain`);
-        await kubectl('rollout', 'undo', what);
+        t.ok((await images()).includes('busybox'), `${resource}: pods with the old image remain`);
+        await kubectl('rollout', 'undo', resource);
         // A StatefulSet waits for pods that are not ready. Kubernetes documents that such
         // a pod must be deleted manually.
-        if (what === 'statefulset/db') await kubectl('delete', 'pod', 'db-1', '--wait=false');
-        await kubectl('rollout', 'status', what, '--timeout=60s');
+        if (resource === 'statefulset/db') await kubectl('delete', 'pod', 'db-1', '--wait=false');
+        await kubectl('rollout', 'status', resource, '--timeout=60s');
         await until(
           'all pods have the previous image',
           async () => (await images()).every((image) => image === 'busybox'),

@@ -1,21 +1,21 @@
 import { shell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
-import { readInTab } from '../src/chapters.js';
-import { chapterFiles, courseText, mustType, type TypeLine, tryExercises } from '../src/course.js';
+import { runChapterInTab } from '../src/chapters.js';
+import { chapterFiles, courseText, mustRunLine, type RunLine, tryExercises } from '../src/course.js';
 
 /** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
 const run = await startRun();
-const type: TypeLine = (line) => shell(run, line);
-const must = (line: string) => mustType(type, line);
+const runCommand: RunLine = (line) => shell(run, line);
+const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  tryExercises(t, type, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
+  tryExercises(t, runCommand, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
 );
 
 t.test('the chapters link to every exercise', async (t) => {
   const { exercises }: { exercises: { name: string }[] } = JSON.parse(
-    await must('kubelab exercise list -o json'),
+    await mustSucceed('kubelab exercise list -o json'),
   );
   const text = chapterFiles.map(courseText).join('');
   t.same(
@@ -28,12 +28,12 @@ for (const file of ['first-steps.md', 'README.md', ...chapterFiles].filter((name
   courseText(name).includes('```sh'),
 ))
   t.test(`the commands of ${file} do what it says`, async (t) => {
-    await readInTab(t, type, file);
-    await must('sleep 4');
+    await runChapterInTab(t, runCommand, file);
+    await mustSucceed('sleep 4');
     t.match(
-      await must('kubectl get deployments,pods,pvc,networkpolicies'),
+      await mustSucceed('kubectl get deployments,pods,pvc,networkpolicies'),
       /No resources found/,
       'the chapter leaves no objects behind',
     );
-    await must('kubelab status');
+    await mustSucceed('kubelab status');
   });

@@ -22,7 +22,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const cronTabs = `
+const cronTabCrd = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: { name: crontabs.stable.example.com }
@@ -60,7 +60,7 @@ spec:
         - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
 `;
 
-const databases = `
+const databaseCrd = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: { name: clusters.postgres.example.com }
@@ -150,7 +150,7 @@ metadata: { name: ${name} }
 spec: ${spec}
 `;
 
-function file(name: string, content: string): string {
+function writeManifest(name: string, content: string): string {
   const path = join(folder, name);
   writeFileSync(path, content);
   return path;
@@ -161,10 +161,11 @@ t.test('custom resources with kubectl', async (t) => {
   for (const path of kubectlsToTest()) {
     const kubectl = cluster.kubectl(path);
     const name = path.split('/').at(-1) ?? path;
-    const refused = async (content: string) => (await kubectl.result(['apply', '-f', '-'], content)).stderr;
+    const applyError = async (content: string) =>
+      (await kubectl.result(['apply', '-f', '-'], content)).stderr;
 
     await t.test(`CronTab, ${name}`, async (t) => {
-      const definition = file('crontabs.yaml', cronTabs);
+      const definition = writeManifest('crontabs.yaml', cronTabCrd);
       await kubectl('apply', '-f', definition);
       await kubectl(
         'wait',
@@ -174,7 +175,11 @@ t.test('custom resources with kubectl', async (t) => {
       );
       t.match(await kubectl('get', 'crd'), /^NAME +CREATED AT\n[\s\S]*crontabs.stable.example.com +\d{4}-/);
       t.match(
-        await kubectl('apply', '-f', file('tab.yaml', cronTab('{ cronSpec: "* * * * */5", replicas: 3 }'))),
+        await kubectl(
+          'apply',
+          '-f',
+          writeManifest('tab.yaml', cronTab('{ cronSpec: "* * * * */5", replicas: 3 }')),
+        ),
         /tab created/,
       );
       t.match(await kubectl('get', 'ct'), /^NAME +SPEC +REPLICAS +AGE\ntab +\* \* \* \* \*\/5 +3 +\d+s/);
@@ -193,11 +198,18 @@ t.test('custom resources with kubectl', async (t) => {
         '5 2',
       );
       t.match(
-        await kubectl('apply', '-f', file('tab.yaml', cronTab('{ cronSpec: "1 * * * *", image: i }'))),
+        await kubectl(
+          'apply',
+          '-f',
+          writeManifest('tab.yaml', cronTab('{ cronSpec: "1 * * * *", image: i }')),
+        ),
         /tab configured/,
       );
-      t.match(await refused(cronTab('{ cronSpec: daily }')), 'spec.cronSpec in body should match');
-      t.match(await refused(cronTab('{ cronSpec: "1 * * * *", imagge: i }')), 'unknown field "spec.imagge"');
+      t.match(await applyError(cronTab('{ cronSpec: daily }')), 'spec.cronSpec in body should match');
+      t.match(
+        await applyError(cronTab('{ cronSpec: "1 * * * *", imagge: i }')),
+        'unknown field "spec.imagge"',
+      );
       t.match(
         await kubectl('apply', '--server-side', '--force-conflicts', '-f', join(folder, 'tab.yaml')),
         /serverside-applied/,
@@ -211,7 +223,7 @@ t.test('custom resources with kubectl', async (t) => {
     });
 
     await t.test(`a database with rules, ${name}`, async (t) => {
-      const definition = file('databases.yaml', databases);
+      const definition = writeManifest('databases.yaml', databaseCrd);
       await kubectl('apply', '-f', definition);
       await kubectl(
         'wait',
@@ -219,7 +231,7 @@ t.test('custom resources with kubectl', async (t) => {
         '--timeout=20s',
         'crd/clusters.postgres.example.com',
       );
-      const small = file(
+      const small = writeManifest(
         'small.yaml',
         database('small', '{ storage: { size: 1Gi, class: fast }, users: [{ name: app }] }'),
       );
@@ -255,7 +267,7 @@ t.test('custom resources with kubectl', async (t) => {
           'spec.maintenancePort in body must be of type integer,string: "boolean"',
         ],
       ];
-      for (const [spec, message] of cases) t.match(await refused(database('small', spec)), message);
+      for (const [spec, message] of cases) t.match(await applyError(database('small', spec)), message);
       t.match(await kubectl('get', 'pgc', '--field-selector=spec.mode=primary', '-o', 'name'), /small/);
       const ready = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}';
       await kubectl('patch', 'pgc', 'small', '--subresource=status', '--type=merge', '-p', ready);
@@ -276,17 +288,17 @@ t.test('custom resources with kubectl', async (t) => {
         `{"metadata":{"ownerReferences":${owner}}}`,
       );
       await kubectl('delete', 'pgc', 'small');
-      const gone = async (...what: string[]) =>
+      const isGone = async (...what: string[]) =>
         (await kubectl.result(['get', ...what])).stderr.includes('NotFound');
-      await until('the owned object is collected', () => gone('configmap', 'owned'), { timeoutMs: 30_000 });
+      await until('the owned object is collected', () => isGone('configmap', 'owned'), { timeoutMs: 30_000 });
       await kubectl('create', 'namespace', 'full');
-      const inside = file('inside.yaml', database('inside', '{ storage: { size: 1Gi } }'));
-      await kubectl('apply', '-n', 'full', '-f', inside);
+      const manifest = writeManifest('inside.yaml', database('inside', '{ storage: { size: 1Gi } }'));
+      await kubectl('apply', '-n', 'full', '-f', manifest);
       await kubectl('delete', 'namespace', 'full', '--timeout=30s');
-      t.ok(await gone('namespace', 'full'), 'a namespace with custom resources can be deleted');
-      await kubectl('apply', '-f', inside);
+      t.ok(await isGone('namespace', 'full'), 'a namespace with custom resources can be deleted');
+      await kubectl('apply', '-f', manifest);
       await kubectl('delete', 'crd', 'clusters.postgres.example.com', '--timeout=20s');
-      t.ok(await gone('crd', 'clusters.postgres.example.com'));
+      t.ok(await isGone('crd', 'clusters.postgres.example.com'));
     });
   }
 });

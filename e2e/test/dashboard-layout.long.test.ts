@@ -3,7 +3,7 @@ import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { launchChromium } from '../src/browser.js';
 import { serveSite } from '../src/site-server.js';
-import { textFaults } from '../src/text-layout.js';
+import { textLayoutProblems } from '../src/text-layout.js';
 
 /**
  * Opens every dashboard view of the simulated browser cluster, and looks for text that overlaps or is cut
@@ -31,12 +31,12 @@ t.teardown(async () => {
 });
 
 const press = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
-const shown = (selector: string) => page.locator(selector).first().waitFor();
+const waitForVisible = (selector: string) => page.locator(selector).first().waitFor();
 const checkedViews = new Set<string>();
 
 async function open(path: string, selector: string): Promise<void> {
   await page.evaluate(`location.hash = ${JSON.stringify(path)}`);
-  await shown(selector);
+  await waitForVisible(selector);
 }
 
 async function run(command: string): Promise<void> {
@@ -50,20 +50,22 @@ async function run(command: string): Promise<void> {
  * Returns the layout problems of the open view on each screen. A brief run alternates the themes between
  * views.
  */
-async function faultsOf(name: string): Promise<string[]> {
-  const faults: string[] = [];
+async function layoutProblemsOf(name: string): Promise<string[]> {
+  const problems: string[] = [];
   const usedThemes = isBrief ? themes.filter((_, index) => index === checkedViews.size % 2) : themes;
   checkedViews.add(name);
   for (const colorScheme of usedThemes) {
     await page.emulateMedia({ colorScheme });
     for (const [screen, size] of Object.entries(screens)) {
       await page.setViewportSize(size);
-      faults.push(...(await textFaults(page)).map((fault) => `${screen}, ${colorScheme}: ${fault}`));
+      problems.push(
+        ...(await textLayoutProblems(page)).map((fault) => `${screen}, ${colorScheme}: ${fault}`),
+      );
       if (screenshots)
         await page.screenshot({ path: join(screenshots, `${name}-${screen}-${colorScheme}.png`) });
     }
   }
-  return faults;
+  return problems;
 }
 
 t.test('the topology keeps a failure visible while a client repeats a change', waitOptions, async (t) => {
@@ -78,15 +80,15 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   await run('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');
   await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
   t.notMatch(await page.locator('.happenings li').first().textContent(), 'ConfigMap');
-  await shown('.connections-strip');
+  await waitForVisible('.connections-strip');
   // The usage charts need several samples.
   await page.getByLabel('Speed').selectOption('60');
   await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
   // A paused cluster still serves reads, and its views hold still.
   await press('Pause');
-  t.same(await faultsOf('terminal'), []);
+  t.same(await layoutProblemsOf('terminal'), []);
   await press('Hide');
-  t.same(await faultsOf('topology'), []);
+  t.same(await layoutProblemsOf('topology'), []);
 });
 
 /** The path of each view, and an element that appears with its content. */
@@ -114,24 +116,24 @@ const views = {
 t.test('the text of every view is readable', waitOptions, async (t) => {
   for (const [name, [path, selector]] of Object.entries(views)) {
     await open(path, selector);
-    t.same(await faultsOf(name), [], name);
+    t.same(await layoutProblemsOf(name), [], name);
   }
   await page.getByRole('link', { name: 'create Deployment default/web' }).click();
-  await shown('.tree-span');
-  t.same(await faultsOf('trace'), [], 'trace');
+  await waitForVisible('.tree-span');
+  t.same(await layoutProblemsOf('trace'), [], 'trace');
   await press('Sequence');
-  await shown('.sequence-label');
-  t.same(await faultsOf('sequence'), [], 'sequence');
+  await waitForVisible('.sequence-label');
+  t.same(await layoutProblemsOf('sequence'), [], 'sequence');
   await open('/objects/pods', '.o-grid-row');
   await page
     .getByRole('link', { name: /^payment-gateway-/ })
     .first()
     .click();
-  await shown('.pod-findings li');
-  t.same(await faultsOf('pod'), [], 'pod');
+  await waitForVisible('.pod-findings li');
+  t.same(await layoutProblemsOf('pod'), [], 'pod');
   await page.getByRole('link', { name: 'Why this node?' }).click();
-  await shown('.o-matrix');
-  t.same(await faultsOf('decision'), [], 'decision');
+  await waitForVisible('.o-matrix');
+  t.same(await layoutProblemsOf('decision'), [], 'decision');
 });
 
 t.test('after a reload, the Raft view lists the earlier election', waitOptions, async (t) => {
@@ -142,13 +144,13 @@ t.test('after a reload, the Raft view lists the earlier election', waitOptions, 
 
 t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   await open('/start/4', '.guide ~ main .pod');
-  t.same(await faultsOf('first-steps'), [], 'first steps');
+  t.same(await layoutProblemsOf('first-steps'), [], 'first steps');
   await open('/start/10', '.elector-leader');
   await press('Kill the leader, and stop time');
   const words = page.locator('.stepper[aria-busy=false] .stepper-words');
   while (!(await words.textContent())?.includes('RequestVoteReply')) await press('Deliver it');
   await page.locator('.elector-candidate .vote-granted').nth(1).waitFor();
-  await shown('.elector-down');
+  await waitForVisible('.elector-down');
   t.match(await page.locator('.elector:not(.elector-down) .elector-timer').allTextContents(), [
     /\d s$/,
     /\d s$/,
@@ -159,7 +161,7 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
     'unknown values',
   );
   t.ok((await page.locator('.elector-entry-committed').count()) > 0);
-  t.same(await faultsOf('election'), [], 'election');
+  t.same(await layoutProblemsOf('election'), [], 'election');
   t.same(errors, []);
 });
 
@@ -173,6 +175,6 @@ t.test('the layout check finds each kind of problem', waitOptions, async (t) => 
   const name = page.locator('.elector-facts strong').first();
   for (const [fault, style] of Object.entries(mistakes)) {
     await name.evaluate((element, text) => (element.style.cssText = text), style);
-    t.match((await textFaults(page)).join('\n'), `${fault}: "etcd-raft-0"`);
+    t.match((await textLayoutProblems(page)).join('\n'), `${fault}: "etcd-raft-0"`);
   }
 });

@@ -10,7 +10,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 18_043, nodes: 1 });
 const waitOptions = { timeoutMs: 60_000 };
-const crowd = 1_000;
+const podCount = 1_000;
 
 let dashboard: DashboardPage | undefined;
 t.teardown(async () => {
@@ -38,12 +38,12 @@ const workload = (kind: string, name: string, spec: object, pod: object) => ({
     },
   },
 });
-const hollow = {
+const onHollowNodes = {
   nodeSelector: { type: 'hollow' },
   tolerations: [{ key: 'hollow.kubelab.dev/node', operator: 'Exists' }],
 };
-const counting = 'i=0; while true; do echo "line $i"; i=$((i+1)); sleep 0.2; done';
-const restless = {
+const countingScript = 'i=0; while true; do echo "line $i"; i=$((i+1)); sleep 0.2; done';
+const crashingPod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'restless' },
@@ -51,9 +51,14 @@ const restless = {
 };
 const manifests: readonly object[] = [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'crowd' } },
-  workload('Deployment', 'crowd', { replicas: crowd }, { ...hollow, containers: [container('')] }),
+  workload('Deployment', 'crowd', { replicas: podCount }, { ...onHollowNodes, containers: [container('')] }),
   workload('Deployment', 'web', { replicas: 3 }, { containers: [container('sleep 10000')] }),
-  workload('StatefulSet', 'db', { replicas: 1, serviceName: 'db' }, { containers: [container(counting)] }),
+  workload(
+    'StatefulSet',
+    'db',
+    { replicas: 1, serviceName: 'db' },
+    { containers: [container(countingScript)] },
+  ),
   workload('DaemonSet', 'agent', {}, { containers: [container('sleep 10000')] }),
   workload('Job', 'sum', { completions: 2 }, { restartPolicy: 'Never', containers: [container('true')] }),
   {
@@ -93,7 +98,7 @@ async function field(kind: string, name: string, path: string): Promise<unknown>
   return (await cluster.kubectl().json('get', kind, name)).at(path);
 }
 
-function open(): DashboardPage {
+function currentDashboard(): DashboardPage {
   if (dashboard === undefined) throw new Error('the page is not open');
   return dashboard;
 }
@@ -104,10 +109,10 @@ t.test('the cluster starts, and the dashboard opens', { timeout: 360_000 }, asyn
   dashboard = await openDashboard(cluster);
   await until('pods run', async () => (await field('sts', 'db', 'status.readyReplicas')) === 1, waitOptions);
   await until(
-    `${crowd} pods exist`,
+    `${podCount} pods exist`,
     async () => {
       const ready = await cluster.kubectl().json('get', 'deployment', 'crowd', '-n', 'crowd');
-      return ready.at('status.readyReplicas') === crowd;
+      return ready.at('status.readyReplicas') === podCount;
     },
     { timeoutMs: 240_000 },
   );
@@ -115,13 +120,13 @@ t.test('the cluster starts, and the dashboard opens', { timeout: 360_000 }, asyn
 });
 
 t.test(
-  `a table of ${crowd} pods has live updates, search, sorting and keyboard navigation`,
+  `a table of ${podCount} pods has live updates, search, sorting and keyboard navigation`,
   { timeout: 180_000 },
   async (t) => {
-    const { page, open: go } = open();
-    await go('#/objects/pods?ns=crowd');
+    const { page, open: navigate } = currentDashboard();
+    await navigate('#/objects/pods?ns=crowd');
     const grid = page.getByRole('grid', { name: 'pods' });
-    await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
+    await page.locator(`[aria-rowcount="${podCount + 1}"]`).waitFor();
     t.ok((await page.locator('.o-grid-row').count()) < 60, 'only the visible rows are rendered');
 
     const name = String(await page.locator('.o-grid-row .o-name').first().textContent());
@@ -136,11 +141,11 @@ t.test(
       '--force',
     );
     await page.locator(`[id="row-crowd/${name}"]`).waitFor({ state: 'detached' });
-    await page.locator(`[aria-rowcount="${crowd + 1}"]`).waitFor();
+    await page.locator(`[aria-rowcount="${podCount + 1}"]`).waitFor();
     t.pass('the table drops a deleted pod and shows its replacement without a reload');
 
     await page.getByRole('searchbox', { name: 'Find' }).fill('hollow-3');
-    await page.getByText(new RegExp(`^\\d+ of ${crowd} pods$`)).waitFor();
+    await page.getByText(new RegExp(`^\\d+ of ${podCount} pods$`)).waitFor();
     await page.getByRole('searchbox', { name: 'Find' }).fill('');
     await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
     await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
@@ -151,7 +156,7 @@ t.test(
 
     await grid.focus();
     await page.keyboard.press('End');
-    await page.locator(`.o-grid-row[aria-rowindex="${crowd + 1}"][aria-selected=true]`).waitFor();
+    await page.locator(`.o-grid-row[aria-rowindex="${podCount + 1}"][aria-selected=true]`).waitFor();
     await page.keyboard.press('Enter');
     await page.getByRole('tab', { name: 'YAML' }).waitFor();
     t.match(page.url(), /#\/objects\/pods\/crowd\/crowd-/, 'End and Enter open the last pod');
@@ -162,9 +167,9 @@ t.test(
   'the kind picker finds a custom resource by short name, and shows its printer columns',
   { timeout: 150_000 },
   async (t) => {
-    const { page, open: go } = open();
+    const { page, open: navigate } = currentDashboard();
     await apply({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'one' }, colour: 'green' });
-    await go('#/objects/pods');
+    await navigate('#/objects/pods');
     const picker = page.getByRole('combobox', { name: 'Kind of objects' });
     await picker.click();
     await page.getByRole('option', { name: /Widget/ }).waitFor();
@@ -172,18 +177,18 @@ t.test(
     await page.keyboard.press('Enter');
     await page.getByRole('columnheader', { name: 'Colour' }).waitFor();
     await page.getByRole('gridcell', { name: 'green' }).waitFor();
-    await go('#/objects/widgets.example.com?labels=app%3Dnothing');
+    await navigate('#/objects/widgets.example.com?labels=app%3Dnothing');
     await page.getByText('No widgets match').waitFor();
     await page.getByRole('button', { name: 'Show all' }).click();
     await page.getByRole('gridcell', { name: 'green' }).waitFor();
-    await go('#/objects/configmaps?labels=%3D%3D');
+    await navigate('#/objects/configmaps?labels=%3D%3D');
     await page.getByRole('alert').waitFor();
     t.match(
       await page.getByRole('alert').textContent(),
       /Correct the filter/,
       'a wrong selector says what to do',
     );
-    await go('#/objects/pods/default/nobody');
+    await navigate('#/objects/pods/default/nobody');
     t.match(await page.getByRole('alert').textContent(), /there is no Pod called nobody/);
   },
 );
@@ -192,8 +197,8 @@ t.test(
   'an edited object is validated first, and refused after a concurrent change',
   { timeout: 150_000 },
   async (t) => {
-    const { page, open: go } = open();
-    await go('#/objects/deployments.apps/default/web');
+    const { page, open: navigate } = currentDashboard();
+    await navigate('#/objects/deployments.apps/default/web');
     await page.getByRole('button', { name: 'Edit' }).click();
     const editor = page.getByRole('textbox', { name: /as YAML/ });
     const edit = async (from: string | RegExp, to: string) =>
@@ -228,11 +233,11 @@ t.test(
 );
 
 t.test('users who cannot list namespaces can type the name of one', { timeout: 150_000 }, async (t) => {
-  const { page, open: go } = open();
+  const { page, open: navigate } = currentDashboard();
   const refuse = (route: Route) =>
     route.fulfill({ status: 403, json: { message: 'namespaces is forbidden' } });
   await page.route('**/api/v1/namespaces', refuse);
-  await go('#/workloads');
+  await navigate('#/workloads');
   const field = page.getByRole('textbox', { name: 'Namespace' });
   await field.fill('crowd');
   await cluster.kubectl()('create', 'deployment', 'meanwhile', '--image=kubelab/echo', '--replicas=0');
@@ -247,9 +252,9 @@ t.test('users who cannot list namespaces can type the name of one', { timeout: 1
 });
 
 t.test('deletions need a confirmation, and missing objects are reported', { timeout: 150_000 }, async (t) => {
-  const { page, open: go } = open();
+  const { page, open: navigate } = currentDashboard();
   await cluster.kubectl()('create', 'configmap', 'short-lived', '--from-literal=a=b');
-  await go('#/objects/configmaps/default/short-lived');
+  await navigate('#/objects/configmaps/default/short-lived');
   await page.getByRole('button', { name: 'Delete' }).click();
   const dialog = page.getByRole('dialog', { name: 'Delete ConfigMap short-lived?' });
   await page.keyboard.press('Escape');
@@ -262,8 +267,8 @@ t.test('deletions need a confirmation, and missing objects are reported', { time
 });
 
 t.test('logs can be followed and searched; a command runs in a terminal', { timeout: 150_000 }, async (t) => {
-  const { page, open: go } = open();
-  await go('#/objects/pods/default/db-0?tab=logs');
+  const { page, open: navigate } = currentDashboard();
+  await navigate('#/objects/pods/default/db-0?tab=logs');
   const count = async () =>
     Number(/(\d+) lines/.exec((await page.locator('.o-logs [role=status]').textContent()) ?? '')?.[1] ?? 0);
   await until('lines appear', async () => (await count()) > 5, waitOptions);
@@ -271,8 +276,8 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   await until('more lines appear', async () => (await count()) > before, waitOptions);
 
   await cluster.kubelab('kill', 'dashboard-0');
-  const cut = await count();
-  await until('lines appear after a reconnect', async () => (await count()) > cut, waitOptions);
+  const countAtKill = await count();
+  await until('lines appear after a reconnect', async () => (await count()) > countAtKill, waitOptions);
   const seen = (await page.locator('.o-log-line').allTextContents()).map(
     (text) => /line \d+$/.exec(text)?.[0],
   );
@@ -285,10 +290,10 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   await page.getByLabel('Before its last restart').check();
   await page.getByText('The container was not restarted').waitFor();
 
-  await apply(restless);
-  await go('#/objects/pods/default/restless?tab=logs');
+  await apply(crashingPod);
+  await navigate('#/objects/pods/default/restless?tab=logs');
   await until('lines of a later run appear', async () => (await count()) > 1, waitOptions);
-  await go('#/objects/pods/default/db-0');
+  await navigate('#/objects/pods/default/db-0');
 
   await page.getByRole('tab', { name: 'Terminal' }).click();
   await page.getByRole('button', { name: 'Open' }).click();
@@ -309,8 +314,8 @@ t.test(
   'workloads can be scaled, restarted, paused and rolled back, with visible progress',
   { timeout: 180_000 },
   async (t) => {
-    const { page, open: go } = open();
-    await go('#/workloads?ns=default');
+    const { page, open: navigate } = currentDashboard();
+    await navigate('#/workloads?ns=default');
     const card = page.locator('[data-workload="Deployment/default/web"]');
     await card.getByText('Up to date', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Scale web' }).click();
@@ -340,13 +345,13 @@ t.test(
 );
 
 t.test('nodes: capacity, and no new pods after a cordon', { timeout: 150_000 }, async (t) => {
-  const { page, open: go } = open();
-  await go('#/nodes');
+  const { page, open: navigate } = currentDashboard();
+  await navigate('#/nodes');
   const card = page.locator('[data-node="hollow-3"]');
   await card.getByText('Ready', { exact: true }).waitFor();
   await until(
     'the card shows pods',
-    async () => (await card.locator('a.o-cell').count()) > crowd / 20,
+    async () => (await card.locator('a.o-cell').count()) > podCount / 20,
     waitOptions,
   );
   t.match(await card.locator('meter').first().getAttribute('aria-label'), /CPU: .* requested/);
@@ -361,7 +366,7 @@ t.test(
   'time travel: what changed, who wrote it, and any two states compared',
   { timeout: 150_000 },
   async (t) => {
-    const { page, open: go } = open();
+    const { page, open: navigate } = currentDashboard();
     await cluster.kubectl()('create', 'configmap', 'traveller', '--from-literal=colour=red');
     await cluster.kubectl()(
       'patch',
@@ -371,7 +376,7 @@ t.test(
       '-p',
       '{"data":{"colour":"green"}}',
     );
-    await go('#/history?object=configmaps%2Fdefault%2Ftraveller');
+    await navigate('#/history?object=configmaps%2Fdefault%2Ftraveller');
     await page.getByText('change 2 of 2').waitFor();
     await page.locator('.o-line-removed', { hasText: 'colour: red' }).waitFor();
     await page.locator('.o-line-added', { hasText: 'colour: green' }).waitFor();
@@ -386,7 +391,7 @@ t.test(
     await page.getByRole('button', { name: 'Back to now' }).click();
     await page.locator('.o-line-removed', { hasText: 'colour: red' }).waitFor();
     await page.getByRole('button', { name: 'Stop comparing' }).click();
-    await go('#/history?ns=default');
+    await navigate('#/history?ns=default');
     await page.getByRole('button', { name: 'Earlier' }).click();
     await page.locator('.o-detail .o-yaml').waitFor();
   },
@@ -396,7 +401,7 @@ t.test(
   'an expired Event is still shown, and a change leads to its trace',
   { timeout: 150_000 },
   async (t) => {
-    const { page, open: go } = open();
+    const { page, open: navigate } = currentDashboard();
     const kubectl = cluster.kubectl();
     await kubectl('create', 'configmap', 'witness');
     const uid = await field('configmap', 'witness', 'metadata.uid');
@@ -409,12 +414,12 @@ t.test(
       message: 'long ago',
     };
     t.equal((await kubectl.result(['create', '-f', '-'], JSON.stringify(event))).code, 0);
-    await go('#/history?object=events%2Fdefault%2Fseen');
+    await navigate('#/history?object=events%2Fdefault%2Fseen');
     await page.getByText('change 1 of 1').waitFor();
     await kubectl('delete', 'event', 'seen');
-    await go('#/objects/configmaps/default/witness?tab=events');
+    await navigate('#/objects/configmaps/default/witness?tab=events');
     await page.locator('.o-events td', { hasText: 'long ago expired' }).waitFor();
-    await go('#/history?object=configmaps%2Fdefault%2Fwitness');
+    await navigate('#/history?object=configmaps%2Fdefault%2Fwitness');
     await page.getByRole('link', { name: /^Trace [0-9a-f]{8}$/ }).click();
     const logs = await page.getByRole('link', { name: 'Log lines' }).getAttribute('href');
     t.match(logs, /^#\/logs\?traceId=[0-9a-f]{32}$/);
@@ -422,12 +427,12 @@ t.test(
 );
 
 t.test('the scheduler explains its decision for each node', { timeout: 150_000 }, async (t) => {
-  const { page, open: go } = open();
-  await go('#/why?pod=default%2Ftoo-big');
+  const { page, open: navigate } = currentDashboard();
+  await navigate('#/why?pod=default%2Ftoo-big');
   await page.getByText('It was not placed on any node').waitFor();
   const row = page.getByRole('row', { name: /node-1/ });
   t.match(await row.textContent(), /Insufficient cpu/);
-  await go('#/why?pod=default%2Fdb-0');
+  await navigate('#/why?pod=default%2Fdb-0');
   await page.getByText('It was placed on node-1').waitFor();
   await page.locator('tr.o-chosen', { hasText: 'node-1' }).waitFor();
   await page.getByRole('button', { name: 'Try again now' }).click();
@@ -436,5 +441,5 @@ t.test('the scheduler explains its decision for each node', { timeout: 150_000 }
 });
 
 t.test('the dashboard did not violate its Content Security Policy, and no script failed', async (t: Test) => {
-  t.same(open().errors, []);
+  t.same(currentDashboard().errors, []);
 });

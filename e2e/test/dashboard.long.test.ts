@@ -25,9 +25,9 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const link = async () => (await cluster.kubelab('dashboard')).trim();
+const signInLink = async () => (await cluster.kubelab('dashboard')).trim();
 
-function shown(): DashboardPage {
+function currentDashboard(): DashboardPage {
   if (dashboard === undefined) throw new Error('no page is open');
   return dashboard;
 }
@@ -41,11 +41,11 @@ t.test('the cluster starts, and its link signs in', async (t) => {
   const welcome = await cluster.up();
   t.match(welcome, /http:\/\/127\.0\.0\.1:18299\/login\?token=[\w-]{32}/);
   dashboard = await openDashboard(cluster);
-  await shown().page.waitForSelector('[data-component=etcd-raft-0]');
+  await currentDashboard().page.waitForSelector('[data-component=etcd-raft-0]');
 });
 
 t.test('requests without credentials, with a used link or from other origins are refused', async (t) => {
-  const url = await link();
+  const url = await signInLink();
   const first = await fetch(url, { redirect: 'manual' });
   t.equal(first.status, 303);
   t.match(first.headers.get('set-cookie'), /; HttpOnly; SameSite=Strict/);
@@ -75,7 +75,7 @@ t.test('requests without credentials, with a used link or from other origins are
 });
 
 t.test('the session survives reloads, works in other tabs, and is not sent to other ports', async (t) => {
-  const { page } = shown();
+  const { page } = currentDashboard();
   const seen: IncomingHttpHeaders[] = [];
   const other = createServer((request, response) => {
     seen.push(request.headers);
@@ -107,7 +107,7 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
 t.test(
   'the dashboard sends a Content Security Policy, and proxied programs get a stricter one',
   async (t) => {
-    const cookie = await cookieOf(await link());
+    const cookie = await cookieOf(await signInLink());
     const page = await fetch(`${origin}/`);
     t.match(
       page.headers.get('content-security-policy'),
@@ -121,7 +121,7 @@ t.test(
 );
 
 t.test('requests of the dashboard are made as the signed-in user', async (t) => {
-  const cookie = await cookieOf(await link());
+  const cookie = await cookieOf(await signInLink());
   const review = await fetch(`${origin}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
     method: 'POST',
     headers: { cookie, origin, 'content-type': 'application/json' },
@@ -129,23 +129,23 @@ t.test('requests of the dashboard are made as the signed-in user', async (t) => 
   });
   t.match(await review.json(), { status: { userInfo: { username: 'kubernetes-admin' } } });
   const certificate = (name: string) => cluster.certificate(name);
-  const response = await withCertificate(certificate('dashboard-0'), 18_244, '/api/v1/secrets');
+  const response = await statusWithCertificate(certificate('dashboard-0'), 18_244, '/api/v1/secrets');
   t.equal(response, 403, 'dashboard-0 itself may read nothing');
   t.equal(
-    await withCertificate(certificate('admin'), 18_298, '/dashboard/session'),
+    await statusWithCertificate(certificate('admin'), 18_298, '/dashboard/session'),
     200,
     'a client certificate authenticates over HTTPS',
   );
-  const node = await withCertificate(certificate('node-1'), 18_298, '/dashboard/traces');
+  const node = await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/traces');
   t.equal(node, 403, 'only operators may read traces');
   t.equal(
-    await withCertificate(certificate('node-1'), 18_298, '/dashboard/message'),
+    await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/message'),
     403,
     'only operators may open messages',
   );
 });
 
-function withCertificate(
+function statusWithCertificate(
   tls: { ca: Buffer; cert: Buffer; key: Buffer },
   port: number,
   path: string,
@@ -161,7 +161,7 @@ function withCertificate(
 }
 
 t.test('the topology shows components, traffic, and the messages of a link', async (t) => {
-  const { page } = shown();
+  const { page } = currentDashboard();
   const names = await page
     .locator('[data-component]')
     .evaluateAll((nodes) => nodes.map((node) => node.getAttribute('data-component')));
@@ -183,18 +183,18 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
   await page.getByLabel('Filter messages by kind or key').fill('no such kind');
   await page.waitForSelector('text=No message matches.');
   await page.getByLabel('Close the details').click();
-  const drawn = () =>
+  const framesDrawn = () =>
     page
       .locator('canvas')
       .evaluate((canvas) => Number('framesDrawn' in canvas ? canvas.framesDrawn : undefined));
-  const before = await drawn();
+  const before = await framesDrawn();
   await t.resolves(
-    until('a new frame is drawn', async () => (await drawn()) > before, { timeoutMs: waitTimeoutMs }),
+    until('a new frame is drawn', async () => (await framesDrawn()) > before, { timeoutMs: waitTimeoutMs }),
   );
 });
 
 t.test('a component is killed in the dashboard, which shows its recovery', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   const before = (await cluster.component('scheduler-0')).pid;
   await page.locator('[data-component=scheduler-0]').click();
   await page.getByText('Chooses a node for each new pod.').waitFor();
@@ -215,7 +215,7 @@ t.test('a component is killed in the dashboard, which shows its recovery', async
 });
 
 t.test('the Raft view shows a new leader, and earlier moments', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   await open('#/raft');
   await page.locator('.raft-leader').waitFor();
   const leader = (await page.locator('.raft-leader h2').textContent()) ?? '';
@@ -242,7 +242,7 @@ t.test('the Raft view shows a new leader, and earlier moments', async (t) => {
 });
 
 t.test('the trace of an apply contains at least four components', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   await open('#/traces');
   await page.getByRole('button', { name: 'Trace a Deployment' }).click();
   await page
@@ -269,7 +269,7 @@ t.test('the trace of an apply contains at least four components', async (t) => {
  * For each fault in the form: the text to type into its fields, and the button that heals
  * it. Some faults need no healing.
  */
-const breakages: Readonly<
+const faultForms: Readonly<
   Record<string, { readonly typed?: Readonly<Record<string, string>>; readonly healedBy?: string }>
 > = {
   Kill: {},
@@ -292,7 +292,7 @@ const breakages: Readonly<
 const containerFaults = ['Power off', 'Isolate', 'Pod link'];
 
 t.test('the dashboard injects, shows and heals every kind of fault, with a clean verdict', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   const kubectl = cluster.kubectl();
   await kubectl('create', 'deployment', 'victim', '--image=busybox', '--', 'sleep', '10000');
   await kubectl('rollout', 'status', 'deployment/victim', `--timeout=${waitTimeoutMs}ms`);
@@ -301,9 +301,9 @@ t.test('the dashboard injects, shows and heals every kind of fault, with a clean
   const kinds = page.locator('.fault-kinds button');
   t.strictSame(
     (await kinds.allTextContents()).sort(),
-    [...Object.keys(breakages), ...containerFaults].sort(),
+    [...Object.keys(faultForms), ...containerFaults].sort(),
   );
-  for (const [title, { typed = {}, healedBy }] of Object.entries(breakages)) {
+  for (const [title, { typed = {}, healedBy }] of Object.entries(faultForms)) {
     await kinds.filter({ hasText: new RegExp(`^${title}$`) }).click();
     for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
     const submit = page.locator('.fault-submit');
@@ -334,15 +334,15 @@ t.test('the dashboard injects, shows and heals every kind of fault, with a clean
 });
 
 t.test('while an apiserver is paused, lists are updated through the other apiserver', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   await open('#/objects/configmaps?ns=default');
   await page.getByRole('gridcell', { name: 'kube-root-ca.crt' }).waitFor();
-  const others = { 'apiserver-0': 18_245, 'apiserver-1': 18_244 };
-  for (const [name, other] of Object.entries(others)) {
+  const otherApiserverPorts = { 'apiserver-0': 18_245, 'apiserver-1': 18_244 };
+  for (const [name, other] of Object.entries(otherApiserverPorts)) {
     const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', 'pause', name, '-o', 'json'));
-    const made = `while-${name}-is-paused`;
-    await cluster.kubectl()('create', 'configmap', made, '--server', `https://127.0.0.1:${other}`);
-    await page.getByRole('gridcell', { name: made }).waitFor();
+    const configMapName = `while-${name}-is-paused`;
+    await cluster.kubectl()('create', 'configmap', configMapName, '--server', `https://127.0.0.1:${other}`);
+    await page.getByRole('gridcell', { name: configMapName }).waitFor();
     await cluster.kubelab('chaos', 'heal', id);
   }
   t.pass('the list was updated during the pause of each apiserver');
@@ -352,7 +352,7 @@ t.test(
   'a lab is run from the dashboard: its steps pass, and its goal is checked',
   { timeout: 240_000 },
   async (t) => {
-    const { page, open } = shown();
+    const { page, open } = currentDashboard();
     await open('#/labs');
     await page.locator('.entry', { hasText: 'Leader failover' }).click();
     const lab = page.locator('.guide');
@@ -368,7 +368,7 @@ t.test(
 );
 
 t.test('a recording can be opened from a file, compressed or not, and played', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   const startedAtMs = 1_700_000_000_000;
   const message = {
     direction: 'send',
@@ -413,7 +413,7 @@ t.test('a recording can be opened from a file, compressed or not, and played', a
 });
 
 t.test('the dashboard can be killed: its page reconnects, and the user stays signed in', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   await open('#/');
   // The command ends when dashboard-0 runs again.
   const lost = page.waitForSelector('text=Connection lost');
@@ -423,19 +423,19 @@ t.test('the dashboard can be killed: its page reconnects, and the user stays sig
 });
 
 t.test('the theme follows the system and the switch; the dashboard contacts no other host', async (t) => {
-  const { page, foreign, errors } = shown();
-  const shows = (theme: 'light' | 'dark') => page.locator(`html[data-theme=${theme}]`).waitFor();
-  await shows('light');
+  const { page, foreign, errors } = currentDashboard();
+  const waitForTheme = (theme: 'light' | 'dark') => page.locator(`html[data-theme=${theme}]`).waitFor();
+  await waitForTheme('light');
   await page.emulateMedia({ colorScheme: 'dark' });
-  await shows('dark');
+  await waitForTheme('dark');
   await page.getByRole('button', { name: 'Light', exact: true }).click();
-  await shows('light');
+  await waitForTheme('light');
   t.same(foreign, []);
   t.same(errors, []);
 });
 
 t.test('by keyboard: every button of the dashboard has a name', async (t) => {
-  const { page, open } = shown();
+  const { page, open } = currentDashboard();
   await page.reload(); // Resets the focus.
   await page.locator('h1').waitFor();
   await page.keyboard.press('Tab');

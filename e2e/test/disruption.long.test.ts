@@ -2,7 +2,7 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { readyPods } from '../src/echo.js';
 import { until } from '../src/run.js';
-import { noneFailed, type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { expectNoFailures, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
 /** Scales and updates a Deployment, and drains and kills nodes, while clients send requests. */
 const cluster = testCluster({ port: 17_043, nodes: 3 });
@@ -85,13 +85,13 @@ t.test(
     await scale(3);
     load = serviceLoad(urls, { clients: 100, pauseMs: 500 });
     await scale(replicasMax);
-    noneFailed(t, load, 'during the scale-up');
+    expectNoFailures(t, load, 'during the scale-up');
     await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
     await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-    noneFailed(t, load, 'during the rolling update');
+    expectNoFailures(t, load, 'during the rolling update');
     await scale(3);
     await load.stop();
-    noneFailed(t, load, 'during the scale-down');
+    expectNoFailures(t, load, 'during the scale-down');
     t.ok(load.answered() > 1_000, `${load.answered()} requests`);
     await scale(replicas);
     load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
@@ -119,7 +119,7 @@ t.test('a drain waits for the disruption budget, and continues when the budget a
   t.match(drained.stdout, 'node/node-2 drained');
   t.notOk((await nodesOfPods()).includes('node-2'));
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
-  noneFailed(t, load, 'while the node was drained');
+  expectNoFailures(t, load, 'while the node was drained');
   await kubectl('uncordon', 'node-2');
 });
 
@@ -140,7 +140,7 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   const afterMs = failures.map(({ endedMs }) => Math.round(endedMs - killedAtMs));
   const timeline = failures.map(({ what }, at) => `${afterMs[at]} ms: ${what}`).join('\n');
   t.ok(Math.max(0, ...afterMs) < outageMsMax, `failed after the kill:\n${timeline}`);
-  const known = failures.length;
+  const failuresBefore = failures.length;
 
   await cluster.kubelab('start', 'node-1', '--whole-node');
   await kubectl('wait', '--for=condition=Ready', 'node/node-1', '--timeout=60s');
@@ -150,5 +150,5 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
     waitOptions,
   );
   await load.stop();
-  t.equal(load.failures().length, known, 'no request fails when the node returns');
+  t.equal(load.failures().length, failuresBefore, 'no request fails when the node returns');
 });

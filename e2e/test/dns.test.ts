@@ -33,7 +33,7 @@ const objects = [
 const fullName = (name: string) => `${name}.default.svc.cluster.local`;
 
 /** Queries the server behind the Service `kube-dns`, which the cluster has from its start. */
-async function resolver(): Promise<Resolver> {
+async function createResolver(): Promise<Resolver> {
   const kubectl = cluster.kubectl();
   const path = '{.items[0].endpoints[0].addresses[0]}:{.items[0].ports[0].port}';
   const slices = ['get', 'endpointslices', '-n', 'kube-system', `-o=jsonpath=${path}`];
@@ -45,27 +45,27 @@ async function resolver(): Promise<Resolver> {
     },
     waitOptions,
   );
-  const made = new Resolver({ timeout: 5_000, tries: 2 });
-  made.setServers([server]);
-  return made;
+  const client = new Resolver({ timeout: 5_000, tries: 2 });
+  client.setServers([server]);
+  return client;
 }
 
 t.test('Services have A, SRV and PTR records', async (t) => {
   const kubectl = cluster.kubectl();
-  const names = await resolver();
+  const dns = await createResolver();
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });
   t.equal((await kubectl.result(['apply', '-f', '-'], list)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/echo-0', '--timeout=60s');
   const clusterIp = await kubectl('get', 'service', 'echo', '-o=jsonpath={.spec.clusterIP}');
   const podIp = await kubectl('get', 'pod', 'echo-0', '-o=jsonpath={.status.podIP}');
-  t.same(await names.resolve4(fullName('echo')), [clusterIp]);
-  t.same(await names.resolve4(fullName('other')), [clusterIp]);
-  const each = await until('the endpoint is there', () => names.resolve4(fullName('each')), waitOptions);
-  t.same(each, [podIp]);
-  t.match(await names.resolveSrv(`_http._tcp.${fullName('echo')}`), [{ name: fullName('echo'), port: 8080 }]);
-  t.same(await names.reverse(clusterIp), [fullName('echo')]);
-  await t.rejects(names.resolve4(fullName('nobody')), { code: 'ENOTFOUND' });
-  await t.rejects(names.resolve6(fullName('echo')), { code: 'ENODATA' });
+  t.same(await dns.resolve4(fullName('echo')), [clusterIp]);
+  t.same(await dns.resolve4(fullName('other')), [clusterIp]);
+  const headlessIps = await until('the endpoint is there', () => dns.resolve4(fullName('each')), waitOptions);
+  t.same(headlessIps, [podIp]);
+  t.match(await dns.resolveSrv(`_http._tcp.${fullName('echo')}`), [{ name: fullName('echo'), port: 8080 }]);
+  t.same(await dns.reverse(clusterIp), [fullName('echo')]);
+  await t.rejects(dns.resolve4(fullName('nobody')), { code: 'ENOTFOUND' });
+  await t.rejects(dns.resolve6(fullName('echo')), { code: 'ENODATA' });
 });
 
 t.test('a Node.js program in a pod reaches port 80 of a Service by its short name', async (t) => {
@@ -84,12 +84,12 @@ t.test('a Node.js program in a pod reaches port 80 of a Service by its short nam
 });
 
 t.test('deleted Services are not found by name', async (t) => {
-  const names = await resolver();
+  const dns = await createResolver();
   await cluster.kubectl()('delete', 'service', 'echo');
   await until(
     'the name is gone',
     () =>
-      names.resolve4(fullName('echo')).then(
+      dns.resolve4(fullName('echo')).then(
         () => false,
         (error: NodeJS.ErrnoException) => error.code === 'ENOTFOUND',
       ),

@@ -44,12 +44,17 @@ interface Command {
 const leases = new Map<StoreProcess, string[]>();
 
 async function runCommand(store: StoreProcess, { args, input = '' }: Command): Promise<CommandResult> {
-  const known = leases.get(store) ?? [];
-  const named = args.map((arg) => arg.replace(/LEASE(\d)/, (_, at: string) => known[Number(at)] ?? 'none'));
-  const { code, stdout, stderr } = await run('etcdctl', named, { env: store.etcdctl.environment, input });
+  const leaseIds = leases.get(store) ?? [];
+  const resolvedArgs = args.map((arg) =>
+    arg.replace(/LEASE(\d)/, (_, at: string) => leaseIds[Number(at)] ?? 'none'),
+  );
+  const { code, stdout, stderr } = await run('etcdctl', resolvedArgs, {
+    env: store.etcdctl.environment,
+    input,
+  });
   const [, granted] = /^lease ([0-9a-f]{16}) granted with/.exec(stdout) ?? [];
-  if (args.includes('grant') && granted !== undefined) leases.set(store, [...known, granted]);
-  const plain = (output: string) =>
+  if (args.includes('grant') && granted !== undefined) leases.set(store, [...leaseIds, granted]);
+  const normalize = (output: string) =>
     (leases.get(store) ?? [])
       .reduce(
         (text, id, at) =>
@@ -69,11 +74,11 @@ async function runCommand(store: StoreProcess, { args, input = '' }: Command): P
     .split('\n')
     .filter((line) => !line.startsWith('{"level"'))
     .join('\n');
-  return { code, stdout: byName(plain(stdout)), stderr: plain(errors) };
+  return { code, stdout: sortMembersByName(normalize(stdout)), stderr: normalize(errors) };
 }
 
 /** Sorts members by name. etcdctl prints them by ID, and IDs differ between the clusters. */
-function byName(text: string): string {
+function sortMembersByName(text: string): string {
   const lines = text
     .replaceAll(/(?<=^ETCD_INITIAL_CLUSTER=").*(?="$)/gm, (members) => members.split(',').sort().join(','))
     .split('\n');
@@ -83,9 +88,9 @@ function byName(text: string): string {
 
 const command = (...args: readonly string[]): Command => ({ args });
 /** Splits a line at spaces. */
-const words = (line: string): Command => ({ args: line.split(' ') });
+const commandLine = (line: string): Command => ({ args: line.split(' ') });
 
-async function same(t: Tap, commands: readonly Command[]): Promise<void> {
+async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
     const [kubelab, etcd] = await Promise.all(stores.map((store) => runCommand(store, command)));
     t.same(
@@ -100,51 +105,53 @@ type Tap = Pick<typeof t, 'same'>;
 
 t.test('keys', async (t) => {
   const puts = ['a 1', 'b 2', 'c 3', 'dir/a x', 'dir/b y', 'dir/c z', 'dir0 not'].map((line) =>
-    words(`put ${line}`),
+    commandLine(`put ${line}`),
   );
-  await same(
+  await assertSameResults(
     t,
     [
       ...puts,
-      words('get a -w json'),
-      words('get a -w fields'),
-      words('get a b'),
-      words('get a c -w json'),
-      words('get dir/ --prefix'),
-      words('get dir/ --prefix --keys-only -w fields'),
-      words('get dir/ --prefix --limit=2 -w json'),
-      words('get b --from-key --limit=3'),
+      commandLine('get a -w json'),
+      commandLine('get a -w fields'),
+      commandLine('get a b'),
+      commandLine('get a c -w json'),
+      commandLine('get dir/ --prefix'),
+      commandLine('get dir/ --prefix --keys-only -w fields'),
+      commandLine('get dir/ --prefix --limit=2 -w json'),
+      commandLine('get b --from-key --limit=3'),
       ...['KEY', 'VALUE', 'VERSION', 'CREATE', 'MODIFY'].flatMap((target) =>
-        ['ASCEND', 'DESCEND'].map((order) => words(`get dir/ --prefix --sort-by=${target} --order=${order}`)),
+        ['ASCEND', 'DESCEND'].map((order) =>
+          commandLine(`get dir/ --prefix --sort-by=${target} --order=${order}`),
+        ),
       ),
-      words('get dir/ --prefix --order=DESCEND --limit=1'),
-      words('get a --hex'),
-      words('get a --consistency=s -w json'),
-      words('get a --rev=3'),
-      words('get a --rev=2 -w json'),
-      words('get a --rev=9999'),
-      words('get none'),
+      commandLine('get dir/ --prefix --order=DESCEND --limit=1'),
+      commandLine('get a --hex'),
+      commandLine('get a --consistency=s -w json'),
+      commandLine('get a --rev=3'),
+      commandLine('get a --rev=2 -w json'),
+      commandLine('get a --rev=9999'),
+      commandLine('get none'),
       command('get', '', '--prefix'),
       command('get', '', '--from-key', '--keys-only'),
       command('get', ''),
       command('put', '', 'x'),
-      words('put a 2 --prev-kv'),
-      words('put new 2 --prev-kv'),
-      words('put a -w json'),
+      commandLine('put a 2 --prev-kv'),
+      commandLine('put new 2 --prev-kv'),
+      commandLine('put a -w json'),
       { args: ['put', 'a'], input: 'from stdin' },
-      words('put a --ignore-value'),
-      words('put none --ignore-value'),
-      words('put none 1 --ignore-lease'),
-      words('put a x --lease=123456'),
-      words('del dir/ --prefix --prev-kv'),
-      words('del dir/ --prefix'),
-      words('del b c -w json'),
-      words('del x --from-key'),
-      words('get a -w json'),
+      commandLine('put a --ignore-value'),
+      commandLine('put none --ignore-value'),
+      commandLine('put none 1 --ignore-lease'),
+      commandLine('put a x --lease=123456'),
+      commandLine('del dir/ --prefix --prev-kv'),
+      commandLine('del dir/ --prefix'),
+      commandLine('del b c -w json'),
+      commandLine('del x --from-key'),
+      commandLine('get a -w json'),
       { args: ['put', 'large'], input: 'x'.repeat(1_600_000) },
       { args: ['put', 'fits'], input: 'x'.repeat(1_400_000) },
-      words('del fits'),
-      words('endpoint hashkv -w json'),
+      commandLine('del fits'),
+      commandLine('endpoint hashkv -w json'),
     ].filter((command) => command.args[1] !== 'hashkv'),
   );
 });
@@ -152,8 +159,8 @@ t.test('keys', async (t) => {
 t.test('transactions', async (t) => {
   const txn = (input: string): Command => ({ args: ['txn'], input });
   const many = (count: number) => Array.from({ length: count }, (_, at) => `put t/${at} v`).join('\n');
-  await same(t, [
-    words('put t x'),
+  await assertSameResults(t, [
+    commandLine('put t x'),
     txn('value("t") = "x"\n\nput t y\nget t\n\nget t\n\n'),
     txn('value("t") = "x"\n\nput t y\nget t\n\nget t\n\n'),
     txn('mod("t") > "0"\ncreate("t") > "0"\nversion("t") = "2"\n\ndel t\nget t\n\n\n'),
@@ -167,73 +174,73 @@ t.test('transactions', async (t) => {
     txn('nonsense\n\n\n\n'),
     { args: ['txn', '-w', 'json'], input: '\nput j 1\nget j\n\n\n' },
     { args: ['txn', '--interactive'], input: 'mod("i") = "0"\n\nput i 1\n\nget i\n\n' },
-    words('del t/ --prefix'),
+    commandLine('del t/ --prefix'),
   ]);
 });
 
 t.test('leases', async (t) => {
-  await same(t, [
-    words('lease grant 600'),
-    words('lease timetolive LEASE0'),
-    words('put leased/a 1 --lease=LEASE0'),
-    words('put leased/b 1 --lease=LEASE0'),
-    words('lease timetolive LEASE0 -w fields'),
-    words('get leased/a -w fields'),
-    words('put leased/a 2 --ignore-lease'),
-    words('get leased/a -w json'),
-    words('put leased/b 2'),
-    words('lease timetolive LEASE0 --keys'),
-    words('lease keep-alive --once LEASE0'),
-    words('lease list'),
-    words('lease revoke LEASE0'),
-    words('lease revoke LEASE0'),
-    words('lease timetolive LEASE0'),
-    words('lease keep-alive --once LEASE0'),
-    words('get leased --prefix'),
-    words('lease list'),
-    words('lease grant -1'),
-    words('lease grant 9000000001'),
-    words('lease grant x'),
-    words('lease revoke zz'),
+  await assertSameResults(t, [
+    commandLine('lease grant 600'),
+    commandLine('lease timetolive LEASE0'),
+    commandLine('put leased/a 1 --lease=LEASE0'),
+    commandLine('put leased/b 1 --lease=LEASE0'),
+    commandLine('lease timetolive LEASE0 -w fields'),
+    commandLine('get leased/a -w fields'),
+    commandLine('put leased/a 2 --ignore-lease'),
+    commandLine('get leased/a -w json'),
+    commandLine('put leased/b 2'),
+    commandLine('lease timetolive LEASE0 --keys'),
+    commandLine('lease keep-alive --once LEASE0'),
+    commandLine('lease list'),
+    commandLine('lease revoke LEASE0'),
+    commandLine('lease revoke LEASE0'),
+    commandLine('lease timetolive LEASE0'),
+    commandLine('lease keep-alive --once LEASE0'),
+    commandLine('get leased --prefix'),
+    commandLine('lease list'),
+    commandLine('lease grant -1'),
+    commandLine('lease grant 9000000001'),
+    commandLine('lease grant x'),
+    commandLine('lease revoke zz'),
   ]);
 });
 
 t.test('compaction, watches of history, maintenance', async (t) => {
-  await same(t, [
-    words('put h 1'),
-    words('put h 2'),
-    words('del h'),
-    words('compaction 99999'),
-    words('compaction 5'),
-    words('compaction 5'),
-    words('compaction 4'),
-    words('compaction 6 --physical'),
-    words('get a --rev=3'),
-    words('get a --rev=6 -w json'),
-    words('watch a --rev=3'),
-    words('watch h --rev=2 --prefix'),
-    words('alarm list'),
-    words('alarm disarm'),
-    words('defrag'),
-    words('endpoint health'),
-    words('move-leader 1234'),
-    words('compaction x'),
+  await assertSameResults(t, [
+    commandLine('put h 1'),
+    commandLine('put h 2'),
+    commandLine('del h'),
+    commandLine('compaction 99999'),
+    commandLine('compaction 5'),
+    commandLine('compaction 5'),
+    commandLine('compaction 4'),
+    commandLine('compaction 6 --physical'),
+    commandLine('get a --rev=3'),
+    commandLine('get a --rev=6 -w json'),
+    commandLine('watch a --rev=3'),
+    commandLine('watch h --rev=2 --prefix'),
+    commandLine('alarm list'),
+    commandLine('alarm disarm'),
+    commandLine('defrag'),
+    commandLine('endpoint health'),
+    commandLine('move-leader 1234'),
+    commandLine('compaction x'),
   ]);
 });
 
 t.test('members', async (t) => {
-  await same(t, [
-    words('member remove 1234'),
-    words('member promote 1234'),
-    words('member update 1234 --peer-urls=http://127.0.0.1:1'),
-    words('member add'),
-    words('member add other'),
-    words('member add other --peer-urls=nonsense'),
-    words('member remove zz'),
-    words('member list'),
-    words('member add second --learner --peer-urls=http://127.0.0.1:1'),
-    words('member add third --learner --peer-urls=http://127.0.0.1:2'),
-    words('member list'),
+  await assertSameResults(t, [
+    commandLine('member remove 1234'),
+    commandLine('member promote 1234'),
+    commandLine('member update 1234 --peer-urls=http://127.0.0.1:1'),
+    commandLine('member add'),
+    commandLine('member add other'),
+    commandLine('member add other --peer-urls=nonsense'),
+    commandLine('member remove zz'),
+    commandLine('member list'),
+    commandLine('member add second --learner --peer-urls=http://127.0.0.1:1'),
+    commandLine('member add third --learner --peer-urls=http://127.0.0.1:2'),
+    commandLine('member list'),
   ]);
 });
 
@@ -244,68 +251,68 @@ t.test('members', async (t) => {
  */
 t.test('users, roles, permissions', async (t) => {
   const root = '--user root:secret';
-  await same(t, [
-    words('auth disable'),
-    words('user add root:secret'),
-    words('user add root:secret'),
-    words('user add :secret'),
-    words('user add reader:word'),
-    words('user add nopass --no-password'),
-    words('user get reader'),
-    words('user get none'),
-    words('user list'),
-    words('role add root'),
-    words('role add reads'),
-    words('role add reads'),
-    words('role list'),
-    words('role get none'),
-    words('role grant-permission reads read open/ --prefix'),
-    words('role grant-permission reads write w wz'),
-    words('role grant-permission reads readwrite k'),
-    words('role grant-permission reads read zz --from-key'),
-    words('role grant-permission none read k'),
-    words('role grant-permission reads nonsense k'),
-    words('role get reads'),
-    words('role revoke-permission reads none'),
-    words('role revoke-permission reads w wz'),
-    words('role get reads'),
-    words('user grant-role reader reads'),
-    words('user grant-role reader none'),
-    words('user grant-role none reads'),
-    words('user grant-role root root'),
-    words('user get reader --detail'),
-    words('user revoke-role reader none'),
-    words('put open/a 1'),
-    words('auth enable'),
-    words('get open/a'),
-    words('--user reader:word get open/a'),
-    words('--user reader:word put open/a 2'),
-    words('--user reader:word put k 2'),
-    words('--user reader:word get k'),
-    words('--user reader:word get k --prefix'),
-    words('--user reader:word get zzz'),
-    words('--user reader:word del open/a'),
-    words('--user reader:wrong get open/a'),
-    words('--user none:word get open/a'),
-    words('--user reader:word user list'),
-    words('--user reader:word user get reader'),
-    words('--user reader:word role get reads'),
-    words('--user reader:word role add more'),
-    words('--user reader:word compaction 7'),
-    words('--user reader:word member list'),
+  await assertSameResults(t, [
+    commandLine('auth disable'),
+    commandLine('user add root:secret'),
+    commandLine('user add root:secret'),
+    commandLine('user add :secret'),
+    commandLine('user add reader:word'),
+    commandLine('user add nopass --no-password'),
+    commandLine('user get reader'),
+    commandLine('user get none'),
+    commandLine('user list'),
+    commandLine('role add root'),
+    commandLine('role add reads'),
+    commandLine('role add reads'),
+    commandLine('role list'),
+    commandLine('role get none'),
+    commandLine('role grant-permission reads read open/ --prefix'),
+    commandLine('role grant-permission reads write w wz'),
+    commandLine('role grant-permission reads readwrite k'),
+    commandLine('role grant-permission reads read zz --from-key'),
+    commandLine('role grant-permission none read k'),
+    commandLine('role grant-permission reads nonsense k'),
+    commandLine('role get reads'),
+    commandLine('role revoke-permission reads none'),
+    commandLine('role revoke-permission reads w wz'),
+    commandLine('role get reads'),
+    commandLine('user grant-role reader reads'),
+    commandLine('user grant-role reader none'),
+    commandLine('user grant-role none reads'),
+    commandLine('user grant-role root root'),
+    commandLine('user get reader --detail'),
+    commandLine('user revoke-role reader none'),
+    commandLine('put open/a 1'),
+    commandLine('auth enable'),
+    commandLine('get open/a'),
+    commandLine('--user reader:word get open/a'),
+    commandLine('--user reader:word put open/a 2'),
+    commandLine('--user reader:word put k 2'),
+    commandLine('--user reader:word get k'),
+    commandLine('--user reader:word get k --prefix'),
+    commandLine('--user reader:word get zzz'),
+    commandLine('--user reader:word del open/a'),
+    commandLine('--user reader:wrong get open/a'),
+    commandLine('--user none:word get open/a'),
+    commandLine('--user reader:word user list'),
+    commandLine('--user reader:word user get reader'),
+    commandLine('--user reader:word role get reads'),
+    commandLine('--user reader:word role add more'),
+    commandLine('--user reader:word compaction 7'),
+    commandLine('--user reader:word member list'),
     { args: ['--user', 'reader:word', 'txn'], input: '\nget open/a\nget closed\n\n\n' },
     { args: ['--user', 'reader:word', 'txn'], input: '\nget open/a\n\n\n' },
-    words('--user reader:word lease grant 600'),
-    words('--user reader:word lease revoke LEASE1'),
-    words(`${root} user revoke-role root root`),
-    words(`${root} user delete root`),
-    words(`${root} role delete root`),
-    words(`${root} user list`),
-    words(`${root} user delete reader`),
-    words(`${root} role delete reads`),
-    words(`${root} auth disable`),
-    words('auth disable'),
-    words('user list'),
-    words('role list'),
+    commandLine('--user reader:word lease grant 600'),
+    commandLine('--user reader:word lease revoke LEASE1'),
+    commandLine(`${root} user revoke-role root root`),
+    commandLine(`${root} user delete root`),
+    commandLine(`${root} role delete root`),
+    commandLine(`${root} user list`),
+    commandLine(`${root} user delete reader`),
+    commandLine(`${root} role delete reads`),
+    commandLine(`${root} auth disable`),
+    commandLine('auth disable'),
+    commandLine('user list'),
+    commandLine('role list'),
   ]);
 });

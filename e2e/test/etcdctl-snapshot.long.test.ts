@@ -24,14 +24,14 @@ import { run } from '../src/run.js';
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
 const path = (name: string): string => join(scratch, name);
 const pki = pkiFiles(path('pki'));
-const plain = createEtcdctl({});
+const offlineEtcdctl = createEtcdctl({});
 const running: StoreProcess[] = [];
 
-async function member(name: string): Promise<MemberOptions> {
+async function memberOptions(name: string): Promise<MemberOptions> {
   return { name, dataDirectory: path(name), pki, ports: await freePorts() };
 }
 
-async function keep(starting: Promise<StoreProcess>): Promise<StoreProcess> {
+async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StoreProcess> {
   const store = await starting;
   running.push(store);
   return store;
@@ -60,14 +60,14 @@ interface SnapshotStatus {
 }
 
 async function statusOf(file: string): Promise<SnapshotStatus> {
-  return JSON.parse(await plain('snapshot', 'status', file, '-w', 'json'));
+  return JSON.parse(await offlineEtcdctl('snapshot', 'status', file, '-w', 'json'));
 }
 
 async function revisionOf({ etcdctl }: StoreProcess): Promise<number> {
   return JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json'))[0].Status.header.revision;
 }
 
-interface Filled {
+interface TestData {
   readonly lease: string;
   /** A revision after compaction at which the key `changed` still had its first value. */
   readonly earlier: number;
@@ -81,7 +81,7 @@ async function hashOf({ etcdctl }: StoreProcess): Promise<number> {
 }
 
 /** Writes data to a store. The tests then look for it in the other store. */
-async function fill(store: StoreProcess): Promise<Filled> {
+async function writeTestData(store: StoreProcess): Promise<TestData> {
   const { etcdctl } = store;
   const lease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '600'))?.[1] ?? '';
   await etcdctl('put', 'gone', 'before compaction');
@@ -105,10 +105,10 @@ async function fill(store: StoreProcess): Promise<Filled> {
   return { lease, earlier, revision: await revisionOf(store), hash: await hashOf(store) };
 }
 
-async function verify(
+async function verifyTestData(
   t: Test,
   store: StoreProcess,
-  { lease, earlier, revision, hash }: Filled,
+  { lease, earlier, revision, hash }: TestData,
 ): Promise<void> {
   const { etcdctl } = store;
   t.equal(await revisionOf(store), revision);
@@ -138,17 +138,20 @@ async function verify(
 }
 
 t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
-  const kubelabMember = await keep(startMember(await member('etcd-raft-0')));
-  const filled = await fill(kubelabMember);
+  const kubelabMember = await stopAtTeardown(startMember(await memberOptions('etcd-raft-0')));
+  const testData = await writeTestData(kubelabMember);
   const saved = await kubelabMember.etcdctl('snapshot', 'save', path('own.db'));
   t.match(saved, /Snapshot saved at/);
   const status = await statusOf(path('own.db'));
-  t.equal(status.revision, filled.revision);
+  t.equal(status.revision, testData.revision);
   t.ok(status.totalKey > 1_005 && status.totalKey < 1_030, `${status.totalKey} entries in all buckets`);
-  t.match(await plain('snapshot', 'status', path('own.db'), '-w', 'table'), /REVISION \| TOTAL KEYS/);
+  t.match(
+    await offlineEtcdctl('snapshot', 'status', path('own.db'), '-w', 'table'),
+    /REVISION \| TOTAL KEYS/,
+  );
 
-  const other = await member('real');
-  await plain(
+  const other = await memberOptions('real');
+  await offlineEtcdctl(
     'snapshot',
     'restore',
     path('own.db'),
@@ -161,17 +164,17 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
     '--initial-advertise-peer-urls',
     etcdPeerUrl(other),
   );
-  await verify(t, await keep(startEtcd(other)), filled);
+  await verifyTestData(t, await stopAtTeardown(startEtcd(other)), testData);
 
-  const again = { ...(await member('again')), flags: ['--backend', 'lmdb'] };
+  const again = { ...(await memberOptions('again')), flags: ['--backend', 'lmdb'] };
   const { stdout, stderr } = await restoreMember({ ...again, snapshot: path('own.db') });
   t.match(stdout, /^restored revision \d+ for again/);
   t.equal(stderr, '');
   await t.rejects(restoreMember({ ...again, snapshot: path('own.db') }), /has a member in it already/);
-  const restored = await keep(startMember(again));
+  const restored = await stopAtTeardown(startMember(again));
   await restored.etcdctl('snapshot', 'save', path('again.db'));
   t.match(await statusOf(path('again.db')), { revision: status.revision, totalKey: status.totalKey });
-  await verify(t, restored, filled);
+  await verifyTestData(t, restored, testData);
   await enableAuth(restored);
   const reader = ['--user', 'reader:word'];
   t.equal(await restored.etcdctl(...reader, 'put', 'open/a', '1'), 'OK\n', 'passwords are kept');
@@ -179,16 +182,16 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
 });
 
 t.test('kubelab can use a snapshot that etcd saved', async (t) => {
-  const options = await member('etcd');
-  const real = await keep(startEtcd(options));
-  const filled = await fill(real);
-  await real.etcdctl('snapshot', 'save', path('real.db'));
-  await real.stop();
-  const restored = await member('restored');
+  const options = await memberOptions('etcd');
+  const etcd = await stopAtTeardown(startEtcd(options));
+  const testData = await writeTestData(etcd);
+  await etcd.etcdctl('snapshot', 'save', path('real.db'));
+  await etcd.stop();
+  const restored = await memberOptions('restored');
   const { stderr } = await restoreMember({ ...restored, snapshot: path('real.db') });
   t.match(stderr, /passwords of these users were hashed by etcd and do not work here.*: reader\n/);
-  const kubelabMember = await keep(startMember(restored));
-  await verify(t, kubelabMember, filled);
+  const kubelabMember = await stopAtTeardown(startMember(restored));
+  await verifyTestData(t, kubelabMember, testData);
   await kubelabMember.etcdctl.withInput('other\nother\n', 'user', 'passwd', 'reader', '--interactive=false');
   await enableAuth(kubelabMember);
   t.equal(
@@ -199,47 +202,50 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
 
   t.comment('a copy of the member directory has no trailing hash');
   copyFileSync(join(options.dataDirectory, 'member/snap/db'), path('copy.db'));
-  const copied = { ...(await member('copied')), snapshot: path('copy.db') };
+  const copied = { ...(await memberOptions('copied')), snapshot: path('copy.db') };
   await t.rejects(restoreMember(copied), /it has no hash at its end/);
   await restoreMember({ ...copied, restoreFlags: ['--skip-hash-check'] });
-  await verify(t, await keep(startMember(copied)), filled);
+  await verifyTestData(t, await stopAtTeardown(startMember(copied)), testData);
 
   t.comment('a corrupt snapshot is refused');
   const bytes = readFileSync(path('real.db'));
   bytes.writeUInt8(bytes.readUInt8(30_000) ^ 1, 30_000);
   writeFileSync(path('spoilt.db'), bytes);
-  const spoilt = { ...(await member('spoilt')), snapshot: path('spoilt.db') };
-  await t.rejects(restoreMember(spoilt), /spoilt\.db is damaged/);
+  const corrupt = { ...(await memberOptions('spoilt')), snapshot: path('spoilt.db') };
+  await t.rejects(restoreMember(corrupt), /spoilt\.db is damaged/);
 });
 
 t.test('a bumped revision is compacted, and survives another snapshot', async (t) => {
-  const bumped = { ...(await member('bumped')), snapshot: path('own.db') };
+  const bumped = { ...(await memberOptions('bumped')), snapshot: path('own.db') };
   const bump = ['--bump-revision', '5000000000'];
   for (const restoreFlags of [bump, ['--mark-compacted']])
     await t.rejects(restoreMember({ ...bumped, restoreFlags }), /give both --mark-compacted and/);
   await restoreMember({ ...bumped, restoreFlags: [...bump, '--mark-compacted'] });
-  const store = await keep(startMember(bumped));
+  const store = await stopAtTeardown(startMember(bumped));
   const { revision } = await statusOf(path('own.db'));
   t.equal(await revisionOf(store), revision + 5e9);
   t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');
   t.match((await store.etcdctl.result('get', 'changed', `--rev=${revision}`)).stderr, /has been compacted/);
   await store.etcdctl('snapshot', 'save', path('bumped.db'));
-  const { stdout } = await restoreMember({ ...(await member('bumped-again')), snapshot: path('bumped.db') });
+  const { stdout } = await restoreMember({
+    ...(await memberOptions('bumped-again')),
+    snapshot: path('bumped.db'),
+  });
   t.match(stdout, `restored revision ${revision + 5e9} `);
 });
 
 t.test('a snapshot of an empty store is valid', async (t) => {
-  const kubelabMember = await keep(startMember(await member('empty')));
+  const kubelabMember = await stopAtTeardown(startMember(await memberOptions('empty')));
   await kubelabMember.etcdctl('snapshot', 'save', path('empty.db'));
   t.equal((await statusOf(path('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
-  const restored = await member('empty-again');
+  const restored = await memberOptions('empty-again');
   const { stdout } = await restoreMember({ ...restored, snapshot: path('empty.db') });
   t.match(stdout, /^restored revision 1 /);
 });
 
 t.test('a full quota raises an alarm, until there is room and the alarm is disarmed', async (t) => {
-  const options = { ...(await member('small')), flags: ['--quota-backend-bytes=4000000'] };
-  const { etcdctl } = await keep(startMember(options));
+  const options = { ...(await memberOptions('small')), flags: ['--quota-backend-bytes=4000000'] };
+  const { etcdctl } = await stopAtTeardown(startMember(options));
   let refused = '';
   for (let at = 0; at < 20 && refused === ''; at += 1)
     refused = (
@@ -262,7 +268,7 @@ t.test('a full quota raises an alarm, until there is room and the alarm is disar
 });
 
 t.test('etcdctl check perf works', async (t) => {
-  const { etcdctl } = await keep(startMember(await member('busy')));
+  const { etcdctl } = await stopAtTeardown(startMember(await memberOptions('busy')));
   const { stdout, stderr } = await run('etcdctl', ['check', 'perf', '--load=s'], {
     env: etcdctl.environment,
     timeoutMs: 120_000,

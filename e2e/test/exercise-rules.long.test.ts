@@ -1,15 +1,15 @@
 import type { ExerciseList } from '@kubelab/chaos';
 import { shell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
-import { courseText, mustType, type TypeLine, tryRepairs } from '../src/course.js';
+import { courseText, mustRunLine, type RunLine, tryRepairs } from '../src/course.js';
 
 /**
  * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
  * exercise files.
  */
 const run = await startRun();
-const type: TypeLine = (line) => shell(run, line);
-const must = (line: string) => mustType(type, line);
+const runCommand: RunLine = (line) => shell(run, line);
+const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const options = { timeout: 300_000 };
 const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(courseText('teachers.md')) ?? [];
 
@@ -17,18 +17,19 @@ const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(courseText('teachers.md'
 function startCustom(...steps: readonly string[]) {
   const lines = steps.map((step) => `  - ${step}\n`).join('');
   run.cluster.user.files.set('closed.yaml', guideExample.replace('check:', `${lines}check:`));
-  return type('kubelab exercise start ./closed.yaml');
+  return runCommand('kubelab exercise start ./closed.yaml');
 }
 
-const { exercises }: ExerciseList = JSON.parse(await must('kubelab exercise list -o json'));
+const { exercises }: ExerciseList = JSON.parse(await mustSucceed('kubelab exercise list -o json'));
 
 for (const { name, runsInTab } of exercises)
-  if (runsInTab) t.test(`right and wrong repairs of ${name}`, options, (t) => tryRepairs(t, type, name));
+  if (runsInTab)
+    t.test(`right and wrong repairs of ${name}`, options, (t) => tryRepairs(t, runCommand, name));
 
 t.test('an exercise can be ended without a repair', options, async (t) => {
   const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
-  await must('kubelab exercise end && kubectl taint node node-1 mine=yes:PreferNoSchedule');
-  const before = await must(nodes);
+  await mustSucceed('kubelab exercise end && kubectl taint node node-1 mine=yes:PreferNoSchedule');
+  const before = await mustSucceed(nodes);
   for (const name of [
     'frozen',
     'first-birthday',
@@ -37,22 +38,24 @@ t.test('an exercise can be ended without a repair', options, async (t) => {
     'after-maintenance',
     'unwelcome',
   ])
-    await must(`kubelab exercise start ${name}`);
-  await must('kubectl label node node-1 tried=this && kubelab exercise end && kubelab status');
-  t.equal(await must(nodes), before);
-  t.match(await type('kubelab exercise hint'), { code: 1, output: /no exercise is open/ });
+    await mustSucceed(`kubelab exercise start ${name}`);
+  await mustSucceed('kubectl label node node-1 tried=this && kubelab exercise end && kubelab status');
+  t.equal(await mustSucceed(nodes), before);
+  t.match(await runCommand('kubelab exercise hint'), { code: 1, output: /no exercise is open/ });
 });
 
 t.test("a teacher's exercise hides its answers, and survives a restart of chaos-0", options, async (t) => {
   t.match(await startCustom(), { code: 0, output: /Since the holidays/ });
-  t.notMatch((await type('kubelab exercise check -o json')).output, /How many|replicas|asks for/);
-  t.match(await must('kubelab exercise hint'), /Hint 1 of 1: How many/);
-  await must('kubelab restart chaos-0 && sleep 5 && kubectl -n exercise scale deployment/web --replicas=3');
-  t.match(JSON.parse(await must('kubelab exercise check --wait 30s -o json')), {
+  t.notMatch((await runCommand('kubelab exercise check -o json')).output, /How many|replicas|asks for/);
+  t.match(await mustSucceed('kubelab exercise hint'), /Hint 1 of 1: How many/);
+  await mustSucceed(
+    'kubelab restart chaos-0 && sleep 5 && kubectl -n exercise scale deployment/web --replicas=3',
+  );
+  t.match(JSON.parse(await mustSucceed('kubelab exercise check --wait 30s -o json')), {
     hintsLeft: 0,
     explanation: /healthy/,
   });
-  t.match(await must('kubelab exercise list'), /closed .* open,solved/);
+  t.match(await mustSucceed('kubelab exercise list'), /closed .* open,solved/);
 });
 
 t.test('a set-up that fails is undone', options, async (t) => {
@@ -62,12 +65,12 @@ t.test('a set-up that fails is undone', options, async (t) => {
   });
   const repair = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
   t.match(await startCustom(repair, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
-  t.match(await type('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
-  t.notMatch(await must('kubectl get namespaces'), /exercise/);
+  t.match(await runCommand('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
+  t.notMatch(await mustSucceed('kubectl get namespaces'), /exercise/);
 });
 
 t.test('chaos-0 gets no access to Secrets and Roles', options, async (t) => {
-  await must('kubelab exercise start forbidden');
+  await mustSucceed('kubelab exercise start forbidden');
   for (const request of [
     'get secrets',
     'create rolebindings',
@@ -75,14 +78,14 @@ t.test('chaos-0 gets no access to Secrets and Roles', options, async (t) => {
     'create resourcequotas',
   ])
     t.match(
-      (await type(`kubectl -n exercise auth can-i ${request} --as=kubelab:chaos-0`)).output,
+      (await runCommand(`kubectl -n exercise auth can-i ${request} --as=kubelab:chaos-0`)).output,
       /^no/,
       request,
     );
 });
 
 t.test("the user's own namespace of the same name is not touched", options, async (t) => {
-  await must('kubelab exercise end && kubectl create namespace exercise');
+  await mustSucceed('kubelab exercise end && kubectl create namespace exercise');
   t.match(await startCustom(), { code: 1, output: /"exercise" already exists/ });
-  t.match(await must('kubectl get namespace exercise'), /Active/);
+  t.match(await mustSucceed('kubectl get namespace exercise'), /Active/);
 });

@@ -5,8 +5,8 @@ import { learnerShell } from '../src/learner-shell.js';
 /**
  * Repeats course.long.test.ts with processes and a real kubectl. One file for all levels would take too long.
  */
-const type = await learnerShell(t, 15_643);
+const runCommand = await learnerShell(t, 15_643);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  tryExercises(t, type, ({ level, runsInTab }) => level === 3 && runsInTab),
+  tryExercises(t, runCommand, ({ level, runsInTab }) => level === 3 && runsInTab),
 );

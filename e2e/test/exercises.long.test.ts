@@ -7,13 +7,13 @@ import { learnerShell } from '../src/learner-shell.js';
  * Runs the exercises that the simulated browser cluster cannot run, and one whose objects chaos-0 may not
  * create.
  */
-const type = await learnerShell(t, 28_843);
+const runCommand = await learnerShell(t, 28_843);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  tryExercises(t, type, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),
+  tryExercises(t, runCommand, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),
 );
 
 if (!isBrief)
   t.test('the backup exercise is not solved by recreating the application', (t) =>
-    tryRepairs(t, type, 'wrong-terminal'),
+    tryRepairs(t, runCommand, 'wrong-terminal'),
   );

@@ -2,7 +2,7 @@
 // whole corpus.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { missingFor } from '@kubelab/kubelet';
+import { unmetRequirements } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
@@ -12,7 +12,7 @@ import { mistakes } from '../failover/corpus/corpus.js';
 import { checkExample, failoverExamples, kubelabEntry, scratchFolder } from '../src/failover.js';
 import { mustRun } from '../src/run.js';
 
-const missing = await missingFor(createRealWorld({ host: 'test' }), [
+const missing = await unmetRequirements(createRealWorld({ host: 'test' }), [
   process.getuid?.() === 0 ? 'rights' : 'user-namespace',
 ]);
 skipFileIf(missing.length > 0 ? `needs ${missing.join('; ')}` : undefined);

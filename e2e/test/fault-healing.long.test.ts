@@ -9,20 +9,21 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
   const cluster = await startCluster(t, { port: 7_943, nodes: 2, proxyMode: 'userspace' });
   const { kubelab, kubectl } = cluster;
-  const nodesOf = { frozen: 'node-1', cut: 'node-1', lost: 'node-2' };
-  await Promise.all(Object.entries(nodesOf).map(([name, node]) => startServer(cluster, name, node)));
+  const nodeByPod = { frozen: 'node-1', cut: 'node-1', lost: 'node-2' };
+  await Promise.all(Object.entries(nodeByPod).map(([name, node]) => startServer(cluster, name, node)));
   const pidOf = async (name: string) => String((await cluster.component(name)).pid);
-  const names = ['node-1', 'node-2'].map((node) => nodeNames(join(cluster.dataDirectory, node)).bridge);
-  const state = async (...enter: string[]) => {
-    const network = await mustRun('env', [...enter, 'sh', '-c', 'nft list tables; ip route']);
+  const bridges = ['node-1', 'node-2'].map((node) => nodeNames(join(cluster.dataDirectory, node)).bridge);
+  const countFaultEffects = async (...commandPrefix: string[]) => {
+    const network = await mustRun('env', [...commandPrefix, 'sh', '-c', 'nft list tables; ip route']);
     const processes = await mustRun('ps', ['-eww', '-o', 'state,args']);
     return {
-      tables: names.filter((name) => network.includes(`${name}-cut`)).length,
-      routes: names.filter((name) => network.includes(`dev ${name} `)).length,
+      tables: bridges.filter((name) => network.includes(`${name}-cut`)).length,
+      routes: bridges.filter((name) => network.includes(`dev ${name} `)).length,
       frozen: processes.match(/^T .*\/state\/started$/gm)?.length ?? 0,
     };
   };
-  const stateInside = async () => state('nsenter', '--net', '--target', await pidOf('etcd-raft-0'));
+  const countFaultEffectsInCluster = async () =>
+    countFaultEffects('nsenter', '--net', '--target', await pidOf('etcd-raft-0'));
   const broken = { tables: 2, routes: 1, frozen: 1 };
   const clean = { tables: 0, routes: 0, frozen: 0 };
   const injectAll = async () => {
@@ -35,16 +36,16 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
     for (const command of ['pause pod/frozen', 'isolate server=cut', 'power-off node-of/lost']) {
       ids.push((await until(command, () => inject(cluster, command), waitOptions)).id);
     }
-    t.strictSame(await stateInside(), broken);
+    t.strictSame(await countFaultEffectsInCluster(), broken);
     return () => Promise.all(ids.map((id) => heal(cluster, id)));
   };
 
   let healAll = await injectAll();
   for (const name of ['chaos-0', 'node-1']) process.kill(Number(await pidOf(name)), 'SIGKILL');
   await until('the kubelet is back', () => kubectl('logs', 'cut'), waitOptions);
-  t.strictSame(await stateInside(), broken, 'the faults outlive the kubelet and chaos-0');
+  t.strictSame(await countFaultEffectsInCluster(), broken, 'the faults outlive the kubelet and chaos-0');
   await healAll();
-  t.strictSame(await stateInside(), clean);
+  t.strictSame(await countFaultEffectsInCluster(), clean);
 
   healAll = await injectAll();
   const supervisor = Number(await mustRun('ps', ['-o', 'ppid=', '-p', await pidOf('etcd-raft-0')]));
@@ -53,9 +54,9 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   await sleep(1_000);
   await cluster.up();
   await healAll();
-  t.strictSame(await stateInside(), clean, 'after a crash of the whole cluster');
+  t.strictSame(await countFaultEffectsInCluster(), clean, 'after a crash of the whole cluster');
 
   await injectAll();
   await kubelab('down');
-  t.strictSame(await state(), clean, '`kubelab down` removes all fault effects');
+  t.strictSame(await countFaultEffects(), clean, '`kubelab down` removes all fault effects');
 });

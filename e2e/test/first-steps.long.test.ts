@@ -46,23 +46,23 @@ const prompt = page.getByLabel('Command', { exact: true });
 const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
 const outputOf = (command: string) =>
   page.locator('.transcript-run[data-code]', { hasText: command }).last().locator('pre').textContent();
-const wordsOf = (shown: Page) =>
-  shown.locator('.stepper[aria-busy=false] .stepper-words strong').textContent();
+const stepperTextOf = (tab: Page) =>
+  tab.locator('.stepper[aria-busy=false] .stepper-words strong').textContent();
 
 /** Clicks each command of the open page, and waits until it is marked as done. */
-async function clickCommands(shown: Page): Promise<void> {
-  for (const command of await shown.locator('.command').all()) {
+async function clickCommands(tab: Page): Promise<void> {
+  for (const command of await tab.locator('.command').all()) {
     await command.click();
-    await command.and(shown.locator('[data-state=done]')).waitFor();
+    await command.and(tab.locator('[data-state=done]')).waitFor();
   }
 }
 
-async function turnTo(title: string): Promise<void> {
+async function goToNextSlide(title: string): Promise<void> {
   await press('Next');
   await page.locator('.slide h2', { hasText: title }).waitFor();
 }
 
-async function type(command: string): Promise<void> {
+async function runCommand(command: string): Promise<void> {
   await prompt.fill(command);
   await prompt.press('Enter');
 }
@@ -79,16 +79,16 @@ t.test('the first screen has one container, and no mention of the control plane'
 });
 
 t.test('a step is completed by its result, whether it is clicked or typed', waitOptions, async (t) => {
-  await turnTo('is a pod');
+  await goToNextSlide('is a pod');
   await page.locator('.command', { hasText: 'delete' }).click();
   await page.locator('.command', { hasText: 'exec' }).click();
   t.match(await page.locator('.command[data-state=missed]').textContent(), 'exec', 'the pod is gone');
   t.match(await page.locator('.slide-open').textContent(), '2 to run');
-  await turnTo('Ask for three');
-  await type('kubectl create deployment web --image=nginx --replicas=3');
+  await goToNextSlide('Ask for three');
+  await runCommand('kubectl create deployment web --image=nginx --replicas=3');
   await page.locator('.command[data-state=done]').waitFor();
   await page.locator('.pod-ready[aria-label^=web-]').nth(2).waitFor();
-  await type('kubectl get pods -w');
+  await runCommand('kubectl get pods -w');
   await page.locator('.transcript-run:last-of-type', { hasText: 'Running' }).waitFor();
   await prompt.press('Control+c');
   t.match(await outputOf('pods -w'), /web-\S+ +1\/1 +Running/);
@@ -97,7 +97,7 @@ t.test('a step is completed by its result, whether it is clicked or typed', wait
 });
 
 t.test('long output is shown from its top', waitOptions, async (t) => {
-  await type('kubectl get deployment web -o yaml');
+  await runCommand('kubectl get deployment web -o yaml');
   await outputOf('-o yaml');
   const line = await page.locator('.transcript-line').last().boundingBox();
   const screen = await page.locator('.transcript').boundingBox();
@@ -109,7 +109,7 @@ t.test(
   waitOptions,
   async (t) => {
     for (const title of ['One name', 'The scheduler', 'Pull the plug', 'A broken', 'Fix it', 'Who did']) {
-      await turnTo(title);
+      await goToNextSlide(title);
       await clickCommands(page);
     }
     await page.locator('.part-name', { hasText: 'scheduler' }).hover();
@@ -119,7 +119,7 @@ t.test(
 );
 
 t.test('the leader is killed, and nothing is lost', waitOptions, async (t) => {
-  await turnTo('memory');
+  await goToNextSlide('memory');
   await clickCommands(page);
   await page.locator('.happenings', { hasText: 'is the new leader' }).waitFor();
   await page.locator('.health-good').waitFor();
@@ -132,36 +132,36 @@ t.test('a link shows the same message of an election on a phone', waitOptions, a
   await page.locator('.election-message span', { hasText: 'PreVote' }).waitFor();
   await press('Drop it');
   await page.locator('.stepper-passed', { hasText: 'dropped' }).waitFor();
-  const words = await wordsOf(page);
+  const stepperText = await stepperTextOf(page);
   await press('Copy a link');
   const other = await visit(await page.getByLabel('The link').inputValue(), 390);
   await press('Close');
   await other.getByRole('button', { name: 'Deliver it' }).waitFor();
-  t.equal(await wordsOf(other), words);
+  t.equal(await stepperTextOf(other), stepperText);
   t.equal(await other.getByRole('timer').textContent(), await page.getByRole('timer').textContent());
   t.equal(await other.locator('.tab-banner').count(), 0, 'no warning that the run differs');
   t.equal(await other.locator('html').evaluate((html) => html.scrollWidth), 390);
-  const drawing = await other.locator('[data-component=etcd-raft-0]').boundingBox();
+  const diagram = await other.locator('[data-component=etcd-raft-0]').boundingBox();
   const text = await other.locator('.slide').boundingBox();
   t.ok(
-    drawing !== null && text !== null && drawing.y + drawing.height < text.y,
+    diagram !== null && text !== null && diagram.y + diagram.height < text.y,
     'the diagram and the text are both visible',
   );
   await other.close();
 });
 
 t.test('the user steps through the election message by message', waitOptions, async (t) => {
-  const pageTexts = [await wordsOf(page)];
+  const pageTexts = [await stepperTextOf(page)];
   while (pageTexts.length < messagesMax && !pageTexts.at(-1)?.includes('is over')) {
     await page.keyboard.press('n');
-    pageTexts.push(await wordsOf(page));
+    pageTexts.push(await stepperTextOf(page));
   }
   t.match(pageTexts.join('\n'), /for its vote.* votes for .*The leader .*The election is over/s);
 });
 
 t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, async (t) => {
   await page.getByLabel('Speed').selectOption('3');
-  await turnTo('The whole cluster');
+  await goToNextSlide('The whole cluster');
   await press('Copy a link to this moment');
   t.match(await page.getByLabel('The link').inputValue(), 'moment=');
   await press('Close');
@@ -171,18 +171,18 @@ t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, asyn
   await press('Hint (3)');
   await page.getByLabel('Speed').selectOption('1');
   t.match(await page.locator('.exercise-hint').textContent(), 'get pods');
-  await type('kubectl -n exercise edit deployment web');
+  await runCommand('kubectl -n exercise edit deployment web');
   const manifest = page.getByLabel('Manifest');
   await manifest.fill((await manifest.inputValue()).replaceAll('kubelab/ap:1', 'kubelab/app:1'));
   await press('Save and close');
-  await type('kubectl -n exercise rollout status deployment/web');
+  await runCommand('kubectl -n exercise rollout status deployment/web');
   t.match(await outputOf('exercise rollout status'), 'successfully rolled out');
   await press('Check');
   t.match(await page.locator('.exercise-check').textContent(), /^Solved/);
 });
 
 t.test('a spare worker undoes the last command, and the text stays', waitOptions, async (t) => {
-  await type('kubectl -n exercise delete deployment web');
+  await runCommand('kubectl -n exercise delete deployment web');
   await outputOf('exercise delete');
   await press('Rewind');
   await page.getByRole('button', { name: 'Rewind to' }).click();
@@ -190,7 +190,7 @@ t.test('a spare worker undoes the last command, and the text stays', waitOptions
   t.ok(await page.locator('.slide').isVisible());
   await press('Resume');
   t.equal(await page.evaluate('usesSpare'), true);
-  await type('kubectl -n exercise get deployment web');
+  await runCommand('kubectl -n exercise get deployment web');
   t.match(await outputOf('exercise get'), /web +2\/2/);
 });
 

@@ -49,9 +49,9 @@ t.test('images from a registry', async (t) => {
   const { digest } = registry.addImage('library/web', '1.0', [layer], { config });
   registry.addImage('team/private', 'latest', [layer], { config });
   const password = 'a-secret-word';
-  const allowed = `Basic ${Buffer.from(`me:${password}`).toString('base64')}`;
+  const validAuthorization = `Basic ${Buffer.from(`me:${password}`).toString('base64')}`;
   registry.instead = ({ url, headers }, response) => {
-    if (!url?.startsWith('/v2/team/') || headers.authorization === allowed) return false;
+    if (!url?.startsWith('/v2/team/') || headers.authorization === validAuthorization) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="team"' }).end();
     return true;
   };
@@ -69,7 +69,7 @@ t.test('images from a registry', async (t) => {
     await cluster.kubelab('kubectl', 'apply', '-f', file);
   };
   const pods = async () => cluster.kubelab('kubectl', 'get', 'pods');
-  const running = async (name: string, count: number) =>
+  const waitForRunningPods = async (name: string, count: number) =>
     until(
       `${count} pods of ${name} run`,
       async () => {
@@ -81,7 +81,7 @@ t.test('images from a registry', async (t) => {
 
   await t.test('a Deployment on two nodes fetches its image once', async (t) => {
     await apply(deployment('web', 'web:1.0'));
-    await running('web', 2);
+    await waitForRunningPods('web', 2);
     t.equal(registry.count(/GET .*blobs/), 2, 'one layer, one configuration');
     t.match(registry.requests[0], '?ns=docker.io');
     const listed = await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json');
@@ -92,7 +92,7 @@ t.test('images from a registry', async (t) => {
   await t.test('busybox is pulled from the registry instead of using the built-in substitute', async (t) => {
     registry.addImage('library/busybox', '1.36', [layer], { config });
     await apply(deployment('named', 'busybox:1.36'));
-    await running('named', 2);
+    await waitForRunningPods('named', 2);
     t.match(
       await cluster.kubelab('kubectl', 'get', 'pods', '-o', 'json'),
       'docker.io/library/busybox@sha256',
@@ -122,13 +122,14 @@ t.test('images from a registry', async (t) => {
       JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [{ ...secret, stringData }, account] }),
     );
     await apply(deployment('private', 'registry.example/team/private'));
-    await running('private', 2);
+    await waitForRunningPods('private', 2);
     const logs = execFileSync('sh', ['-c', 'cat "$1"/logs/*', 'sh', cluster.dataDirectory], {
       encoding: 'latin1',
       maxBuffer: 2 ** 28,
     });
     const events = await cluster.kubelab('kubectl', 'get', 'events', '-o', 'json');
     t.match(events, /pull access denied/);
-    for (const text of [logs, events]) t.notMatch(text, new RegExp(`${password}|${allowed.slice(6)}`));
+    for (const text of [logs, events])
+      t.notMatch(text, new RegExp(`${password}|${validAuthorization.slice(6)}`));
   });
 });

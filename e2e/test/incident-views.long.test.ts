@@ -15,7 +15,7 @@ const recording = join(cluster.dataDirectory, 'kill.ndjson');
 const saved = join(cluster.dataDirectory, 'incident.html');
 const waitOptions = { timeoutMs: 60_000 };
 let id = '';
-let succession = '';
+let newLeaderLine = '';
 
 t.teardown(() => cluster.remove());
 
@@ -35,9 +35,9 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
   const { stderr } = await cluster.kubelabResult('kill', victim);
   t.match(stderr, /leads after [\d.]+ s\n.*none was lost.*\n.*is ready after [\d.]+ s.*\nincident \d+: /);
   id = /incident (\d+):/.exec(stderr)?.[1] ?? '';
-  succession = /etcd-raft-\d leads after .*/.exec(stderr)?.[0] ?? '';
+  newLeaderLine = /etcd-raft-\d leads after .*/.exec(stderr)?.[0] ?? '';
   const report = await cluster.kubelab('chaos', 'report');
-  for (const part of [`kill ${victim} (`, succession, `incident ${id}:`]) t.match(report, part);
+  for (const part of [`kill ${victim} (`, newLeaderLine, `incident ${id}:`]) t.match(report, part);
   await until(
     '--follow has ended',
     async () => follower.output().stdout.includes('To see more'),
@@ -49,7 +49,7 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
 
 t.test('the incident is listed, printed and saved', async (t) => {
   const { steps }: Incident = JSON.parse(await cluster.kubelab('incidents', id, '-o', 'json'));
-  t.equal(steps.find(({ kind }) => kind === 'raft.elected')?.instance, succession.split(' ')[0]);
+  t.equal(steps.find(({ kind }) => kind === 'raft.elected')?.instance, newLeaderLine.split(' ')[0]);
   t.match(await cluster.kubelab('incidents'), new RegExp(`^${id} .*etcd-raft`, 'm'));
   const report = await cluster.kubelab('incidents', id, '--all');
   t.same(

@@ -107,12 +107,12 @@ interface HttpResult {
 function get(host: string, url = '/', headers: IncomingHttpHeaders = {}): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
     const options = { host: '127.0.0.1', port: ports.http, path: url, headers: { ...headers, host } };
-    const sent = request(options, async (response) => {
+    const clientRequest = request(options, async (response) => {
       const chunks = await response.toArray();
       resolve({ code: response.statusCode, text: Buffer.concat(chunks).toString() });
     });
-    sent.on('error', reject);
-    sent.end();
+    clientRequest.on('error', reject);
+    clientRequest.end();
   });
 }
 
@@ -166,15 +166,15 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
         agent: false,
       };
       const headers = { host: 'web.example.com' };
-      const sent = secureRequest(
+      const clientRequest = secureRequest(
         { ...options, headers, checkServerIdentity: () => undefined },
         (response) => {
           response.resume();
           resolve(`${response.statusCode} ${(response.socket as TLSSocket).getPeerCertificate().subject.CN}`);
         },
       );
-      sent.on('error', () => resolve(false));
-      sent.end();
+      clientRequest.on('error', () => resolve(false));
+      clientRequest.end();
     });
   t.equal(await until('the certificate is used', subject, { timeoutMs: 10_000 }), '200 web.example.com');
 });
@@ -182,16 +182,16 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
 t.test('WebSockets are forwarded', async (t) => {
   const headers = { host: 'web.example.com', connection: 'Upgrade', upgrade: 'websocket' };
   const echoed = await new Promise<string>((resolve, reject) => {
-    const sent = request({ host: '127.0.0.1', port: ports.http, headers });
-    sent.on('upgrade', (_response, socket) => {
+    const clientRequest = request({ host: '127.0.0.1', port: ports.http, headers });
+    clientRequest.on('upgrade', (_response, socket) => {
       socket.once('data', (data) => {
         socket.destroy();
         resolve(data.toString());
       });
       socket.write('hello');
     });
-    sent.on('error', reject);
-    sent.end();
+    clientRequest.on('error', reject);
+    clientRequest.end();
   });
   t.equal(echoed, 'hello');
 });
@@ -230,19 +230,19 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   });
   const status = JSON.stringify({ status: { phase: 'Running', podIP: '127.0.0.1' } });
   await kubectl('patch', 'pod', 'web', '--subresource=status', `--patch=${status}`);
-  const becomes = (wanted: number) =>
+  const waitForStatus = (wanted: number) =>
     until(`the answer is ${wanted}`, async () => (await get('web.example.com')).code === wanted, {
       timeoutMs: 10_000,
     });
   await apply(policy([]));
-  await becomes(502);
+  await waitForStatus(502);
   t.match((await get('web.example.com')).text, /a NetworkPolicy forbids connections from the ingress/);
   const controller = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } },
   };
   await apply(policy([{ from: [controller] }]));
-  await becomes(200);
+  await waitForStatus(200);
   await kubectl('delete', 'networkpolicy/web', 'pod/web', '--wait=false');
 });
 

@@ -2,7 +2,13 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { curl, podsBehind } from '../src/http.js';
-import { incidentOf, incidentsOf, mainChainOf, nodeChain, tracesOfLoss } from '../src/recorded-history.js';
+import {
+  incidentsOf,
+  mainChainOf,
+  nodeChain,
+  nodeLossRecords,
+  waitForIncident,
+} from '../src/recorded-history.js';
 import { sleep, until } from '../src/run.js';
 import { reserveEchoPort } from '../src/turns.js';
 import { kill, underLoad } from '../src/under-load.js';
@@ -72,13 +78,17 @@ t.test('a watch continues when an apiserver is killed', async (t) => {
   await kill(cluster, 'apiserver-1');
   await cluster.untilReady();
   // kubectl ends a watch when its connection breaks, unlike clients with informers. So start a second one.
-  const again = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
+  const secondWatch = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
   await kubectl('create', 'configmap', 'after-both-kills');
-  await until('the watch shows the write', async () => again.output().stdout.includes('after-both-kills'), {
-    timeoutMs: waitTimeoutMs,
-  });
+  await until(
+    'the watch shows the write',
+    async () => secondWatch.output().stdout.includes('after-both-kills'),
+    {
+      timeoutMs: waitTimeoutMs,
+    },
+  );
   await watch.stop();
-  await again.stop();
+  await secondWatch.stop();
   t.pass('the watch shows the write after both kills');
 });
 
@@ -133,7 +143,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
   await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  const incident = await incidentOf(cluster, node);
+  const incident = await waitForIncident(cluster, node);
   lostNodeIncident = incident.id;
   t.same(mainChainOf(incident), nodeChain, 'the incident has each step');
   const history = await cluster.kubelab('trace', 'deployment/echo');
@@ -153,13 +163,13 @@ t.test('an external kill -9 becomes an incident, and all incidents survive a clu
     (await incidentsOf(cluster)).at(-1)?.title === `${name} (the leader) went down`;
   await until('the kill is an incident', isListed, { timeoutMs: waitTimeoutMs });
   t.match(
-    mainChainOf(await incidentOf(cluster, name)).join(' '),
+    mainChainOf(await waitForIncident(cluster, name)).join(' '),
     /^component.ended raft.leaderLost .* raft.committed$/,
   );
   await cluster.untilReady();
   const retained = async () => ({
     titles: (await incidentsOf(cluster)).map(({ title }) => title),
-    loss: await tracesOfLoss(cluster, lostNodeIncident),
+    loss: await nodeLossRecords(cluster, lostNodeIncident),
   });
   const before = await retained();
   t.match(before.loss, { lines: [{ text: String }], nodes: [{ name: 'node-1' }] });

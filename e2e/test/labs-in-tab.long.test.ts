@@ -1,20 +1,20 @@
 import { type LabSummary, splitComment } from '@kubelab/chaos';
-import { call, pass, settle, shell, startRun, until } from '@kubelab/tab/testing';
+import { call, pass, runUntilSettled, shell, startRun, until } from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { mustType, type TypeLine } from '../src/course.js';
-import { expectNoTemporaryGrant, expectPromise, prompt, takeLab } from '../src/labs.js';
+import { mustRunLine, type RunLine } from '../src/course.js';
+import { expectDocumentedResult, expectNoTemporaryGrant, prompt, stepThroughLab } from '../src/labs.js';
 
 /** Tests the labs, their commands and scenario cleanup in the simulated cluster, in virtual time. */
 const run = await startRun();
-const type: TypeLine = (line) => shell(run, line);
-const must = (line: string) => mustType(type, line);
+const runCommand: RunLine = (line) => shell(run, line);
+const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const { labs } = await call<{ labs: LabSummary[] }>(run, 'chaos-0', 'lab.list');
 const options = { timeout: 300_000 };
 const isEndless = (line: string) => / (-w|--follow|logs -f)\b/.test(line);
 
 /** Starts a command, and collects its output. */
-async function begin(line: string) {
+async function startCommand(line: string) {
   const command: { id: number; output: string; code?: number } = { id: run.marks().length, output: '' };
   run.shellListeners.add((event) => {
     if (event.id !== command.id) return;
@@ -28,21 +28,25 @@ async function begin(line: string) {
 for (const { name, look, show } of labs)
   t.test(`the lab ${name} passes, and its commands work`, options, async (t) => {
     t.ok(show, 'it chooses the parts of the diagram');
-    const lab = await begin(`kubelab scenario run ${name} --step`);
-    const untilItWaits = () =>
+    const lab = await startCommand(`kubelab scenario run ${name} --step`);
+    const waitForPrompt = () =>
       until(run, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
-    await untilItWaits();
+    await waitForPrompt();
     const watches = [];
     for (const line of look)
-      if (isEndless(line)) watches.push({ line, watch: await begin(splitComment(line).line) });
-      else await expectPromise(t, type, line);
+      if (isEndless(line)) watches.push({ line, watch: await startCommand(splitComment(line).line) });
+      else await expectDocumentedResult(t, runCommand, line);
     const read = async () => {
-      await untilItWaits();
+      await waitForPrompt();
       const { output, code } = lab;
       lab.output = '';
       return { output, code };
     };
-    await takeLab(t, { read, pressEnter: () => run.apply({ type: 'typed', of: lab.id, text: '\n' }) }, type);
+    await stepThroughLab(
+      t,
+      { read, pressEnter: () => run.apply({ type: 'typed', of: lab.id, text: '\n' }) },
+      runCommand,
+    );
     for (const { line, watch } of watches) {
       t.ok(!watch.code && watch.output.trim().includes('\n'), line, watch);
       await run.apply({ type: 'cancel', of: watch.id });
@@ -51,11 +55,11 @@ for (const { name, look, show } of labs)
 
 t.test('the labs have left incidents', async (t) => {
   await pass(run, 10_000);
-  const output = await must('kubelab incidents');
+  const output = await mustSucceed('kubelab incidents');
   t.match(output, /resolved .* disk of leader: full$/m);
   t.notMatch(output, /ongoing/);
   const incidentOf = (title: string) =>
-    must(`kubelab incidents ${new RegExp(`^(\\d+) .* resolved .* ${title}$`, 'm').exec(output)?.[1]}`);
+    mustSucceed(`kubelab incidents ${new RegExp(`^(\\d+) .* resolved .* ${title}$`, 'm').exec(output)?.[1]}`);
   t.match(await incidentOf('kill leader'), /etcd-raft-\d/);
   t.match(
     await incidentOf('etcd rejects all writes'),
@@ -63,7 +67,7 @@ t.test('the labs have left incidents', async (t) => {
   );
 });
 
-const priority = (metadata: string) =>
+const applyPriorityClass = (metadata: string) =>
   `apply: { apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: { ${metadata} }, value: 5 }`;
 
 function customScenario(...steps: readonly string[]): string {
@@ -76,9 +80,9 @@ function customScenario(...steps: readonly string[]): string {
 
 for (const end of ['an interruption', 'a crash of chaos-0'])
   t.test(`a temporary RBAC grant is minimal, and everything is undone after ${end}`, options, async (t) => {
-    const scenario = await begin(
+    const scenario = await startCommand(
       customScenario(
-        priority('name: lab-own, finalizers: [example.com/stay]'),
+        applyPriorityClass('name: lab-own, finalizers: [example.com/stay]'),
         'apply: { apiVersion: v1, kind: Secret, metadata: { name: own } }',
         'patch: { object: node/node-1, temporary: true, merge: { metadata: { labels: { own: mine } } } }',
         'fault: { kind: stop, target: dns-0 }',
@@ -88,22 +92,22 @@ for (const end of ['an interruption', 'a crash of chaos-0'])
       ),
     );
     await until(run, () => scenario.output.includes('space exceeded'));
-    const may = async (request: string) =>
-      (await type(`kubectl auth can-i ${request} --as=kubelab:chaos-0`)).code === 0;
-    t.ok(await may('patch priorityclasses/lab-own'));
+    const isAllowed = async (request: string) =>
+      (await runCommand(`kubectl auth can-i ${request} --as=kubelab:chaos-0`)).code === 0;
+    t.ok(await isAllowed('patch priorityclasses/lab-own'));
     for (const request of [
       'create priorityclasses',
       'get secrets/other',
       'get secrets/own -n kube-system',
       'patch clusterroles/kubelab:scenario-loan',
     ])
-      t.notOk(await may(request), request);
+      t.notOk(await isAllowed(request), request);
     if (end === 'an interruption') await run.apply({ type: 'cancel', of: scenario.id });
-    else await must('kubelab kill chaos-0');
+    else await mustSucceed('kubelab kill chaos-0');
     await pass(run, 12_000);
-    await expectNoTemporaryGrant(t, type);
-    t.notMatch(await must('kubectl get secrets,nodes --show-labels'), /own/);
-    t.match(await type(customScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
+    await expectNoTemporaryGrant(t, runCommand);
+    t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
+    t.match(await runCommand(customScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
       code: 0,
     });
   });
@@ -113,15 +117,15 @@ t.test('a scenario gets no temporary grant for objects that belong to others', o
     'mine.yaml',
     'apiVersion: scheduling.k8s.io/v1\nkind: PriorityClass\nmetadata: { name: mine }\nvalue: 5',
   );
-  await must('kubectl apply -f mine.yaml');
+  await mustSucceed('kubectl apply -f mine.yaml');
   for (const [step, output] of [
-    [priority('name: mine'), /already exists/],
+    [applyPriorityClass('name: mine'), /already exists/],
     ['delete: priorityclass/mine', /forbidden/],
     ['delete: clusterrole/kubelab:scenario-loan', /reserved/],
   ] as const)
-    t.match(await type(customScenario(step)), { output });
-  await must('kubectl get priorityclass mine');
-  await expectNoTemporaryGrant(t, type);
+    t.match(await runCommand(customScenario(step)), { output });
+  await mustSucceed('kubectl get priorityclass mine');
+  await expectNoTemporaryGrant(t, runCommand);
 });
 
 /**
@@ -138,7 +142,7 @@ async function runAs(commonName: string, method: string, head: object): Promise<
       last = JSON.stringify(event.head);
     return last;
   };
-  return settle(
+  return runUntilSettled(
     run,
     follow()
       .catch(String)
@@ -147,30 +151,30 @@ async function runAs(commonName: string, method: string, head: object): Promise<
 }
 
 t.test('a scenario file gets no permissions that its user lacks', options, async (t) => {
-  await must('kubectl create rolebinding learner --clusterrole=admin --user=learner');
+  await mustSucceed('kubectl create rolebinding learner --clusterrole=admin --user=learner');
   // Each apiserver learns of the binding through its watch.
   await pass(run, 2_000);
-  const play = (step: string, user = 'learner', as?: object) =>
+  const runStep = (step: string, user = 'learner', as?: object) =>
     runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as });
   const apply = (type: string, namespace: string) =>
     `apply: { ${type}, metadata: { name: own, namespace: ${namespace} } }`;
   const configMap = 'apiVersion: v1, kind: ConfigMap';
-  t.match(await play(apply(configMap, 'default')), '"passed":1,"failed":0');
-  for (const [step, right] of [
+  t.match(await runStep(apply(configMap, 'default')), '"passed":1,"failed":0');
+  for (const [step, permission] of [
     [apply(configMap, 'kube-system'), 'create configmaps/own in kube-system'],
     [apply('apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding', 'default'), 'bind roles'],
-    [priority('name: lab-own'), 'create priorityclasses'],
+    [applyPriorityClass('name: lab-own'), 'create priorityclasses'],
     ['delete: namespace/kube-public', 'delete namespaces'],
     ['expect: { object: configmap/a, namespace: kube-system, path: .data, absent: true }', 'get configmaps'],
   ] as const)
-    t.match(await play(step), `learner lacks: ${right}`);
+    t.match(await runStep(step), `learner lacks: ${permission}`);
   const taint = 'outOfService: node-1';
   t.match(
-    await play(taint, 'learner', { commonName: 'admin', organizations: ['system:masters'] }),
+    await runStep(taint, 'learner', { commonName: 'admin', organizations: ['system:masters'] }),
     'learner lacks: patch nodes',
   );
   t.match(
-    await play(taint, 'dashboard-0', { commonName: 'visitor', organizations: [] }),
+    await runStep(taint, 'dashboard-0', { commonName: 'visitor', organizations: [] }),
     'visitor lacks: patch nodes',
   );
   t.match(await runAs('learner', 'exercise.start', { name: 'unwelcome' }), 'learner lacks: patch nodes');
@@ -181,8 +185,8 @@ t.test('an exercise needs permission to create its namespace', options, async (t
 });
 
 t.test("the clean-up spares the user's objects and keys", options, async (t) => {
-  await must('kubectl create namespace kept && kubectl create configmap shared');
-  const scenario = await begin(
+  await mustSucceed('kubectl create namespace kept && kubectl create configmap shared');
+  const scenario = await startCommand(
     customScenario(
       'apply: { apiVersion: v1, kind: Namespace, metadata: { name: kept } }',
       'apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: replaced } }',
@@ -191,21 +195,24 @@ t.test("the clean-up spares the user's objects and keys", options, async (t) => 
     ),
   );
   await until(run, () => scenario.output.includes('patch configmap'));
-  await must(
+  await mustSucceed(
     'kubectl delete cm replaced && kubectl create configmap replaced && kubectl label cm shared mine=b',
   );
   await until(run, () => scenario.code !== undefined);
   t.equal(scenario.code, 0);
-  t.match(await must('kubectl get namespace/kept cm/replaced cm/shared --show-labels'), /Active.* mine=b\n/s);
+  t.match(
+    await mustSucceed('kubectl get namespace/kept cm/replaced cm/shared --show-labels'),
+    /Active.* mine=b\n/s,
+  );
 });
 
 t.test('a stopped member does not hold up the clean-up', options, async (t) => {
-  const scenario = await begin(
+  const scenario = await startCommand(
     customScenario('store: leave 0 MiB', 'expect: writes stop through etcd-raft-1', 'sleep: 3s'),
   );
   await until(run, () => scenario.output.includes('space exceeded'));
-  await must('kubelab stop etcd-raft-1');
+  await mustSucceed('kubelab stop etcd-raft-1');
   await until(run, () => scenario.code !== undefined);
   t.match(scenario.output, 'no response from etcd-raft-1');
-  t.match(await type(customScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
+  t.match(await runCommand(customScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
 });

@@ -16,9 +16,9 @@ t.before(async () => {
 });
 
 /** These need real processes, a real resolver and real TLS for their checks. */
-const real = ['lost-node', 'lost-database', 'expired-certificate'];
+const processOnlyLabs = ['lost-node', 'lost-database', 'expired-certificate'];
 /** labs-in-tab.long.test.ts also runs these labs, in virtual time. */
-const repeated = [
+const simulatedLabs = [
   'leader-failover',
   'split-brain-that-is-not',
   'slow-disk',
@@ -28,7 +28,7 @@ const repeated = [
   'rolling-update',
 ];
 
-for (const name of isBrief ? ['expired-certificate'] : [...repeated, ...real])
+for (const name of isBrief ? ['expired-certificate'] : [...simulatedLabs, ...processOnlyLabs])
   t.test(`lab ${name}`, { timeout: 180_000 }, (t) => runLab(t, cluster, name));
 
 t.test('the labs are listed with their purpose', async (t) => {
@@ -37,7 +37,7 @@ t.test('the labs are listed with their purpose', async (t) => {
   );
   t.same(
     labs.map(({ name }) => name),
-    [...real, ...repeated, ...outageLabs, 'moving-disk'].sort(),
+    [...processOnlyLabs, ...simulatedLabs, ...outageLabs, 'moving-disk'].sort(),
   );
   for (const { name, title, goal, look, steps } of labs) {
     t.ok(title && goal && steps.length > 5, name);

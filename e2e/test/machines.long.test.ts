@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { missingFor, nodeNames } from '@kubelab/kubelet';
+import { nodeNames, unmetRequirements } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { root } from '../src/cluster.js';
@@ -22,17 +22,18 @@ import { mustRun, run, until } from '../src/run.js';
 
 const timeoutMs = 120_000;
 const flags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
-const missing = await missingFor(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
+const missing = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
 
 /** Makes a machine that forwards no packets. `prefix` comes before each command of kubelab. */
-async function machine(t: Test, ...prefix: readonly string[]) {
+async function createMachine(t: Test, ...prefix: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
   const data = join(directory, 'data');
   const holder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
   holder.stdin.write('\n');
   await once(holder.stdout, 'data');
   const enter = ['--target', String(holder.pid), '--net', '--mount', '--'];
-  const inside = (...command: readonly string[]) => mustRun('nsenter', [...enter, ...command], { timeoutMs });
+  const runInside = (...command: readonly string[]) =>
+    mustRun('nsenter', [...enter, ...command], { timeoutMs });
   const cli = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', data];
   const kubelab = (...args: readonly string[]) => run('nsenter', [...enter, ...cli, ...args], { timeoutMs });
   t.teardown(async () => {
@@ -40,12 +41,12 @@ async function machine(t: Test, ...prefix: readonly string[]) {
     holder.stdin.end();
     rmSync(directory, { recursive: true, force: true });
   });
-  await inside('ip', 'link', 'set', 'lo', 'up');
-  await inside('sysctl', '-w', 'net.ipv4.ip_forward=0');
+  await runInside('ip', 'link', 'set', 'lo', 'up');
+  await runInside('sysctl', '-w', 'net.ipv4.ip_forward=0');
   const stored = (): unknown => JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
-  return { directory, data, inside, kubelab, stored };
+  return { directory, data, inside: runInside, kubelab, stored };
 }
-type Machine = Awaited<ReturnType<typeof machine>>;
+type Machine = Awaited<ReturnType<typeof createMachine>>;
 
 /** Runs the README's example, and calls it through its NodePort. */
 async function runExample({ kubelab, inside }: Machine): Promise<string> {
@@ -57,23 +58,23 @@ async function runExample({ kubelab, inside }: Machine): Promise<string> {
   );
 }
 
-function test(name: string, body: (t: Test) => Promise<void>): void {
+function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
     if (missing.length === 0) return body(t);
     t.pass(t.name, { skip: `needs root with ${missing.join('; ')}` });
   });
 }
 
-test("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
-  const lab = await machine(t);
-  const { data, inside, kubelab, stored } = lab;
+privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
+  const lab = await createMachine(t);
+  const { data, inside: runInside, kubelab, stored: readClusterConfig } = lab;
   const first = await kubelab('up', ...flags);
   t.match(first.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
-  t.match(stored(), { runtime: 'namespace', placement: 'namespaces' });
+  t.match(readClusterConfig(), { runtime: 'namespace', placement: 'namespaces' });
   t.match(await runExample(lab), 'echo-');
-  t.equal(await inside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
-  t.notMatch(await inside('ip', '-o', 'link'), 'kl-');
+  t.equal(await runInside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
+  t.notMatch(await runInside('ip', '-o', 'link'), 'kl-');
   t.same(
     readdirSync(join(data, 'proof')).filter((name) => !name.startsWith('lock.')),
     ['outcomes.json'],
@@ -82,9 +83,9 @@ test("without forwarding, root's cluster has a network of its own, and keeps it"
   const before = selfTestTime();
   t.equal((await kubelab('down')).code, 0);
 
-  await inside('sysctl', '-w', 'net.ipv4.ip_forward=1');
+  await runInside('sysctl', '-w', 'net.ipv4.ip_forward=1');
   t.equal((await kubelab('up', ...flags)).code, 0);
-  t.match(stored(), { placement: 'namespaces' });
+  t.match(readClusterConfig(), { placement: 'namespaces' });
   t.equal(selfTestTime(), before, 'the cached result of the test container is reused');
   process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   const group = nodeNames(data).cgroup;
@@ -94,8 +95,8 @@ test("without forwarding, root's cluster has a network of its own, and keeps it"
   t.ok(await until('down removes the control group of the killed cluster', isGone, { timeoutMs }));
 });
 
-test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
-  const lab = await machine(t, 'setpriv', '--bounding-set', '-sys_admin');
+privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
+  const lab = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
   const { data, kubelab, stored } = lab;
   t.match((await kubelab('up', ...flags)).stderr, /^note: not available here: host access to pod IPs/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses [\s\S]*SYS_ADMIN/m);
@@ -107,8 +108,8 @@ test("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => 
   t.notOk(existsSync(data));
 });
 
-test('a runtime that fails is skipped, and doctor prints the reason', async (t) => {
-  const { directory, inside, kubelab, stored } = await machine(t);
+privilegedTest('a runtime that fails is skipped, and doctor prints the reason', async (t) => {
+  const { directory, inside, kubelab, stored } = await createMachine(t);
   const bin = join(directory, 'bin');
   mkdirSync(bin);
   writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
@@ -122,8 +123,8 @@ test('a runtime that fails is skipped, and doctor prints the reason', async (t) 
   t.match(stored(), { ociRuntime: /^(runc|built-in)$/ });
 });
 
-test('doctor answers where control groups are not mounted, and leaves no file', async (t) => {
-  const { directory, inside, kubelab } = await machine(t);
+privilegedTest('doctor answers where control groups are not mounted, and leaves no file', async (t) => {
+  const { directory, inside, kubelab } = await createMachine(t);
   await inside('umount', '--lazy', '/sys/fs/cgroup');
   const { code, stdout, stderr } = await kubelab('doctor');
   t.equal(code, 0, stderr);

@@ -22,7 +22,7 @@ const client = {
   metadata: { name: 'client', labels: { app: 'client' } },
   spec: { containers: [{ name: 'main', image: 'busybox', command: ['sh', '-c', 'exec sleep 600'] }] },
 };
-const onlyFrom = (app: string) => ({
+const policyAllowing = (app: string) => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name: 'echo' },
@@ -32,7 +32,7 @@ const onlyFrom = (app: string) => ({
   },
 });
 /** Sends a request to the Service, and prints the HTTP status or the error code. */
-const request = `require('node:http')
+const requestScript = `require('node:http')
   .get({ host: process.env.ECHO_SERVICE_HOST, port: process.env.ECHO_SERVICE_PORT }, (answer) => console.log(answer.resume().statusCode))
   .on('error', (error) => console.log(error.code))`;
 
@@ -47,29 +47,29 @@ t.test('a policy decides which pods reach a Service, and `why` names it', async 
   await apply(client);
   await kubectl('wait', '--for=condition=Ready', 'pod/client', `--timeout=${waitTimeoutMs / 1000}s`);
   const sendRequest = async (...envArguments: readonly string[]) =>
-    (await kubectl('exec', 'client', '--', 'env', ...envArguments, 'node', '-e', request)).trim();
-  const becomes = (expected: string) =>
+    (await kubectl('exec', 'client', '--', 'env', ...envArguments, 'node', '-e', requestScript)).trim();
+  const waitForResult = (expected: string) =>
     until(`the answer is ${expected}`, async () => (await sendRequest()) === expected, {
       timeoutMs: waitTimeoutMs,
     });
   const why = () => cluster.kubelabResult('why', 'client', '--to', 'service/echo:80');
 
-  await becomes('200');
-  await apply(onlyFrom('other'));
-  await becomes('ECONNRESET');
+  await waitForResult('200');
+  await apply(policyAllowing('other'));
+  await waitForResult('ECONNRESET');
   // Like a program that is not written for Node.js, which connects from the machine's address.
   t.equal(
     await sendRequest('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await clusterIpHttpPort()}`),
     'ECONNRESET',
   );
-  const closed = await why();
-  t.equal(closed.code, 1);
-  t.match(closed.stdout, /blocked by NetworkPolicy default\/echo/);
-  await apply(onlyFrom('client'));
-  await becomes('200');
-  const open = await why();
-  t.equal(open.code, 0);
-  t.match(open.stdout, /allowed by rule 1 of NetworkPolicy default\/echo/);
+  const blocked = await why();
+  t.equal(blocked.code, 1);
+  t.match(blocked.stdout, /blocked by NetworkPolicy default\/echo/);
+  await apply(policyAllowing('client'));
+  await waitForResult('200');
+  const allowed = await why();
+  t.equal(allowed.code, 0);
+  t.match(allowed.stdout, /allowed by rule 1 of NetworkPolicy default\/echo/);
 });
 
 t.test('`services` prints the URL of a NodePort', async (t) => {

@@ -14,49 +14,49 @@ const port = 19_443;
 const nodePort = 31_943;
 const timeoutMs = 60_000;
 /** CI is root, and starts the cluster as this user. */
-const other = { name: 'nobody', id: 65_534 };
+const testUser = { name: 'nobody', id: 65_534 };
 const isRoot = process.getuid?.() === 0;
 
 /**
  * Gives the other user a range of ids for this command only: it sees a copy of /etc with
  * other /etc/subuid and /etc/subgid.
  */
-const asOther = `set -e
+const runAsTestUserScript = `set -e
 etc=$1/etc user=$2; shift 2
-[ -d "$etc" ] || { cp -a /etc "$etc"; for file in subuid subgid; do echo "${other.name}:2000000:65536" >"$etc/$file"; done; }
+[ -d "$etc" ] || { cp -a /etc "$etc"; for file in subuid subgid; do echo "${testUser.name}:2000000:65536" >"$etc/$file"; done; }
 mount --bind "$etc" /etc
 [ -z "$group" ] || for root in $roots; do echo $$ >"$root/$group/shell/cgroup.procs"; done
 exec setpriv --reuid "$user" --regid "$user" --clear-groups "$@"`;
 
 /** The folders of cgroups: one, or in version 1 one for each controller. */
-const groupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')
+const cgroupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')
   ? ['/sys/fs/cgroup']
   : ['cpu', 'cpuacct', 'memory', 'pids'].map((controller) => `/sys/fs/cgroup/${controller}`);
 /** A cgroup that root has given to the other user. '' if there is none. */
 let group = '';
 
 /** Returns false if this machine's cgroups cannot be written, as in most containers. */
-async function giveGroup(): Promise<boolean> {
+async function delegateCgroup(): Promise<boolean> {
   const name = `kubelab-test-${process.pid}`;
   const script = `for root in $roots; do
 mkdir -p "$root/$group/shell" || exit 1
 [ ! -e "$root/cgroup.subtree_control" ] || echo '+cpu +memory +pids' >"$root/cgroup.subtree_control" || exit 1
-chown -R ${other.id} "$root/$group"
+chown -R ${testUser.id} "$root/$group"
 # On a busy machine, a group with the usual share gets as much time as a single process. This is the share
 # of a cluster's 20 processes. A much larger one would stall the clusters of other tests for seconds.
 [ ! -e "$root/$group/cpu.shares" ] || echo 20480 >"$root/$group/cpu.shares"
 [ ! -e "$root/$group/cpu.weight" ] || echo 2000 >"$root/$group/cpu.weight"
 done`;
-  const env = { roots: groupRoots.join(' '), group: name };
+  const env = { roots: cgroupRoots.join(' '), group: name };
   const { code } = await run('/bin/sh', ['-c', script], { timeoutMs, env });
   if (code === 0) group = name;
   return code === 0;
 }
 
 /** The last process may still be ending, and a group with a process cannot be removed. */
-async function removeGroup(): Promise<void> {
+async function removeCgroup(): Promise<void> {
   if (group === '') return;
-  const folders = groupRoots.flatMap((root) => [`${root}/${group}/shell`, `${root}/${group}`]);
+  const folders = cgroupRoots.flatMap((root) => [`${root}/${group}/shell`, `${root}/${group}`]);
   const remove = async () => {
     for (const folder of folders) if (existsSync(folder)) rmdirSync(folder);
     return true;
@@ -67,13 +67,23 @@ async function removeGroup(): Promise<void> {
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-user-'));
 const data = join(directory, 'data');
-if (isRoot) chownSync(directory, other.id, other.id);
+if (isRoot) chownSync(directory, testUser.id, testUser.id);
 
 function kubelab(...args: readonly string[]): Promise<Result> {
   const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', data, ...args];
-  const options = { timeoutMs, env: { HOME: directory, roots: groupRoots.join(' '), group }, cwd: '/' };
+  const options = { timeoutMs, env: { HOME: directory, roots: cgroupRoots.join(' '), group }, cwd: '/' };
   const [program = '', ...rest] = isRoot
-    ? ['unshare', '--mount', '/bin/sh', '-c', asOther, 'sh', directory, String(other.id), ...command]
+    ? [
+        'unshare',
+        '--mount',
+        '/bin/sh',
+        '-c',
+        runAsTestUserScript,
+        'sh',
+        directory,
+        String(testUser.id),
+        ...command,
+      ]
     : command;
   return run(program, rest, options);
 }
@@ -108,7 +118,7 @@ require('http').createServer((_, answer) => answer.end('user ' + process.getuid(
   try { process.initgroups(33, 33); process.setgid(33); process.setuid(33) } catch (error) { console.log(error.code) }
   console.log('started') })`;
 /** Needs twice its memory limit, and would run forever. */
-const hungry = "const text = Buffer.alloc(200e6, 'x'); setInterval(() => text.fill('y'), 1000)";
+const memoryHog = "const text = Buffer.alloc(200e6, 'x'); setInterval(() => text.fill('y'), 1000)";
 const manifest = JSON.stringify({
   apiVersion: 'v1',
   kind: 'List',
@@ -129,7 +139,7 @@ const manifest = JSON.stringify({
           {
             name: 'hungry',
             image: 'kubelab/node',
-            args: ['-e', hungry],
+            args: ['-e', memoryHog],
             resources: { limits: { memory: '96Mi' } },
           },
         ],
@@ -171,7 +181,7 @@ const up = () =>
 t.test('an ordinary user can run real containers', async (t) => {
   t.teardown(async () => {
     await kubelab('down', '--wipe');
-    await removeGroup();
+    await removeCgroup();
     rmSync(directory, { recursive: true, force: true });
   });
   // The other user may not be able to read the checkout.
@@ -190,8 +200,8 @@ t.test('an ordinary user can run real containers', async (t) => {
   const response = await until('the NodePort answers', () => curl(`http://127.0.0.1:${nodePort}/`), {
     timeoutMs,
   });
-  const isSingle = started.stderr.includes('images that switch users');
-  t.equal(response.body, isSingle ? 'user 0' : 'user 33', 'the server responds as the expected user');
+  const hasSingleUid = started.stderr.includes('images that switch users');
+  t.equal(response.body, hasSingleUid ? 'user 0' : 'user 33', 'the server responds as the expected user');
   const balancer = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
   for (const [host, port] of [
     ['127.0.0.1', nodePort],
@@ -229,10 +239,10 @@ t.test('an ordinary user can run real containers', async (t) => {
   await until('nothing is left after kill -9', async () => processes().length === 0, { timeoutMs });
   const limits = () =>
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
-  const isLimited = isRoot && (await giveGroup());
+  const hasCgroup = isRoot && (await delegateCgroup());
   const again = await up();
   t.equal(again.code, 0, 'the cluster starts again with its data');
-  if (isLimited) {
+  if (hasCgroup) {
     t.notMatch(again.stderr, 'CPU limits');
     t.equal(await limits(), 'True', 'limits use the cgroup of the user');
   } else t.pass(t.name, { skip: 'needs root, to give the user a control group' });

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import t from 'tap';
 import { root, testCluster } from '../src/cluster.js';
-import { outageLabs, prompt, takeLab } from '../src/labs.js';
-import { shellOf } from '../src/learner-shell.js';
+import { outageLabs, prompt, stepThroughLab } from '../src/labs.js';
+import { openShell } from '../src/learner-shell.js';
 
 /** Runs the outage labs with real processes. labs-in-tab.long.test.ts simulates all but one of them. */
 const cluster = testCluster({ port: 27_043 });
@@ -14,7 +14,7 @@ t.before(() => cluster.up());
 
 for (const name of outageLabs)
   t.test(`outage ${name}`, { timeout: 300_000 }, async (t) => {
-    const shell = await shellOf(cluster);
+    const shell = await openShell(cluster);
     const command = [process.execPath, join(root, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
     const lab = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...command, 'scenario', 'run', name, '--step']);
     t.teardown(() => {
@@ -32,5 +32,5 @@ for (const name of outageLabs)
       }
       return { output, code: undefined };
     };
-    await takeLab(t, { read, pressEnter: () => lab.stdin.write('\n') }, shell.type);
+    await stepThroughLab(t, { read, pressEnter: () => lab.stdin.write('\n') }, shell.type);
   });

@@ -14,27 +14,27 @@ const cluster = testCluster({ port: 11_443, nodes: 2 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000 };
 const kinds = ['scheduler', 'controller-manager'];
-const ours = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
-const theirs = kinds.map((kind) => `${kind}-2`);
+const builtIn = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
+const upstream = kinds.map((kind) => `${kind}-2`);
 const example = (name: string) => join(root, 'examples/own', name);
 
 t.setTimeout(600_000);
 t.teardown(() => cluster.remove());
 
-const forEach = (names: readonly string[], ...command: readonly string[]) =>
+const runOnEach = (names: readonly string[], ...command: readonly string[]) =>
   Promise.all(names.map((name) => cluster.kubelab(...command, name)));
 const untilRole = (name: string, role: string) =>
   until(`${name} is ${role}`, async () => (await cluster.component(name)).role === role, waitOptions);
 const pidOf = (name: string) =>
   until(`${name} runs`, async () => (await cluster.component(name)).pid ?? false, waitOptions);
-const keptPods = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
+const keptPodUids = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
 const untilActive = (kind: string, names: RegExp) =>
   until(
     `${names} is active`,
     async () => names.test((await cluster.withRole(kind, 'active')).name),
     waitOptions,
   );
-const rolledOut = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
+const waitForRollout = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
 const childrenOf = async (name: string) =>
   (await mustRun('pgrep', ['-P', String(await pidOf(name))])).trim().split('\n');
 /** The state in /proc: `T` is stopped, and `Z` has exited. */
@@ -83,17 +83,17 @@ t.test("Kubernetes' programs join as standbys, and take over when ours are gone"
   );
   await Promise.all(kinds.map((kind, at) => cluster.kubelab('add', kind, '--program', programs[at] ?? '')));
   for (const kind of kinds) await untilRole(`${kind}-2`, 'standby');
-  await until('four pods exist', async () => (await keptPods()).split(' ').length === 4, waitOptions);
-  podsBefore = await keptPods();
+  await until('four pods exist', async () => (await keptPodUids()).split(' ').length === 4, waitOptions);
+  podsBefore = await keptPodUids();
   // Pause our instances first, so that their Leases are not released and still carry their addresses.
-  await forEach(ours, 'pause');
+  await runOnEach(builtIn, 'pause');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
     await until('`which` answers', () => cluster.kubelab('which', 'active', 'scheduler'), waitOptions),
     'scheduler-2\n',
   );
-  await forEach(ours, 'kill', '--no-wait');
-  for (const name of ours) await untilRole(name, 'standby');
+  await runOnEach(builtIn, 'kill', '--no-wait');
+  for (const name of builtIn) await untilRole(name, 'standby');
 });
 
 t.test('the example scheduler and controller work without a Lease', async (t) => {
@@ -113,7 +113,7 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
   await cluster.kubelab('add', 'scheduler', '--program', example('scheduler.mjs'));
   for (const kind of kinds) await untilRole(`${kind}-3`, 'serving');
   await kubectl('apply', '-f', example('pods.yaml'));
-  await rolledOut('own');
+  await waitForRollout('own');
   // The four earlier pods are spread 2:2 or 1:3. Either way, the two new pods balance the nodes.
   const nodes = (await kubectl.json('get', 'pods')).items().map((pod) => pod.at('spec.nodeName'));
   t.strictSame(nodes.sort(), ['node-1', 'node-1', 'node-1', 'node-2', 'node-2', 'node-2']);
@@ -132,7 +132,7 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   const spans: SpanRecord[] = JSON.parse(
     await cluster.kubelab('trace', 'apply', '-f', manifest, '-o', 'json'),
   );
-  await rolledOut('web');
+  await waitForRollout('web');
   const causeOf = (name: string) => {
     const { parentSpanId, attributes } = spans.find((span) => span.name === name) ?? {};
     return [spans.find(({ spanId }) => spanId === parentSpanId)?.instance, attributes?.['enduser.id']];
@@ -148,11 +148,11 @@ t.test('the replacement components roll out a Deployment with a local volume, in
     /by .*kube-scheduler/,
   );
   await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
-  await rolledOut('web');
+  await waitForRollout('web');
   await kubectl('delete', '-f', manifest, '--wait=false');
   const volumes = async () => (await kubectl.json('get', 'persistentvolumes')).items().length;
   await until('the volume is deleted', async () => (await volumes()) === 0, waitOptions);
-  t.equal(await keptPods(), podsBefore, 'the takeover has replaced no pod');
+  t.equal(await keptPodUids(), podsBefore, 'the takeover has replaced no pod');
 });
 
 t.test('a pause stops the program, and the program exits when its host process is killed', async (t) => {
@@ -164,13 +164,13 @@ t.test('a pause stops the program, and the program exits when its host process i
 });
 
 t.test('kubelab components take over again', async (t) => {
-  await forEach(theirs, 'kill', '--no-wait');
+  await runOnEach(upstream, 'kill', '--no-wait');
   // Otherwise Kubernetes' programs would compete for the Leases after their restart.
-  await forEach(theirs, 'stop');
+  await runOnEach(upstream, 'stop');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-[01]$/)));
   await kubectl('create', 'deployment', 'again', '--image=kubelab/echo');
-  await rolledOut('again');
+  await waitForRollout('again');
   const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=again')).items();
   t.match(await cluster.kubelab('why', String(pod?.at('metadata.name'))), /node-\d/);
-  t.equal(await keptPods(), podsBefore);
+  t.equal(await keptPodUids(), podsBefore);
 });

@@ -30,7 +30,7 @@ console.log(cluster.kubeconfig.object.currentContext, new ClusterOptionError('x'
 await cluster.stop();
 `;
 
-async function installed(t: Test, name: string, source: string): Promise<string> {
+async function installInNewProject(t: Test, name: string, source: string): Promise<string> {
   const project = join(folder, name);
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
@@ -40,7 +40,7 @@ async function installed(t: Test, name: string, source: string): Promise<string>
   return project;
 }
 
-async function works(t: Test, project: string): Promise<void> {
+async function checkInstallation(t: Test, project: string): Promise<void> {
   // TypeScript is not part of the package. Users install it themselves.
   symlinkSync(join(root, 'node_modules/typescript'), join(project, 'node_modules/typescript'));
   writeFileSync(join(project, 'test.ts'), program);
@@ -56,8 +56,8 @@ async function works(t: Test, project: string): Promise<void> {
 t.test('the `npm pack` tarball contains the command, the library and its types', async (t) => {
   const file = join(folder, 'kubelab.tgz');
   await packKubelab(file);
-  const project = await installed(t, 'from-file', file);
-  await works(t, project);
+  const project = await installInNewProject(t, 'from-file', file);
+  await checkInstallation(t, project);
 
   const kubelab = (...args: string[]) =>
     mustRun('npx', ['--no', '--', 'kubelab', ...args], { cwd: project, ...waitOptions });
@@ -85,6 +85,6 @@ if (!isBrief)
   t.test('installing from the git URL provides the same files', async (t) => {
     const clone = join(folder, 'repository');
     await mustRun('git', ['clone', '--quiet', root, clone], waitOptions);
-    const project = await installed(t, 'from-git', `git+file://${clone}`);
-    await works(t, project);
+    const project = await installInNewProject(t, 'from-git', `git+file://${clone}`);
+    await checkInstallation(t, project);
   });

@@ -10,7 +10,7 @@ const run = (program: string, ...args: readonly string[]) =>
 
 t.test('each program in dist prints its description, with the name that starts it', async (t) => {
   // The library, and programs that only Docker, components or scripts start.
-  const silent = [
+  const withoutHelp = [
     'end-pod.mjs',
     'envtest-apiserver.mjs',
     'envtest-etcd.mjs',
@@ -21,7 +21,7 @@ t.test('each program in dist prints its description, with the name that starts i
     'sleep.mjs',
   ];
   const programs = readdirSync(join(root, 'dist')).filter(
-    (file) => file.endsWith('.mjs') && !silent.includes(file),
+    (file) => file.endsWith('.mjs') && !withoutHelp.includes(file),
   );
   t.ok(programs.includes('apiserver.mjs') && programs.includes('etcd-raft.mjs'));
   for (const program of programs) {

@@ -19,8 +19,10 @@ import { mustRun, until } from '../src/run.js';
 
 /** kubelab's roles, scheduler and controllers alongside Kubernetes' own apiserver, with autoscaling off. */
 t.setTimeout(400_000);
-const plane = await startRealControlPlane(['--runtime-config=autoscaling/v1=false,autoscaling/v2=false']);
-t.teardown(() => plane.stop());
+const controlPlane = await startRealControlPlane([
+  '--runtime-config=autoscaling/v1=false,autoscaling/v2=false',
+]);
+t.teardown(() => controlPlane.stop());
 const waitOptions = { timeoutMs: 60_000 };
 
 /** Returns a line for each single permission, subject and label, so that their grouping does not matter. */
@@ -59,13 +61,18 @@ t.test('the default roles and bindings are those of Kubernetes, except kubelab:*
   for (const [name, objects] of Object.entries<readonly KubeObject[]>(ours)) {
     const kind = findKind({ group: 'rbac.authorization.k8s.io', version: 'v1', kind: name });
     if (kind === undefined) throw new Error(`no kind ${name}`);
-    const real = new Set((await plane.client.for(kind).list()).items.flatMap(factsOf));
-    const own = new Set(
+    const upstreamFacts = new Set((await controlPlane.client.for(kind).list()).items.flatMap(factsOf));
+    const kubelabFacts = new Set(
       objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(factsOf),
     );
-    const lacks = (from: Set<string>, other: Set<string>) => [...other].filter((fact) => !from.has(fact));
-    t.ok(real.size > 0);
-    t.same({ missing: lacks(own, real), extra: lacks(real, own) }, { missing: [], extra: [] }, name);
+    const missingFrom = (from: Set<string>, other: Set<string>) =>
+      [...other].filter((fact) => !from.has(fact));
+    t.ok(upstreamFacts.size > 0);
+    t.same(
+      { missing: missingFrom(kubelabFacts, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabFacts) },
+      { missing: [], extra: [] },
+      name,
+    );
   }
 });
 
@@ -82,9 +89,9 @@ async function actAsKubelet(client: Client): Promise<void> {
 }
 
 t.test('our scheduler and controllers roll out a Deployment over HTTPS', async (t) => {
-  const cacheDirectory = join(plane.directory, 'kubectl');
+  const cacheDirectory = join(controlPlane.directory, 'kubectl');
   const kubectl = createKubectl(findKubectls().at(-1) ?? 'kubectl', {
-    kubeconfig: plane.kubeconfig('admin'),
+    kubeconfig: controlPlane.kubeconfig('admin'),
     cacheDirectory,
   });
   const roles = await mustRun(process.execPath, [join(root, 'dist/kubelab.mjs'), 'roles']);
@@ -93,21 +100,21 @@ t.test('our scheduler and controllers roll out a Deployment over HTTPS', async (
     stdout: /kubelab:controllers created/,
   });
   const start = (kind: 'scheduler' | 'controller-manager', ...flags: readonly string[]) =>
-    plane.run(kind, process.execPath, [
+    controlPlane.run(kind, process.execPath, [
       join(root, `dist/${kind}.mjs`),
       '--kubeconfig',
-      plane.kubeconfig(`system:kube-${kind}`),
+      controlPlane.kubeconfig(`system:kube-${kind}`),
       ...flags,
     ]);
   const scheduler = start('scheduler');
   const controllers = start('controller-manager', '--node-monitor-grace-period-ms=600000');
   const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
   const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
-  await plane.client
+  await controlPlane.client
     .for(nodeKind)
     .create({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'one' }, status });
-  const rolledOut = async (revision: string) => {
-    await actAsKubelet(plane.client);
+  const isRolledOut = async (revision: string) => {
+    await actAsKubelet(controlPlane.client);
     const { at } = await kubectl.json('get', 'deployment', 'web');
     const counts = ['replicas', 'updatedReplicas', 'availableReplicas'].map((name) => at(`status.${name}`));
     const annotations = propertiesOf(at('metadata.annotations'));
@@ -118,12 +125,12 @@ t.test('our scheduler and controllers roll out a Deployment over HTTPS', async (
     );
   };
   await kubectl('create', 'deployment', 'web', '--image=kubelab/echo', '--replicas=2');
-  await until('the pods are ready', () => rolledOut('1'), waitOptions);
+  await until('the pods are ready', () => isRolledOut('1'), waitOptions);
   await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
-  await until('the pods are replaced', () => rolledOut('2'), waitOptions);
+  await until('the pods are replaced', () => isRolledOut('2'), waitOptions);
   await kubectl('delete', 'deployment', 'web');
   const isCollected = async () => {
-    await actAsKubelet(plane.client);
+    await actAsKubelet(controlPlane.client);
     return (await kubectl.json('get', 'replicasets,pods')).items().length === 0;
   };
   await until('the ReplicaSets and pods are gone', isCollected, waitOptions);

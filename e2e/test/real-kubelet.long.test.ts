@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { missingFor } from '@kubelab/kubelet';
+import { unmetRequirements } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
@@ -16,10 +16,10 @@ import {
 } from '../src/real-node.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
-const limit = { timeoutMs: 120_000 };
+const waitOptions = { timeoutMs: 120_000 };
 const [machineIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
 const missing = [
-  ...(await missingFor(createRealWorld({ host: 'test' }), ['rights'])),
+  ...(await unmetRequirements(createRealWorld({ host: 'test' }), ['rights'])),
   ...missingForRealNode(),
 ];
 const isIsolated = process.argv[2] === 'isolated';
@@ -34,9 +34,9 @@ if (!isIsolated) {
   process.exit(spawnSync('unshare', command, { stdio: 'inherit' }).status ?? 1);
 }
 
-const account = '/var/run/secrets/kubernetes.io/serviceaccount';
+const serviceAccountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** Sends the request that a kubelet sends before its certificate expires. */
-const renewal = `
+const renewalScript = `
   key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /run/renewal.key'
   request=$(openssl req -new $key -subj /O=system:nodes/CN=system:node:real-1 | base64 -w0)
   kubectl --kubeconfig /etc/kubernetes/kubelet.conf --cache-dir /run/kubectl create --validate=false -f - <<END
@@ -47,10 +47,10 @@ const renewal = `
 END`;
 const cluster = testCluster({ port: 12_443, nodes: 1, config: unreplicated });
 const kubectl = cluster.kubectl(join(programs[0], 'kubectl'));
-const inPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
+const execInPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
 const field = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);
-const fetched = (pod: string, url: string) =>
-  until(`${pod} gets ${url}`, () => inPod(pod, `timeout 5 wget -qO- ${url}`), limit);
+const fetchFromPod = (pod: string, url: string) =>
+  until(`${pod} gets ${url}`, () => execInPod(pod, `timeout 5 wget -qO- ${url}`), waitOptions);
 
 async function connect(node: RealNode): Promise<void> {
   const machine = [
@@ -81,7 +81,7 @@ async function serve(name: string, nodeName: string): Promise<void> {
 }
 
 /** Returns the status of the API's answer to a client without credentials. */
-async function anonymous(path: string): Promise<string> {
+async function anonymousStatus(path: string): Promise<string> {
   const flags = ['-sk', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}'];
   return mustRun('curl', [...flags, `https://${machineIp}:${cluster.port}/api/v1/namespaces/${path}`]);
 }
@@ -98,11 +98,15 @@ t.test('kubeadm joins with the printed commands', async (t) => {
   await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
   await writeBusybox(join(cluster.dataDirectory, 'busybox'));
   await cluster.kubelab('image', 'load', join(cluster.dataDirectory, 'busybox'));
-  t.equal(await anonymous('kube-public/configmaps/cluster-info'), '403', 'no anonymous access at first');
+  t.equal(
+    await anonymousStatus('kube-public/configmaps/cluster-info'),
+    '403',
+    'no anonymous access at first',
+  );
 
   const steps = JSON.parse(await cluster.kubelab('join-command', '-o', 'json'));
-  t.equal(await anonymous('kube-public/configmaps/cluster-info'), '200');
-  t.equal(await anonymous('kube-public/configmaps/kube-root-ca.crt'), '403');
+  t.equal(await anonymousStatus('kube-public/configmaps/cluster-info'), '200');
+  t.equal(await anonymousStatus('kube-public/configmaps/kube-root-ca.crt'), '403');
   await node.shell(steps.network.join('\n'));
   node.startKubelet();
   t.match(await node.shell(`${steps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
@@ -112,7 +116,7 @@ t.test('kubeadm joins with the printed commands', async (t) => {
   await until(
     'both pods are ready',
     () => kubectl('wait', '--for=condition=Ready', 'pod/real', 'pod/own'),
-    limit,
+    waitOptions,
   );
   t.match(await field('node/real-1', '.spec.podCIDR'), /^10\.\d+\.128\.0\/24$/);
 });
@@ -124,11 +128,15 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
   const [id] = (await kubeadm('create')).split('.');
   t.match(await kubeadm('list'), new RegExp(`^(?=[^]*${id}\\.)(?=[^]*made by kubelab join-command)`));
   const signatures = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
-  await until('the map is signed', async () => (await signatures()).includes(`jws-kubeconfig-${id}`), limit);
+  await until(
+    'the map is signed',
+    async () => (await signatures()).includes(`jws-kubeconfig-${id}`),
+    waitOptions,
+  );
 
-  await node.shell(renewal);
+  await node.shell(renewalScript);
   const isSigned = () => field('csr/renewal', '.status.certificate').then((text) => text !== '');
-  await until('the certificate is renewed', isSigned, limit);
+  await until('the certificate is renewed', isSigned, waitOptions);
   t.match(await field('csr/renewal', '.status.conditions[0].message'), 'self kubelet client');
 });
 
@@ -137,10 +145,14 @@ t.test('logs, exec and attach', async (t) => {
   t.match((await kubectl.result(['logs', 'real', '--previous'])).stderr, 'previous terminated container');
   const following = kubectl.background('logs', '--follow', '--tail=1', 'real');
   t.teardown(() => following.stop());
-  await until('the log is followed', async () => following.output().stdout === 'started\n', limit);
+  await until('the log is followed', async () => following.output().stdout === 'started\n', waitOptions);
   const attach = ['--kubeconfig', cluster.kubeconfig, 'attach', '-i', 'real'];
   await run(kubectl.path, attach, { input: 'attached\n' });
-  await until('the input is in the log', async () => following.output().stdout.includes('attached'), limit);
+  await until(
+    'the input is in the log',
+    async () => following.output().stdout.includes('attached'),
+    waitOptions,
+  );
 
   const input = 'x'.repeat(3_000_000);
   for (const webSockets of ['true', 'false']) {
@@ -160,7 +172,7 @@ t.test('port-forward and proxies', async (t) => {
     const forward = runInBackground(kubectl.path, ['port-forward', 'real', `${port}:8080`], { env });
     t.teardown(() => forward.stop());
     const get = () => mustRun('curl', ['-fsS', '--noproxy', '*', `http://127.0.0.1:${port}/`]);
-    t.equal(await until('the port is forwarded', get, limit), 'real\n', `WebSocket: ${webSockets}`);
+    t.equal(await until('the port is forwarded', get, waitOptions), 'real\n', `WebSocket: ${webSockets}`);
   }
   const raw = (path: string) => kubectl('get', '--raw', `/api/v1/${path}`);
   t.equal(await raw('namespaces/default/pods/real:8080/proxy/'), 'real\n');
@@ -170,13 +182,13 @@ t.test('port-forward and proxies', async (t) => {
 });
 
 t.test('pods reach the API, DNS, and the pods and Services of the other node', async (t) => {
-  t.equal(await fetched('real', 'http://own'), 'own\n');
-  t.equal(await fetched('own', 'http://real'), 'real\n');
-  t.equal(await fetched('real', `http://${await field('pod/own', '.status.podIP')}:8080`), 'own\n');
-  t.equal(await fetched('own', `http://${await field('pod/real', '.status.podIP')}:8080`), 'real\n');
+  t.equal(await fetchFromPod('real', 'http://own'), 'own\n');
+  t.equal(await fetchFromPod('own', 'http://real'), 'real\n');
+  t.equal(await fetchFromPod('real', `http://${await field('pod/own', '.status.podIP')}:8080`), 'own\n');
+  t.equal(await fetchFromPod('own', `http://${await field('pod/real', '.status.podIP')}:8080`), 'real\n');
   // busybox has no usable TLS, so the node's curl runs in the network of the pod.
   const [token, address] = (
-    await inPod('real', `cat ${account}/token; echo; echo $KUBERNETES_SERVICE_HOST`)
+    await execInPod('real', `cat ${serviceAccountPath}/token; echo; echo $KUBERNETES_SERVICE_HOST`)
   ).split('\n');
   const curl = `curl -fsS --cacert /etc/kubernetes/pki/ca.crt -H 'Authorization: Bearer ${token}'`;
   t.match(
@@ -187,11 +199,11 @@ t.test('pods reach the API, DNS, and the pods and Services of the other node', a
 
 t.test('top', async (t) => {
   t.match(
-    await until('the node is measured', () => kubectl('top', 'node', 'real-1'), limit),
+    await until('the node is measured', () => kubectl('top', 'node', 'real-1'), waitOptions),
     /real-1 +\d+m /,
   );
   t.match(
-    await until('the pod is measured', () => kubectl('top', 'pod', 'real'), limit),
+    await until('the pod is measured', () => kubectl('top', 'pod', 'real'), waitOptions),
     /real +\d+m +\d+Mi/,
   );
 });
@@ -206,5 +218,5 @@ t.test('drain; errors without a kubelet; delete', async (t) => {
   const hasRoute = async () => (await mustRun('ip', ['route'])).includes(`via ${nodeIp}`);
   t.ok(await hasRoute());
   await kubectl('delete', 'node', 'real-1');
-  await until('the route is gone', async () => !(await hasRoute()), limit);
+  await until('the route is gone', async () => !(await hasRoute()), waitOptions);
 });

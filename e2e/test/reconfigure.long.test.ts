@@ -21,7 +21,7 @@ async function namesOfKind(kind: string): Promise<string[]> {
   );
 }
 
-async function cleanVerdict(): Promise<string> {
+async function finalVerdictState(): Promise<string> {
   const { state } = await until(
     'the verdict has decided',
     async () => {
@@ -44,11 +44,11 @@ t.test(
     await cluster.kubelab('verdict', 'start');
     const writes = writeLoad(async (name) => void (await kubectl('create', 'configmap', name)), 'write', 200);
     t.teardown(() => writes.stop());
-    const small = ['--cpu', '500m', '--zone', 'b', '--label', 'node-role.kubernetes.io/edge='];
+    const smallNodeFlags = ['--cpu', '500m', '--zone', 'b', '--label', 'node-role.kubernetes.io/edge='];
     for (const args of [
       ['member'],
       ['member'],
-      ['node', ...small],
+      ['node', ...smallNodeFlags],
       ['node', '--taint', 'a:PreferNoSchedule'],
     ])
       await cluster.kubelab('add', ...args);
@@ -69,7 +69,7 @@ t.test(
     t.same([members.length, members.filter((name) => leaving.includes(name))], [3, []]);
     t.same([...(await namesOf(kubectl, 'nodes'))], ['node-3', 'node-4']);
     await untilPods(kubectl, 3);
-    t.equal(await cleanVerdict(), 'clean');
+    t.equal(await finalVerdictState(), 'clean');
 
     acknowledged = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
     await cluster.kubelab('backup', fileOf('backup.tar'));
@@ -95,7 +95,7 @@ t.test(
       [],
     );
     await cluster.kubelab('verdict', 'start');
-    t.equal(await cleanVerdict(), 'clean');
+    t.equal(await finalVerdictState(), 'clean');
   },
 );
 

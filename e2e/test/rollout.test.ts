@@ -2,7 +2,7 @@ import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { clusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
-import { noneFailed, type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { expectNoFailures, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
 /** A rollout of a Deployment with 8 replicas must not make any request to its Service fail. */
 const cluster = embeddedCluster({ nodes: 2 });
@@ -57,10 +57,10 @@ t.test('a rolling update and its undo', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, load, 'during the rolling update');
+  expectNoFailures(t, load, 'during the rolling update');
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
-  noneFailed(t, load, 'during the undo');
+  expectNoFailures(t, load, 'during the undo');
 });
 
 t.test('no request fails while scaling down to two replicas and up again', async (t) => {
@@ -69,7 +69,7 @@ t.test('no request fails while scaling down to two replicas and up again', async
     await kubectl('scale', 'deployment/web', `--replicas=${replicas}`);
     await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
   }
-  noneFailed(t, load, 'during scaling');
+  expectNoFailures(t, load, 'during scaling');
 });
 
 t.test('an image that does not exist stops a rollout at its deadline; undo restores', async (t) => {
@@ -93,6 +93,6 @@ t.test('an image that does not exist stops a rollout at its deadline; undo resto
     timeoutMs: 60_000,
   });
   await load.stop();
-  noneFailed(t, load, 'while the rollout was stuck and undone');
+  expectNoFailures(t, load, 'while the rollout was stuck and undone');
   t.ok(load.answered() > 300, `${load.answered()} requests`);
 });

@@ -18,7 +18,7 @@ const waitOptions = { timeoutMs: 60_000 };
 
 t.teardown(() => cluster.remove());
 
-const podOf = (name: string, spec: Record<string, unknown>, cpu = '10m') =>
+const podManifest = (name: string, spec: Record<string, unknown>, cpu = '10m') =>
   JSON.stringify({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -35,7 +35,7 @@ const podOf = (name: string, spec: Record<string, unknown>, cpu = '10m') =>
 const apply = (manifest: string) => cluster.kubectl().applyText(manifest);
 
 const nodeOf = async (name: string) => (await cluster.kubectl().json('get', 'pod', name)).at('spec.nodeName');
-const messageOf = async (name: string) => {
+const schedulingMessageOf = async (name: string) => {
   const pod = await cluster.kubectl().json('get', 'pod', name);
   const conditions = kubeJson({ items: pod.at('status.conditions') ?? [] }).items();
   return conditions.find((condition) => condition.at('type') === 'PodScheduled')?.at('message');
@@ -45,10 +45,14 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   await cluster.up();
   const kubectl = cluster.kubectl();
 
-  await apply(podOf('selective', { nodeSelector: { disk: 'ssd' } }));
+  await apply(podManifest('selective', { nodeSelector: { disk: 'ssd' } }));
   const message =
     "0/2 nodes are available: 2 node(s) didn't match Pod's node affinity/selector. no new claims to deallocate, preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.";
-  await until('the condition is set', async () => (await messageOf('selective')) === message, waitOptions);
+  await until(
+    'the condition is set',
+    async () => (await schedulingMessageOf('selective')) === message,
+    waitOptions,
+  );
   const events = await until(
     'an event is recorded',
     async () => {
@@ -75,14 +79,14 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
 
   await kubectl('cordon', 'node-1');
   await kubectl('cordon', 'node-2');
-  await apply(podOf('waiting', {}));
+  await apply(podManifest('waiting', {}));
   await until(
     'the condition says that the nodes are unschedulable',
-    async () => String(await messageOf('waiting')).includes('2 node(s) were unschedulable'),
+    async () => String(await schedulingMessageOf('waiting')).includes('2 node(s) were unschedulable'),
     waitOptions,
   );
   const file = join(cluster.dataDirectory, 'what-if.json');
-  writeFileSync(file, podOf('question', { tolerations: [{ operator: 'Exists' }] }));
+  writeFileSync(file, podManifest('question', { tolerations: [{ operator: 'Exists' }] }));
   t.match(await cluster.kubelab('why', '-f', file), /would be scheduled to node-[12]/);
   t.notOk((await kubectl('get', 'pods')).includes('question'), '`kubelab why -f` creates no pod');
   await cluster.kubelab('kill', (await cluster.withRole('scheduler', 'active')).name);
@@ -100,19 +104,19 @@ t.test('a pod with a higher priority replaces one with a lower priority', { time
   await kubectl('uncordon', 'node-2');
   const cpus = String((await kubectl.json('get', 'node', 'node-1')).at('status.allocatable.cpu'));
   // More than half of a node, so that two of these pods do not fit on one node.
-  const most = `${Math.floor(Number.parseInt(cpus, 10) * 600)}m`;
-  for (const name of ['low-1', 'low-2']) await apply(podOf(name, {}, most));
+  const largeCpuRequest = `${Math.floor(Number.parseInt(cpus, 10) * 600)}m`;
+  for (const name of ['low-1', 'low-2']) await apply(podManifest(name, {}, largeCpuRequest));
   await until(
     'both low-priority pods are scheduled',
     async () => (await nodeOf('low-1')) !== undefined && (await nodeOf('low-2')) !== undefined,
     waitOptions,
   );
-  await apply(podOf('high', { priorityClassName: 'system-cluster-critical' }, most));
-  const where = await until('the high-priority pod is scheduled', async () => nodeOf('high'), waitOptions);
-  const left = await kubectl.json('get', 'pods', '-l', 'app in (low-1,low-2)');
-  const staying = left.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
+  await apply(podManifest('high', { priorityClassName: 'system-cluster-critical' }, largeCpuRequest));
+  const nodeName = await until('the high-priority pod is scheduled', async () => nodeOf('high'), waitOptions);
+  const lowPriorityPods = await kubectl.json('get', 'pods', '-l', 'app in (low-1,low-2)');
+  const staying = lowPriorityPods.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
   t.equal(staying.length, 1, 'one low-priority pod is preempted');
-  t.not(staying[0]?.at('spec.nodeName'), where);
+  t.not(staying[0]?.at('spec.nodeName'), nodeName);
   t.match(
     await kubectl('get', 'events', '--field-selector', 'reason=Preempted'),
     /Preempted by pod [-0-9a-f]+ on node node-[12]/,
@@ -128,7 +132,7 @@ t.test(
       t.equal(code, 1, args.join(' '));
       return stderr;
     };
-    await apply(podOf('by-hand', { schedulerName: 'mine' }));
+    await apply(podManifest('by-hand', { schedulerName: 'mine' }));
     const binding = {
       apiVersion: 'v1',
       kind: 'Binding',

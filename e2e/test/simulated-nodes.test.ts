@@ -55,22 +55,22 @@ const client = createKubectl(defaultKubectl(), {
 });
 const kubectl = (...args: string[]) => client.result(['-n', 'shop', ...args]);
 
-function shows(resource: string, path: string, expected: string): Promise<unknown> {
-  const holds = async () => {
+function waitForField(resource: string, path: string, expected: string): Promise<unknown> {
+  const matches = async () => {
     const { code, stdout } = await kubectl('get', resource, '-o', `jsonpath={${path}}`);
     return code === 0 && stdout.split(' ').sort().join(' ') === expected;
   };
-  return until(`${path} of ${resource} is '${expected}'`, holds, { timeoutMs: 90_000, everyMs: 500 });
+  return until(`${path} of ${resource} is '${expected}'`, matches, { timeoutMs: 90_000, everyMs: 500 });
 }
 
-const readyEndpoints = (names: string) =>
-  shows('endpoints/db', '.subsets[*].addresses[*].targetRef.name', names);
+const waitForEndpoints = (names: string) =>
+  waitForField('endpoints/db', '.subsets[*].addresses[*].targetRef.name', names);
 
 t.test('StatefulSets with PVCs, Services and Jobs work on simulated nodes', async (t) => {
-  await t.resolves(readyEndpoints('db-0 db-1'));
-  await t.resolves(shows('pvc', '.items[*].status.phase', 'Bound Bound'));
-  await t.resolves(shows('job/backup', '.status.succeeded', '1'));
-  await t.resolves(shows('job/restore', '.status.failed', '1'));
+  await t.resolves(waitForEndpoints('db-0 db-1'));
+  await t.resolves(waitForField('pvc', '.items[*].status.phase', 'Bound Bound'));
+  await t.resolves(waitForField('job/backup', '.status.succeeded', '1'));
+  await t.resolves(waitForField('job/restore', '.status.failed', '1'));
 });
 
 t.test('logs work, and exec fails with the reason', async (t) => {
@@ -80,10 +80,10 @@ t.test('logs work, and exec fails with the reason', async (t) => {
 
 t.test('the library and the API change the rules for running pods', async (t) => {
   await cluster.setPodRules([{ match: { name: 'db-1' }, ready: false }]);
-  await t.resolves(readyEndpoints('db-0'));
+  await t.resolves(waitForEndpoints('db-0'));
   const data = { rules: '[{ match: { name: db-0 }, ready: false }]' };
   await client('-n', 'kube-system', 'patch', 'configmap', 'pod-rules', '-p', JSON.stringify({ data }));
-  await t.resolves(readyEndpoints('db-1'));
+  await t.resolves(waitForEndpoints('db-1'));
   const file = join(directory, 'rules.yaml');
   writeFileSync(file, '- ready: false\n- exitCode: -1\n');
   await t.rejects(cluster.setPodRules(file), { name: 'ClusterOptionError', message: /rules.yaml, line 2: / });
@@ -91,5 +91,5 @@ t.test('the library and the API change the rules for running pods', async (t) =>
 
 t.test('the deletion of a namespace removes its pods, PVCs and volumes', async (t) => {
   t.equal((await kubectl('delete', 'namespace', 'shop')).code, 0);
-  await t.resolves(shows('pods,pvc,pv', '.items[*].metadata.name', ''));
+  await t.resolves(waitForField('pods,pvc,pv', '.items[*].metadata.name', ''));
 });

@@ -23,7 +23,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const box = `
+const manifest = `
 apiVersion: v1
 kind: Pod
 metadata: { name: box, labels: { app: box } }
@@ -50,10 +50,10 @@ spec:
 
 const versions = () =>
   kubectlsToTest().map((path) => ({ name: path.split('/').at(-1) ?? path, kubectl: cluster.kubectl(path) }));
-const main = ['box', '-c', 'main'];
+const mainContainer = ['box', '-c', 'main'];
 
 /** Runs kubectl in a terminal and returns its output and exit code. */
-async function atTerminal(kubectl: Kubectl, args: readonly string[], when: RegExp, input: string) {
+async function runInTerminal(kubectl: Kubectl, args: readonly string[], prompt: RegExp, input: string) {
   const child = await world.processes.interactive({
     command: kubectl.path,
     args: ['--cache-dir', join(folder, 'cache'), ...args],
@@ -67,7 +67,7 @@ async function atTerminal(kubectl: Kubectl, args: readonly string[], when: RegEx
   let hasTyped = false;
   for await (const chunk of child.stdout) {
     text += Buffer.from(chunk).toString();
-    if (hasTyped || !when.test(text)) continue;
+    if (hasTyped || !prompt.test(text)) continue;
     hasTyped = true;
     await child.write(Buffer.from(input));
   }
@@ -78,7 +78,7 @@ async function atTerminal(kubectl: Kubectl, args: readonly string[], when: RegEx
 t.test('a cluster with a pod of two containers', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
-  t.equal((await kubectl.result(['apply', '-f', '-'], box)).code, 0);
+  t.equal((await kubectl.result(['apply', '-f', '-'], manifest)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/box', '--timeout=60s');
 });
 
@@ -87,32 +87,40 @@ t.test('exec: output, errors, input, exit code', async (t) => {
   const sum = createHash('sha256').update(megabyte).digest('hex');
   for (const { name, kubectl } of versions()) {
     const script = 'echo "$COLOUR"; echo bad >&2; exit 7';
-    const finished = await kubectl.result(['exec', ...main, '--', 'sh', '-c', script]);
+    const finished = await kubectl.result(['exec', ...mainContainer, '--', 'sh', '-c', script]);
     t.equal(finished.code, 7, `${name}: exit code`);
     t.equal(finished.stdout, 'green\n');
     t.equal(finished.stderr, 'bad\ncommand terminated with exit code 7\n');
-    const hashed = await kubectl.result(['exec', '-i', ...main, '--', 'sha256sum'], megabyte);
+    const hashed = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'sha256sum'], megabyte);
     t.match(hashed.stdout, sum, `${name}: all input and its EOF arrive`);
-    const echoed = await kubectl.result(['exec', '-i', ...main, '--', 'cat'], megabyte);
+    const echoed = await kubectl.result(['exec', '-i', ...mainContainer, '--', 'cat'], megabyte);
     t.equal(echoed.stdout, megabyte, `${name}: all of the output`);
     const named = await kubectl.result(
-      ['exec', '-i', ...main, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
+      ['exec', '-i', ...mainContainer, '--', 'sh', '-c', 'cat /dev/stdin >/dev/stderr'],
       'x',
     );
     t.equal(named.stderr, 'x', `${name}: /dev/stdin and /dev/stderr work`);
-    const nobody = await kubectl.result(['exec', 'box', '-c', 'nobody', '--', 'true']);
-    t.equal(nobody.code, 1);
-    t.match(nobody.stderr, /container nobody is not valid for pod box/, name);
-    const nothing = await kubectl.result(['exec', ...main, '--', 'no-such-command']);
-    t.equal(nothing.code, 1);
-    t.match(nothing.stderr, /executable file not found in \$PATH/, name);
+    const unknownContainer = await kubectl.result(['exec', 'box', '-c', 'nobody', '--', 'true']);
+    t.equal(unknownContainer.code, 1);
+    t.match(unknownContainer.stderr, /container nobody is not valid for pod box/, name);
+    const unknownCommand = await kubectl.result(['exec', ...mainContainer, '--', 'no-such-command']);
+    t.equal(unknownCommand.code, 1);
+    t.match(unknownCommand.stderr, /executable file not found in \$PATH/, name);
   }
 });
 
 t.test('exec -it: the terminal has the size of the local one', async (t) => {
   for (const { name, kubectl } of versions()) {
-    const args = ['exec', '-it', ...main, '--', 'sh', '-c', 'echo ready; read line; stty size; exit 5'];
-    const { text, code } = await atTerminal(kubectl, args, /ready/, 'go\n');
+    const args = [
+      'exec',
+      '-it',
+      ...mainContainer,
+      '--',
+      'sh',
+      '-c',
+      'echo ready; read line; stty size; exit 5',
+    ];
+    const { text, code } = await runInTerminal(kubectl, args, /ready/, 'go\n');
     t.match(text, /29 87/, `${name}: size`);
     t.equal(code, 5, `${name}: exit code`);
   }
@@ -141,7 +149,7 @@ t.test('run -i and run -it: input for a container, and its exit code', async (t)
     t.match(attached.stdout, /got this/, name);
     t.equal(attached.code, 4, name);
     const script = 'read line; echo "line: $line"; stty size; exit 6';
-    const { text, code } = await atTerminal(
+    const { text, code } = await runInTerminal(
       kubectl,
       [...run, '-it', '--', '-c', script],
       /try pressing enter/,
@@ -194,11 +202,11 @@ t.test('port-forward: several connections at a time, and a port without a listen
 
 t.test('proxy: pods, Services and nodes through the API', async (t) => {
   const kubectl = cluster.kubectl();
-  const at = '/api/v1/namespaces/default';
-  for (const path of [`${at}/pods/box/proxy/a?b=c`, `${at}/pods/http:box:8080/proxy/a?b=c`])
+  const basePath = '/api/v1/namespaces/default';
+  for (const path of [`${basePath}/pods/box/proxy/a?b=c`, `${basePath}/pods/http:box:8080/proxy/a?b=c`])
     t.equal(JSON.parse(await kubectl('get', '--raw', path)).path, '/a?b=c');
   for (const service of ['box', 'box:80', 'box:http', 'http:box:http']) {
-    const path = `${at}/services/${service}/proxy/x/`;
+    const path = `${basePath}/services/${service}/proxy/x/`;
     const response = await until(path, async () => kubectl('get', '--raw', path), {
       timeoutMs: waitTimeoutMs,
     });
@@ -207,7 +215,7 @@ t.test('proxy: pods, Services and nodes through the API', async (t) => {
   t.equal(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/healthz'), 'ok');
   const pods = JSON.parse(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/pods'));
   t.equal(pods.items[0].metadata.name, 'box');
-  const refused = await kubectl.result(['get', '--raw', `${at}/pods/box:9/proxy/`]);
+  const refused = await kubectl.result(['get', '--raw', `${basePath}/pods/box:9/proxy/`]);
   t.match(refused.stderr, /error trying to reach service: .*connection refused/);
 });
 
@@ -217,7 +225,7 @@ t.test('users who can only read pods cannot run commands in them', async (t) => 
   await kubectl('create', 'role', 'reader', ...rule);
   await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=reader');
   for (const { name, kubectl: client } of versions()) {
-    const refused = await client.result(['exec', ...main, '--as=reader', '--', 'id']);
+    const refused = await client.result(['exec', ...mainContainer, '--as=reader', '--', 'id']);
     t.equal(refused.code, 1, name);
     t.match(refused.stderr, /cannot create resource "pods\/exec"/, name);
   }

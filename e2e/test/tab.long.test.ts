@@ -21,7 +21,7 @@ const site = await serveSite({
 });
 
 /** Returns the link to a run in Node.js, without the browser bundle and its shims. */
-async function momentOfNode(): Promise<string> {
+async function recordRunInNodeJs(): Promise<string> {
   const [, content] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
   const run = await startRun(11, JSON.parse(String(content)));
   const lines = [
@@ -51,7 +51,7 @@ async function momentOf(page: Page): Promise<unknown> {
   return page.evaluate(storedMoment);
 }
 
-const moment = await momentOfNode();
+const moment = await recordRunInNodeJs();
 t.teardown(() => site.close());
 
 t.test('Chromium', async (t) => {

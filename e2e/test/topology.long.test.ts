@@ -18,7 +18,7 @@ t.teardown(async () => {
 });
 
 t.test('the topology and the navigation fit on a projector and on a phone, with full names', async (t) => {
-  const misfits = (selector: string) =>
+  const overflowingElements = (selector: string) =>
     page
       .locator(selector)
       .evaluateAll((all) =>
@@ -44,7 +44,7 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
       },
       { timeoutMs: waitTimeoutMs },
     );
-    t.same(await misfits(parts), [], `${screen.width} pixels`);
+    t.same(await overflowingElements(parts), [], `${screen.width} pixels`);
   }
   await page.setViewportSize({ width: 1440, height: 900 });
 });
@@ -66,10 +66,12 @@ t.test(
     const texts = (await lines.allTextContents()).reverse();
     const terms = texts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
     t.same(terms, [...new Set(terms)], 'a busy machine may need another election, but each is listed once');
-    const death = texts.findIndex((text) => new RegExp(`${before} (is down|is not responding)`).test(text));
-    const election = texts.findIndex((text) => text.includes('is the new leader'));
-    t.ok(death >= 0 && death < election, texts.join('; '));
-    t.notMatch(texts[election], before);
+    const failureIndex = texts.findIndex((text) =>
+      new RegExp(`${before} (is down|is not responding)`).test(text),
+    );
+    const electionIndex = texts.findIndex((text) => text.includes('is the new leader'));
+    t.ok(failureIndex >= 0 && failureIndex < electionIndex, texts.join('; '));
+    t.notMatch(texts[electionIndex], before);
     await incidentLink.last().click();
     await page.waitForURL(/#\/incidents\/\d+$/);
     await page.getByText(before).first().waitFor();
@@ -130,10 +132,10 @@ t.test('the dashboard shows the pod of a lost node being replaced', async (t) =>
   const shortToleration = { spec: { replicas: 1, template: { spec: { tolerations } } } };
   await kubectl('patch', 'deployment', 'mover', '-p', JSON.stringify(shortToleration));
   const machines = page.locator('.machine');
-  const home = machines.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
-  const node = (await home.getAttribute('data-machine')) ?? '';
+  const podMachine = machines.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
+  const node = (await podMachine.getAttribute('data-machine')) ?? '';
   await page.emulateMedia({ reducedMotion: 'no-preference' });
-  const flights = await page.evaluateHandle<string[]>(`{
+  const animatedPods = await page.evaluateHandle<string[]>(`{
     const flights = [];
     const take = ({ addedNodes }) => addedNodes.forEach((added) => flights.push(added.textContent));
     new MutationObserver((all) => all.forEach(take)).observe(document.querySelector('.topology-main'), { childList: true });
@@ -143,7 +145,7 @@ t.test('the dashboard shows the pod of a lost node being replaced', async (t) =>
   await page.getByRole('button', { name: 'Kill the whole node' }).click();
   await page.locator(`.machine-lost[data-machine=${node}]`, { hasText: 'NotReady' }).waitFor();
   await page.locator('.machine:not(.machine-lost) .pod-ready[aria-label^=mover-]').waitFor();
-  t.ok((await flights.jsonValue()).includes('mover'), 'the dashboard animates the new pod');
+  t.ok((await animatedPods.jsonValue()).includes('mover'), 'the dashboard animates the new pod');
   await page.emulateMedia({ reducedMotion: 'reduce' });
 });
 

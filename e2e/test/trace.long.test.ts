@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { joinTrace, type SpanRecord } from '@kubelab/telemetry';
 import t, { type Test } from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { checkOpenedSecret } from '../src/opened-secret.js';
+import { checkSecretIsRedacted } from '../src/opened-secret.js';
 import { until } from '../src/run.js';
 
 /** `kubelab trace apply` must give one connected trace, from the request until the Service responds. */
@@ -18,7 +18,7 @@ const clockSlackMs = 5;
 /** Names of calls that the caller waits for. Their spans must lie within the caller's span. */
 const awaited = /^(admission|store txn|apply )|^(GET|POST|PUT|PATCH|DELETE) /;
 
-function manifestOf(name: string, replicas: number): string {
+function writeManifest(name: string, replicas: number): string {
   const labels = `{ app: ${name} }`;
   const path = join(cluster.dataDirectory, `${name}.yaml`);
   const text = `apiVersion: apps/v1
@@ -46,7 +46,7 @@ spec: { selector: ${labels}, ports: [{ port: 80, targetPort: 8080 }] }
   return path;
 }
 
-function spansOf(stdout: string): SpanRecord[] {
+function parseSpans(stdout: string): SpanRecord[] {
   const spans: SpanRecord[] = JSON.parse(stdout);
   return spans;
 }
@@ -71,10 +71,10 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     const isAwaited = awaited.test(span.name) && span.component === parent.component && parent.error === '';
     if (isAwaited && span.endMs > parent.endMs + clockSlackMs) t.fail(`${what} outlasts its caller`);
   }
-  const way: SpanRecord[] = [];
+  const ancestors: SpanRecord[] = [];
   for (let at = spans.find(({ name }) => name === 'first proxied byte'); at !== undefined; )
-    at = byId.get(way[way.push(at) - 1]?.parentSpanId ?? '');
-  const steps = way.map(({ name }) => name).reverse();
+    at = byId.get(ancestors[ancestors.push(at) - 1]?.parentSpanId ?? '');
+  const steps = ancestors.map(({ name }) => name).reverse();
   t.match(steps[0], /^kubelab trace apply/, 'the trace begins with the apply');
   const wanted = [
     /^apply /,
@@ -123,7 +123,9 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
 
 t.test('one apply results in one connected trace', { timeout: 120_000 }, async (t) => {
   await cluster.up();
-  const spans = spansOf(await cluster.kubelab('trace', 'apply', '-f', manifestOf('calm', 1), '-o', 'json'));
+  const spans = parseSpans(
+    await cluster.kubelab('trace', 'apply', '-f', writeManifest('calm', 1), '-o', 'json'),
+  );
   checkConnected(t, spans);
   const txn = spans.find(({ name }) => name === 'store txn');
   const durable = spans.filter(
@@ -166,7 +168,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
     'trace',
     'apply',
     '-f',
-    manifestOf('stormy', 1),
+    writeManifest('stormy', 1),
     '--timeout',
     '120',
     '-o',
@@ -175,9 +177,9 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   const pod = async () => (await kubectl('get', 'pods', '-l', 'app=stormy', '-o', 'name')) !== '';
   await until('the pod waits for a node', pod, { timeoutMs: 60_000 });
   process.kill(leader.pid ?? 0, 'SIGKILL');
-  const open = async () => (await kubectl.result(['uncordon', 'node-1', 'node-2'])).code === 0;
-  await until('nodes take pods', open, { timeoutMs: 60_000 });
-  const spans = spansOf(await apply);
+  const uncordon = async () => (await kubectl.result(['uncordon', 'node-1', 'node-2'])).code === 0;
+  await until('nodes take pods', uncordon, { timeoutMs: 60_000 });
+  const spans = parseSpans(await apply);
   checkConnected(t, spans);
   const terms = new Set(spans.flatMap(({ attributes }) => attributes['raft.term'] ?? []));
   t.ok(terms.size > 1, `entries of ${[...terms].join(' and ')}: the leader changed within the trace`);
@@ -192,7 +194,7 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     '--kind',
     'appendentries',
   );
-  const silent = cluster.kubelabInBackground(
+  const unmatched = cluster.kubelabInBackground(
     'trace',
     '--follow',
     '--from',
@@ -206,23 +208,23 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     timeoutMs: 60_000,
   });
   const hint = /no message matches yet; AppendEntries is sent here: etcd-raft > etcd-raft/;
-  await until('the hint', async () => hint.test(silent.output().stderr), { timeoutMs: 60_000 });
-  await Promise.all([follow.interrupt(), silent.interrupt()]);
+  await until('the hint', async () => hint.test(unmatched.output().stderr), { timeoutMs: 60_000 });
+  await Promise.all([follow.interrupt(), unmatched.interrupt()]);
   t.match(follow.output().stdout, /^[\d:.]{12} {2}etcd-raft-\d > etcd-raft-\d +AppendEntries/);
-  t.equal(silent.output().stdout, '');
+  t.equal(unmatched.output().stdout, '');
 });
 
 t.test('a captured message shows its response, and hides Secret values', (t) =>
-  checkOpenedSecret(t, cluster.kubelab, cluster.kubectl()),
+  checkSecretIsRedacted(t, cluster.kubelab, cluster.kubectl()),
 );
 
 t.test('no message shows a token or a key, not even during a backup', { timeout: 240_000 }, async (t) => {
   const kubectl = cluster.kubectl();
   const tracing = cluster.kubelabInBackground('trace', '--bodies', '--all', '-o', 'json');
   t.teardown(() => tracing.stop());
-  const seen = (text: string) =>
+  const waitForOutput = (text: string) =>
     until(text, async () => tracing.output().stdout.includes(text), { timeoutMs: 60_000 });
-  await seen('"writes":[{');
+  await waitForOutput('"writes":[{');
   const create = async (path: string, object: object) =>
     JSON.parse((await kubectl.result(['create', '--raw', path, '-f', '-'], JSON.stringify(object))).stdout);
   const { token } = (await create('/api/v1/namespaces/default/serviceaccounts/default/token', { spec: {} }))
@@ -239,7 +241,7 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
   await cluster.kubelab('backup', join(t.testdir(), 'backup.tar'));
   await kubectl('create', 'configmap', 'the-end');
   for (const text of ['default/token', 'tokenreviews', 'secrets/default/keys', 'backup.snapshot', 'the-end'])
-    await seen(text);
+    await waitForOutput(text);
   const parts = [token, key].flatMap((secret) => [secret, btoa(secret)].map((form) => form.slice(60, 80)));
   t.same(
     parts.filter((part) => tracing.output().stdout.includes(part)),
@@ -254,7 +256,7 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
   await until('recording starts', async () => /recording to/.test(recording.output().stderr), {
     timeoutMs: 30_000,
   });
-  await cluster.kubelab('trace', 'apply', '-f', manifestOf('recorded', 1));
+  await cluster.kubelab('trace', 'apply', '-f', writeManifest('recorded', 1));
   await recording.interrupt();
   t.match(
     recording.output().stdout,
@@ -264,8 +266,8 @@ t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t)
   t.match(replayed, /-- etcd-raft-\d is leader in term \d/);
   t.match(replayed, /-- scheduler-\d is running, active/);
   t.match(replayed, / apiserver-\d > etcd-raft-\d +store\.txn /);
-  const some = await cluster.kubelab('trace', 'replay', path, '--speed', 'max', '--from', 'scheduler');
-  t.ok(some.split('\n').every((line) => line === '' || / scheduler-\d > /.test(line)));
+  const filtered = await cluster.kubelab('trace', 'replay', path, '--speed', 'max', '--from', 'scheduler');
+  t.ok(filtered.split('\n').every((line) => line === '' || / scheduler-\d > /.test(line)));
 });
 
 t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_000 }, async (t) => {

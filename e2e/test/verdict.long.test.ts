@@ -58,13 +58,13 @@ t.test(
     await cluster.kubelab('verdict', 'start');
     // This delay makes the followers' data stale enough that the verdict soon notices a stale read.
     await cluster.kubelab('chaos', 'inject', 'link', 'leader', 'etcd-raft', '--delay', '100ms');
-    const picture = join(cluster.dataDirectory, 'counterexample.html');
+    const diagramPath = join(cluster.dataDirectory, 'counterexample.html');
     const verdict = async () => {
-      const { code, stdout } = await cluster.kubelabResult('verdict', '-o', 'json', '--picture', picture);
+      const { code, stdout } = await cluster.kubelabResult('verdict', '-o', 'json', '--picture', diagramPath);
       const parsed: Verdict = JSON.parse(stdout);
       return { code, ...parsed };
     };
-    const red = await until(
+    const violation = await until(
       'the verdict has a counterexample',
       async () => {
         const now = await verdict();
@@ -72,10 +72,10 @@ t.test(
       },
       { timeoutMs: 120_000, everyMs: 1_000 },
     );
-    t.equal(red.code, 1);
-    t.equal(red.state, 'violated');
-    t.equal(red.store.linearizable, false);
-    const { property, message, story = [], html = '' } = red.store.counterexample ?? {};
+    t.equal(violation.code, 1);
+    t.equal(violation.state, 'violated');
+    t.equal(violation.store.linearizable, false);
+    const { property, message, story = [], html = '' } = violation.store.counterexample ?? {};
     t.equal(property, 'linearizability');
     t.match(message, /no order explains these \d+ of \d+ operations/);
     t.match(
@@ -84,10 +84,10 @@ t.test(
       'the counterexample marks the response that cannot be linearized',
     );
     t.match(html, /<svg/, 'the counterexample has a diagram');
-    t.ok(existsSync(picture));
-    t.equal(readFileSync(picture, 'utf8'), html);
+    t.ok(existsSync(diagramPath));
+    t.equal(readFileSync(diagramPath, 'utf8'), html);
 
-    const finished = await cluster.kubelabResult('verdict', 'stop', '--picture', picture);
+    const finished = await cluster.kubelabResult('verdict', 'stop', '--picture', diagramPath);
     t.match(finished.stdout, /^verdict: violated\n/, 'the verdict stays violated');
     t.match(finished.stdout, /NOT linearizable/);
     t.equal(finished.code, 1);

@@ -13,9 +13,9 @@ const apply = (apiVersion: string, kind: string, name: string, spec: object) =>
     .applyText(JSON.stringify({ apiVersion, kind, metadata: { name, labels: { app: name } }, spec }));
 const expose = (name: string) =>
   apply('v1', 'Service', name, { selector: { app: name }, ports: [{ port: 8_000, targetPort: 8_080 }] });
-const program = (code: string, more: object = {}) => ({
+const podSpec = (code: string, containerFields: object = {}) => ({
   terminationGracePeriodSeconds: 0,
-  containers: [{ name: 'main', image: 'kubelab/node', command: ['node', '-e', code], ...more }],
+  containers: [{ name: 'main', image: 'kubelab/node', command: ['node', '-e', code], ...containerFields }],
 });
 const server = "http.createServer((_, response) => response.end('ok')).listen(8080, process.env.BIND)";
 const request = (host: string) =>
@@ -49,7 +49,7 @@ t.teardown(() => cluster.remove());
 t.test('a port that is served but not declared raises no alarm', { bail: true }, async (t) => {
   await cluster.up('--runtime', 'namespace');
   const labels = { app: 'web' };
-  const template = { metadata: { labels }, spec: program(server, { ports: [{ containerPort: 9_090 }] }) };
+  const template = { metadata: { labels }, spec: podSpec(server, { ports: [{ containerPort: 9_090 }] }) };
   await apply('apps/v1', 'Deployment', 'web', { selector: { matchLabels: labels }, template });
   await expose('web');
   t.equal(await untilWhy('service/web', /has 1 ready endpoint/), 0);
@@ -72,7 +72,7 @@ t.test('a missing TLS Secret is named, and a wrong ingress class is an incident'
 });
 
 t.test('a program that binds to loopback is reported, with the change that caused it', async (t) => {
-  await apply('v1', 'Pod', 'client', program(`setInterval(() => ${request('web')}, 500)`));
+  await apply('v1', 'Pod', 'client', podSpec(`setInterval(() => ${request('web')}, 500)`));
   await kubectl('wait pod/client --for=condition=Ready --timeout=90s');
   await kubectl('set env deployment/web BIND=127.0.0.1');
   t.equal(
@@ -113,7 +113,7 @@ t.test('the eviction of the only pod is an incident', async (t) => {
   const volumes = [{ name: 'data', emptyDir: { sizeLimit: '1Mi' } }];
   await apply('v1', 'Pod', 'full', {
     volumes,
-    ...program(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+    ...podSpec(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
   });
   await expose('full');
   await untilWhy('service/full', /has 1 ready endpoint/);
@@ -126,7 +126,7 @@ t.test('a missing image volume, a last log line and denied DNS queries are named
   const volumes = [{ name: 'data', image: { reference: 'models:1', pullPolicy: 'Never' } }];
   await apply('v1', 'Pod', 'volume', {
     volumes,
-    ...program(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+    ...podSpec(server, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
   });
   await apply('networking.k8s.io/v1', 'NetworkPolicy', 'only-pods', {
     podSelector: { matchLabels: { app: 'lookup' } },
@@ -137,7 +137,7 @@ t.test('a missing image volume, a last log line and denied DNS queries are named
     'v1',
     'Pod',
     'lookup',
-    program(`${request('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`),
+    podSpec(`${request('web')}; setTimeout(() => { console.error('giving up'); process.exit(3); }, 1000)`),
   );
   t.equal(await untilWhy('pod/volume', /image models:1 of its volume data.*reference: "models:1"/s), 1);
   t.equal(

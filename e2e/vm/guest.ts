@@ -32,10 +32,10 @@ export interface Guest {
 async function fetchGuest(): Promise<string> {
   const recipe = join(scripts, 'build-guest.sh');
   const hash = createHash('sha256').update(readFileSync(recipe)).digest('hex').slice(0, 12);
-  const place = await cached(`vm-guest-${hash}`, async (directory) => {
+  const cacheDirectory = await cached(`vm-guest-${hash}`, async (directory) => {
     await mustRun('unshare', ['--mount', 'bash', recipe, join(directory, 'root')], waitOptions);
   });
-  return join(place, 'root');
+  return join(cacheDirectory, 'root');
 }
 
 /** Writes the files that the guest gets besides Debian: Node.js, kubelab with its image, and a pod image. */

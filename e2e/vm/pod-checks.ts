@@ -2,7 +2,7 @@ import type { Test } from 'tap';
 import type { Shell } from './guest.js';
 
 /** The checks need a shell with the function `kubelab`. These shell functions call it. */
-export const helpers = `kubectl() { kubelab kubectl "$@"; }
+export const shellHelpers = `kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
 function pod(name: string, script: string, container: object = {}): object {
@@ -79,7 +79,7 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
  * Checks the workaround in docs/tasks/troubleshooting.md for a program whose path matches one of the host's
  * AppArmor profiles.
  */
-export async function checkOwnProfile(t: Test, shell: Shell): Promise<void> {
+export async function checkAppArmorProfile(t: Test, shell: Shell): Promise<void> {
   const script =
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
   const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { cacheFolder } from '../src/foreign-clients.js';
 import { bootGuest, type Shell } from './guest.js';
-import { checkOwnProfile, checkPods, helpers } from './pod-checks.js';
+import { checkAppArmorProfile, checkPods, shellHelpers } from './pod-checks.js';
 
 const scenarios = { compose, rootless };
 const chosen = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
@@ -20,8 +20,8 @@ t.teardown(async () => {
   rmSync(work, { recursive: true, force: true });
 });
 
-const withData = (data: string) =>
-  `export KUBELAB_DATA=${data}\nkubelab() { node dist/kubelab.mjs --data ${data} "$@"; }\n${helpers}`;
+const shellPrelude = (data: string) =>
+  `export KUBELAB_DATA=${data}\nkubelab() { node dist/kubelab.mjs --data ${data} "$@"; }\n${shellHelpers}`;
 const asRoot = guest.shell('root');
 
 async function composeUp(t: Test, shell: Shell): Promise<void> {
@@ -32,7 +32,7 @@ async function composeUp(t: Test, shell: Shell): Promise<void> {
 
 /** Rootful Docker, for a user in the docker group. */
 async function compose(t: Test): Promise<void> {
-  const shell = guest.shell('ann', withData('./.kubelab'));
+  const shell = guest.shell('ann', shellPrelude('./.kubelab'));
   await composeUp(t, shell);
   t.match(await shell('./kubelab kubectl get nodes'), /node-1 +Ready/);
   // The pods below run in a restarted container, which must set up its cgroups again.
@@ -43,12 +43,12 @@ async function compose(t: Test): Promise<void> {
     'docker exec and health checks still work',
   );
   await checkPods(t, shell);
-  await checkOwnProfile(t, shell);
+  await checkAppArmorProfile(t, shell);
 }
 
 async function rootless(t: Test): Promise<void> {
   const engine = 'export DOCKER_HOST=unix://$XDG_RUNTIME_DIR/docker.sock';
-  const shell = guest.shell('ann', `${engine}\n${withData('./.kubelab-rootless')}`);
+  const shell = guest.shell('ann', `${engine}\n${shellPrelude('./.kubelab-rootless')}`);
   await shell(`systemd-run --user --unit docker -p Delegate=yes -p Type=notify -p NotifyAccess=all \\
     -E PATH=/usr/sbin:/usr/bin /usr/share/docker.io/contrib/dockerd-rootless.sh`);
   t.match(await shell('docker info --format "{{.SecurityOptions}}"'), 'rootless');

@@ -113,23 +113,23 @@ export class Arguments {
 }
 
 /** Splits `KEY=VALUE` at its first `=`. `what` names the text in the error. */
-export function keyAndValue(text: string, what: string): [key: string, value: string] {
+export function splitKeyValue(text: string, what: string): [key: string, value: string] {
   const at = text.indexOf('=');
   if (at < 1) throw new KubectlError(`invalid ${what} ${text}, expected key=value`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
 /** Parses `a=1,b=2`. */
-export function labelsOf(text: string | undefined): Record<string, string> | undefined {
+export function parseLabels(text: string | undefined): Record<string, string> | undefined {
   const pairs = text?.split(',').map((pair) => {
     if (pair.split('=').length !== 2) throw new KubectlError(`unexpected label spec: ${pair}`);
-    return keyAndValue(pair, 'label');
+    return splitKeyValue(pair, 'label');
   });
   return pairs && Object.fromEntries(pairs);
 }
 
 /** Parses `cpu=0.5,memory=1Gi`, and gives the amounts their canonical form. */
-export function amountsOf(text: string | undefined): Record<string, string> | undefined {
+export function parseResourceList(text: string | undefined): Record<string, string> | undefined {
   const pairs = text?.split(',').map((pair) => {
     const [name = '', amount, more] = pair.split('=');
     if (amount === undefined || more !== undefined)

@@ -9,19 +9,21 @@ const startTimeoutMs = 60_000;
 export const terminationOf = (status: ContainerStatus | undefined) =>
   status?.state?.terminated ?? status?.lastState?.terminated;
 
-export async function untilContainer(
+export async function waitForContainer(
   session: Session,
   pod: Pod,
   { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
-  holds: (status: ContainerStatus | undefined) => unknown,
+  predicate: (status: ContainerStatus | undefined) => unknown,
 ): Promise<ContainerStatus | undefined> {
   let status: ContainerStatus | undefined;
   const deadlineMs = session.context.clock.monotonicMs() + timeoutMs;
-  const reached = await until(session, { kind: podKind, object: pod }, deadlineMs, (now) => {
-    if (now === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
-    const { containerStatuses = [], ephemeralContainerStatuses = [] } = now.status ?? {};
-    status = [...containerStatuses, ...ephemeralContainerStatuses].find((given) => given.name === name);
-    return Boolean(holds(status));
+  const reached = await until(session, { kind: podKind, object: pod }, deadlineMs, (current) => {
+    if (current === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
+    const { containerStatuses = [], ephemeralContainerStatuses = [] } = current.status ?? {};
+    status = [...containerStatuses, ...ephemeralContainerStatuses].find(
+      (candidate) => candidate.name === name,
+    );
+    return Boolean(predicate(status));
   });
   if (!reached) throw new KubectlError('timed out waiting for the condition');
   return status;
@@ -36,11 +38,11 @@ export async function attachTo(session: Session, pod: Pod, container: string): P
 export async function followContainer(session: Session, pod: Pod, name: string): Promise<void> {
   const { args, context } = session;
   const timeoutMs = args.durationMs('pod-running-timeout') ?? startTimeoutMs;
-  const status = await untilContainer(
+  const status = await waitForContainer(
     session,
     pod,
     { name, timeoutMs },
-    (now) => now?.state?.running ?? terminationOf(now),
+    (current) => current?.state?.running ?? terminationOf(current),
   );
   const printLog = async () => {
     const query = { follow: 'true', container: name };

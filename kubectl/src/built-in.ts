@@ -1,7 +1,7 @@
 import { columns } from '@kubelab/terminal';
 import { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError } from './contract.js';
-import { worded } from './errors.js';
+import { toKubectlError } from './errors.js';
 import { resolveTemplate } from './printers.js';
 import { Session, titleOf, type Verb } from './session.js';
 import { verbs as ownVerbs } from './verbs/index.js';
@@ -21,21 +21,21 @@ export const commonFlags = [
  * are those that only the caller's machine can run.
  */
 export async function builtInKubectl(
-  given: KubectlContext,
+  baseContext: KubectlContext,
   raw: readonly string[],
   moreVerbs: readonly Verb[] = [],
 ): Promise<number> {
-  const context = { ...given, verbs: [...ownVerbs, ...moreVerbs] };
+  const context = { ...baseContext, verbs: [...ownVerbs, ...moreVerbs] };
   const errors: KubectlError[] = [];
-  await run(context, raw, errors).catch((error: unknown) => errors.push(worded(error)));
+  await run(context, raw, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
   for (const { text, amongOthers } of errors)
     if (text !== '') context.terminal.progress(errors.length > 1 ? amongOthers : text);
   return errors.at(-1)?.exitCode ?? 0;
 }
 
-type Program = KubectlContext & { readonly verbs: readonly Verb[] };
+type ContextWithVerbs = KubectlContext & { readonly verbs: readonly Verb[] };
 
-async function run(context: Program, raw: readonly string[], errors: KubectlError[]): Promise<void> {
+async function run(context: ContextWithVerbs, raw: readonly string[], errors: KubectlError[]): Promise<void> {
   const { verbs } = context;
   const { words, rest } = leadingWords(raw);
   const wantsHelp = words[0] === 'help';
@@ -64,17 +64,17 @@ async function run(context: Program, raw: readonly string[], errors: KubectlErro
 
 /** Returns the words before the first flag of a verb. The common flags may come between them. */
 function leadingWords(raw: readonly string[]): { words: string[]; rest: string[] } {
-  const [words, moved, rest]: [string[], string[], string[]] = [[], [], [...raw]];
+  const [words, globalFlags, rest]: [string[], string[], string[]] = [[], [], [...raw]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {
     if (/^(-[nsv]|--v|--request-timeout|--namespace|--server|--as|--as-group)$/.test(word))
-      moved.push(...rest.splice(0, 2));
+      globalFlags.push(...rest.splice(0, 2));
     else if (/^(-[nsv]|--v=|--request-timeout=|--namespace=|--server=|--as=|--as-group=)/.test(word))
-      moved.push(...rest.splice(0, 1));
+      globalFlags.push(...rest.splice(0, 1));
     else if (!word.startsWith('-') || (words.length === 0 && !/^(-h|--help)$/.test(word)))
       words.push(...rest.splice(0, 1));
     else break;
   }
-  return { words, rest: [...moved, ...rest] };
+  return { words, rest: [...globalFlags, ...rest] };
 }
 
 function programName({ command }: KubectlContext): string {
@@ -86,7 +86,7 @@ function stockKubectlHint({ command }: KubectlContext): string {
   return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
 }
 
-function unknownCommand(context: Program, [first, second]: readonly string[]): KubectlError {
+function unknownCommand(context: ContextWithVerbs, [first, second]: readonly string[]): KubectlError {
   const { verbs } = context;
   const related = verbs.map(titleOf).filter((title) => title.startsWith(`${first} `));
   const known = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
@@ -96,7 +96,7 @@ function unknownCommand(context: Program, [first, second]: readonly string[]): K
   );
 }
 
-function help(context: Program, group: string): string {
+function help(context: ContextWithVerbs, group: string): string {
   const rows = context.verbs
     .filter(({ name }) => name.startsWith(group))
     .map((verb) => [`  ${titleOf(verb)}`, verb.usage]);
@@ -110,7 +110,7 @@ function help(context: Program, group: string): string {
   ].join('\n');
 }
 
-function helpFor(context: Program, verb: Verb): string {
+function helpFor(context: ContextWithVerbs, verb: Verb): string {
   const related = context.verbs.filter((other) => other === verb || other.name.startsWith(`${verb.name} `));
   const usages = related.map((other) =>
     `  ${programName(context)} ${titleOf(other)} ${other.usage}`.trimEnd(),

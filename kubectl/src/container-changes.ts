@@ -1,8 +1,8 @@
 import { type Container, deepClone } from '@kubelab/api';
 import { failedTo } from './errors.js';
 import { podSpecOf } from './pods.js';
-import type { Found, Session } from './session.js';
-import { chosenObjects, refuseAllWithSelector } from './targets.js';
+import type { ObjectWithKind, Session } from './session.js';
+import { readSelectedObjects, refuseAllWithSelector } from './targets.js';
 import { threeWayPatch } from './three-way.js';
 
 export const containersFlag = '-c, --containers=PATTERN';
@@ -11,7 +11,7 @@ interface ContainerChange {
   /** The arguments that name the objects. */
   readonly words: readonly string[];
   /** Changes the containers that `-c` selects, or their object, in place. */
-  change(containers: Container[], found: Found): void;
+  change(containers: Container[], found: ObjectWithKind): void;
   /** Follows `failed to` if the server refuses. */
   readonly action: string;
   /** Printed after the object's name on success. */
@@ -26,7 +26,7 @@ export async function changeContainers(
   refuseAllWithSelector(session);
   const parts = (session.args.all('containers').at(-1) ?? '*').split('*');
   const pattern = new RegExp(`^${parts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
-  const chosen = await chosenObjects(session, { words });
+  const chosen = await readSelectedObjects(session, { words });
   if (session.errors.length > 0) return;
   await session.each(chosen, async (found) => {
     const { kind, object } = found;

@@ -21,9 +21,9 @@ export interface KubectlContext {
   readonly timers: Timers;
   /**
    * Reads a file, or the regular files directly in a directory whose names match `wanted`. Returns undefined
-   * if the path does not exist. `isDeep` includes the directories below.
+   * if the path does not exist. `isRecursive` includes the directories below.
    */
-  readFiles(path: string, wanted?: RegExp, isDeep?: boolean): Promise<UserFile[] | undefined>;
+  readFiles(path: string, wanted?: RegExp, isRecursive?: boolean): Promise<UserFile[] | undefined>;
   /** Returns the manifest at a URL, or throws KubectlError. Without this function, URLs are refused. */
   readUrl?(url: string): Uint8Array;
   /** Reads standard input to its end. */

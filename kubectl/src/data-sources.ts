@@ -1,4 +1,4 @@
-import { keyAndValue } from './arguments.js';
+import { splitKeyValue } from './arguments.js';
 import { KubectlError, RefusedError } from './contract.js';
 import type { Session } from './session.js';
 import { type FileContext, readText } from './user-files.js';
@@ -9,7 +9,7 @@ export const dataFlags = ['--from-literal=KEY=VALUE', '--from-file=[KEY=]PATH', 
 const encoder = new TextEncoder();
 
 /** Reads the keys and values of a new ConfigMap or Secret. */
-export async function dataOf(session: Session, kind: 'ConfigMap' | 'Secret') {
+export async function readDataFromFlags(session: Session, kind: 'ConfigMap' | 'Secret') {
   const { args, context } = session;
   const sources = {
     files: args.list('from-file'),
@@ -21,7 +21,7 @@ export async function dataOf(session: Session, kind: 'ConfigMap' | 'Secret') {
   return readData(context, { kind, name: session.newName() }, sources);
 }
 
-async function assignmentsIn(context: FileContext, path: string): Promise<string[]> {
+async function readEnvFile(context: FileContext, path: string): Promise<string[]> {
   const lines = (await readText(context, path)).split(/\r?\n/).map((line) => line.trimStart());
   const assignments = lines.filter((line) => /^[^#]/.test(line));
   if (assignments.every((line) => line.includes('='))) return assignments;
@@ -48,7 +48,7 @@ export async function readData(
     data.set(key, bytes);
   };
   for (const source of sources.files) {
-    const [key, path] = source.includes('=') ? keyAndValue(source, 'file source') : [undefined, source];
+    const [key, path] = source.includes('=') ? splitKeyValue(source, 'file source') : [undefined, source];
     const files = path === '' ? undefined : await context.readFiles(path);
     if (files === undefined) throw new KubectlError(`error reading ${path}: no such file or directory`);
     for (const file of files) {
@@ -57,16 +57,16 @@ export async function readData(
       add(key ?? file.path.replace(/.*[\\/]/s, ''), file.bytes);
     }
   }
-  const assignments = await Promise.all(sources.envFiles.map((path) => assignmentsIn(context, path)));
+  const assignments = await Promise.all(sources.envFiles.map((path) => readEnvFile(context, path)));
   for (const literal of [...sources.literals, ...assignments.flat()]) {
-    const [key, value] = keyAndValue(literal, 'literal source');
+    const [key, value] = splitKeyValue(literal, 'literal source');
     add(key, encoder.encode(value));
   }
   return [...data];
 }
 
 /** Encodes the values in base64. Returns undefined if there are none. */
-export function encoded(data: readonly [string, Uint8Array][]): Record<string, string> | undefined {
+export function toBase64Data(data: readonly [string, Uint8Array][]): Record<string, string> | undefined {
   const base64 = (bytes: Uint8Array) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
   return data.length === 0 ? undefined : Object.fromEntries(data.map(([key, bytes]) => [key, base64(bytes)]));
 }

@@ -1,11 +1,11 @@
 import { ApiError, isKubeObject, jsonText, objectPath } from '@kubelab/api';
-import { ifMissing, when } from './errors.js';
+import { ignoreNotFound, when } from './errors.js';
 import { typeName } from './printers.js';
-import type { Found, Session } from './session.js';
+import type { ObjectWithKind, Session } from './session.js';
 import type { Target } from './targets.js';
-import { deadlineOf, untilDeleted } from './until.js';
+import { deadlineOf, waitForDeletion } from './until.js';
 
-interface Deletion {
+interface DeletionOptions {
   readonly propagationPolicy: string;
   readonly gracePeriodSeconds?: number | undefined;
   readonly ignoresMissing: boolean;
@@ -18,21 +18,21 @@ const encoder = new TextEncoder();
 export async function deleteAll(
   session: Session,
   targets: readonly Target[],
-  { ignoresMissing, waits, ...options }: Deletion,
+  { ignoresMissing, waits, ...options }: DeletionOptions,
 ): Promise<void> {
   const body = encoder.encode(
     jsonText({ ...options, dryRun: session.dryRun === 'none' ? undefined : ['All'] }),
   );
-  const lingering: Found[] = [];
+  const terminating: ObjectWithKind[] = [];
   await session.each(targets, async ({ kind, namespace, name, manifest }) => {
     if (session.dryRun !== 'client') {
       const response = await session
         .send({ method: 'DELETE', path: objectPath(kind, namespace, name), body })
-        .catch(ignoresMissing ? ifMissing : undefined)
+        .catch(ignoresMissing ? ignoreNotFound : undefined)
         .catch(when('deleting', manifest?.file));
       if (response === undefined) return;
       // A Status, which has no uid, means that the object is gone.
-      if (isKubeObject(response) && response.metadata.uid) lingering.push({ kind, object: response });
+      if (isKubeObject(response) && response.metadata.uid) terminating.push({ kind, object: response });
     }
     const outcome = `${options.gracePeriodSeconds === 0 ? 'force ' : ''}deleted${kind.namespaced ? ` from ${namespace} namespace` : ''}`;
     session.print(
@@ -43,8 +43,8 @@ export async function deleteAll(
   });
   if (!waits || session.dryRun !== 'none' || session.errors.length > 0) return;
   const deadlineMs = deadlineOf(session);
-  for (const found of lingering)
-    await untilDeleted(session, found, deadlineMs).catch((error: unknown) => {
+  for (const found of terminating)
+    await waitForDeletion(session, found, deadlineMs).catch((error: unknown) => {
       // The user may delete but not watch, or the kind has been deleted, too.
       if (!(error instanceof ApiError) || ![403, 404].includes(error.code)) throw error;
     });

@@ -1,4 +1,4 @@
-import { findKind, findResourceByName, isCalled, isObject, type KindInfo } from '@kubelab/api';
+import { findKind, findResourceByName, isKindNamed, isObject, type KindInfo } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 import type { Session } from './session.js';
 
@@ -67,7 +67,7 @@ function kindOf(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resou
 }
 
 /** Keeps only the preferred version of each resource, which servedKinds() lists first. */
-export function preferred(kinds: readonly KindInfo[]): KindInfo[] {
+export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
   return kinds.filter(
     (kind) =>
       kind === kinds.find(({ group, resource }) => group === kind.group && resource === kind.resource),
@@ -75,13 +75,15 @@ export function preferred(kinds: readonly KindInfo[]): KindInfo[] {
 }
 
 /** Resolves a word such as `po`, `deployments.apps` or the category `all`. Built-in kinds need no request. */
-export async function kindsCalled(session: Session, word: string): Promise<KindInfo[]> {
+export async function resolveKinds(session: Session, word: string): Promise<KindInfo[]> {
   const builtIn = findResourceByName(word);
   if (builtIn !== undefined) return [builtIn];
   const served = await servedKinds(session);
   const named = served.find((kind) => matchesName(kind, word));
   const found =
-    named === undefined ? preferred(served).filter(({ categories }) => categories.includes(word)) : [named];
+    named === undefined
+      ? preferredVersions(served).filter(({ categories }) => categories.includes(word))
+      : [named];
   if (found.length === 0)
     throw new KubectlError(`the server doesn't have a resource type "${word.split('.')[0]}"`);
   return found.map((kind) => findKind(kind) ?? kind);
@@ -93,11 +95,12 @@ function matchesName(kind: KindInfo, word: string): boolean {
   const group = rest.join('.');
   const isAbbreviation = rest.length < 2 && kind.group.startsWith(group);
   return (
-    isCalled(kind, name) && (isAbbreviation || [kind.group, `${kind.version}.${kind.group}`].includes(group))
+    isKindNamed(kind, name) &&
+    (isAbbreviation || [kind.group, `${kind.version}.${kind.group}`].includes(group))
   );
 }
 
 /** Like `resolveKinds`, but without categories. Returns undefined if there is no such kind. */
-export async function findKindCalled(session: Session, word: string): Promise<KindInfo | undefined> {
+export async function resolveKind(session: Session, word: string): Promise<KindInfo | undefined> {
   return findResourceByName(word) ?? (await servedKinds(session)).find((kind) => matchesName(kind, word));
 }

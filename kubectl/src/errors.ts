@@ -8,7 +8,7 @@ export function isStatus(value: unknown): value is Status {
 }
 
 /** Returns the error of a response with a code of 400 or more. */
-export function refusal(code: number, body: Uint8Array): ApiError {
+export function responseError(code: number, body: Uint8Array): ApiError {
   const message = decoder.decode(body).trim();
   const status: unknown = /^\{.*\}$/s.test(message) ? JSON.parse(message) : undefined;
   if (isStatus(status)) return new ApiError(status);
@@ -23,19 +23,19 @@ export function refusal(code: number, body: Uint8Array): ApiError {
 /**
  * Like `responseError`, for exec and attach. A plain-text body is the kubelet's reason, which kubectl prints.
  */
-export function upgradeRefusal(code: number, body: Uint8Array): Error {
+export function upgradeError(code: number, body: Uint8Array): Error {
   const message = decoder.decode(body).trim();
-  if (message === '' || message.startsWith('{')) return refusal(code, body);
+  if (message === '' || message.startsWith('{')) return responseError(code, body);
   return new KubectlError(`unable to upgrade connection: ${message}`);
 }
 
-/** Formats an error as kubectl does. `during` precedes the server's message. Rethrows unexpected errors. */
-export function worded(error: unknown, during = ''): KubectlError {
+/** Formats an error as kubectl does. `context` precedes the server's message. Rethrows unexpected errors. */
+export function toKubectlError(error: unknown, context = ''): KubectlError {
   if (error instanceof KubectlError) return error;
   if (error instanceof JsonPathError) return new KubectlError(error.message);
   if (!(error instanceof ApiError)) throw error;
   const reason = error.reason === '' ? '' : ` (${error.reason})`;
-  const plain = new KubectlError(`${during}${error.message}`, { prefix: `Error from server${reason}: ` });
+  const plain = new KubectlError(`${context}${error.message}`, { prefix: `Error from server${reason}: ` });
   if (error.reason !== 'Invalid') return plain;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
   const lines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
@@ -47,12 +47,12 @@ export function worded(error: unknown, during = ''): KubectlError {
 /** Returns a handler for `catch` that adds `error when ACTION "FILE"` to the server's message. */
 export function when(action: string, file: string | undefined): (error: unknown) => never {
   return (error) => {
-    throw worded(error, file === undefined ? '' : `error when ${action} "${file}": `);
+    throw toKubectlError(error, file === undefined ? '' : `error when ${action} "${file}": `);
   };
 }
 
 /** Joins messages as Go prints a list of errors. */
-export function joined(messages: readonly string[]): string {
+export function joinErrors(messages: readonly string[]): string {
   return messages.length === 1 ? messages.join() : `[${messages.join(', ')}]`;
 }
 
@@ -64,7 +64,7 @@ export function failedTo(words: string): (error: unknown) => never {
 }
 
 /** A handler for `catch` that turns NotFound into undefined. */
-export function ifMissing(error: unknown): undefined {
+export function ignoreNotFound(error: unknown): undefined {
   if (error instanceof ApiError && error.reason === 'NotFound') return undefined;
   throw error;
 }

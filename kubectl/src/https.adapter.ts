@@ -7,7 +7,7 @@ import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
 import type { TlsMaterial } from '@kubelab/world';
 import { WebSocket } from 'ws';
 import { ConnectionError, type ServerLink, type StreamRequest } from './contract.js';
-import { isStatus, upgradeRefusal } from './errors.js';
+import { isStatus, upgradeError } from './errors.js';
 
 export interface Server {
   /** `https://HOST:PORT` */
@@ -24,17 +24,17 @@ export interface Stdio {
 }
 
 /** Connects to the cluster as kubectl does: HTTPS, and WebSocket for `exec` and `attach`. */
-export function overHttps(server: Server, stdio: Stdio = process): ServerLink {
+export function createHttpsLink(server: Server, stdio: Stdio = process): ServerLink {
   const transport = httpsTransport({
     url: server.url,
     tls: tlsOptions(server),
     userAgent: 'kubectl/kubelab',
-    broken: (error) => broken(server, error),
+    broken: (error) => toConnectionError(server, error),
   });
   return {
     server: server.url,
     transport,
-    connect: (given) => connect(server, stdio, given),
+    connect: (request) => connect(server, stdio, request),
     inputIsTerminal: stdio.stdin instanceof ReadStream,
   };
 }
@@ -49,7 +49,7 @@ function tlsOptions({ tls, isNamedByUrl }: Server): RequestOptions {
   };
 }
 
-function broken(server: Server, error: NodeJS.ErrnoException): ConnectionError {
+function toConnectionError(server: Server, error: NodeJS.ErrnoException): ConnectionError {
   return new ConnectionError(
     error.code === 'ECONNREFUSED'
       ? `The connection to the server ${new URL(server.url).host} was refused - is the cluster running?`
@@ -77,10 +77,10 @@ function connect(server: Server, stdio: Stdio, stream: StreamRequest): Promise<S
     });
     socket.on('unexpected-response', (_request, response) =>
       buffer(response)
-        .then((body) => reject(upgradeRefusal(response.statusCode ?? 0, body)))
+        .then((body) => reject(upgradeError(response.statusCode ?? 0, body)))
         .catch(reject),
     );
-    socket.on('error', (error) => reject(broken(server, error)));
+    socket.on('error', (error) => reject(toConnectionError(server, error)));
     socket.on('close', () =>
       isStatus(status)
         ? resolve(status)
@@ -90,8 +90,8 @@ function connect(server: Server, stdio: Stdio, stream: StreamRequest): Promise<S
 }
 
 /** Passes on the input and the terminal's size. The returned function ends that and restores the terminal. */
-function sendInput(socket: WebSocket, stdio: Stdio, { stdin: isWanted, tty }: StreamRequest): () => void {
-  if (!isWanted) return () => undefined;
+function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: StreamRequest): () => void {
+  if (!hasStdin) return () => undefined;
   const { stdin, stdout } = stdio;
   const framed = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);
   const setRaw = (isRaw: boolean) => tty && stdin instanceof ReadStream && stdin.setRawMode(isRaw);
@@ -101,7 +101,7 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: isWanted, tty }: St
       framed(channels.resize, Buffer.from(JSON.stringify({ Width: stdout.columns, Height: stdout.rows }))),
     );
   };
-  const pass = (bytes: Buffer) => {
+  const forwardInput = (bytes: Buffer) => {
     stdin.pause();
     socket.send(framed(channels.stdin, bytes), (error) => error || stdin.resume());
   };
@@ -109,10 +109,10 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: isWanted, tty }: St
   setRaw(true);
   resize();
   stdout.on('resize', resize);
-  stdin.on('data', pass).on('end', end);
+  stdin.on('data', forwardInput).on('end', end);
   return () => {
     stdout.off('resize', resize);
-    stdin.off('data', pass).off('end', end).pause();
+    stdin.off('data', forwardInput).off('end', end).pause();
     setRaw(false);
   };
 }

@@ -1,9 +1,9 @@
 export { builtInKubectl, commonFlags } from './built-in.js';
 export { ConnectionError, KubectlError, type ServerLink, type StreamRequest } from './contract.js';
-export { isStatus, upgradeRefusal } from './errors.js';
-export { overHttps, type Server } from './https.adapter.js';
-export { kustomized } from './kustomize/build.js';
-export { podsCalled } from './pods.js';
+export { isStatus, upgradeError } from './errors.js';
+export { createHttpsLink, type Server } from './https.adapter.js';
+export { buildKustomization } from './kustomize/build.js';
+export { resolvePods } from './pods.js';
 export { outputFlag, type Session, titleOf, type Verb } from './session.js';
 export { unifiedHunks } from './unified-diff.js';
 export { userFiles } from './user-files.js';

@@ -18,14 +18,16 @@ export function fieldPath(text: string): JsonPath {
 
 /** Parses a template of `-o jsonpath`. */
 export function jsonPathTemplate(text: string, asJson: boolean): (value: unknown) => string {
-  const find = prefixed(`error parsing jsonpath ${text},`, () => parseJsonPathTemplate(text));
+  const find = withErrorPrefix(`error parsing jsonpath ${text},`, () => parseJsonPathTemplate(text));
   return (value) =>
-    prefixed(`error executing jsonpath ${JSON.stringify(text)}: Error executing template:`, () => find(value))
+    withErrorPrefix(`error executing jsonpath ${JSON.stringify(text)}: Error executing template:`, () =>
+      find(value),
+    )
       .map((values) => (asJson ? `${goJson(values, '    ')}\n` : values.map(jsonPathText).join(' ')))
       .join('');
 }
 
-function prefixed<T>(prefix: string, work: () => T): T {
+function withErrorPrefix<T>(prefix: string, work: () => T): T {
   try {
     return work();
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Writes KYAML (KEP-5295): YAML with braces, brackets and double-quoted strings. */
 import { isObject, jsonPathText } from '@kubelab/api';
-import { doubleQuoted, isOtherType } from './yaml-output.js';
+import { doubleQuoted, looksLikeNonString } from './yaml-output.js';
 
 const bareKey = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
 /** Go reads these words as booleans, null or numbers. */
@@ -28,7 +28,7 @@ function render(value: unknown, indent: string): string {
 }
 
 function renderKey(key: string): string {
-  return bareKey.test(key) && !reservedKey.test(key) && !isOtherType(key) ? key : quote(key);
+  return bareKey.test(key) && !reservedKey.test(key) && !looksLikeNonString(key) ? key : quote(key);
 }
 
 function quote(text: string): string {

@@ -10,33 +10,36 @@ import {
   strategicMergePatch,
 } from '@kubelab/api';
 import { KubectlError } from './contract.js';
-import type { Found } from './session.js';
+import type { ObjectWithKind } from './session.js';
 
-export const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
+export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 export const applyManager = 'kubectl-client-side-apply';
 /** Earlier releases of the built-in kubectl applied on the server with this name, and wrote no annotation. */
 const serverSideManager = 'kubelab-kubectl';
 
 export function withLastApplied(object: KubeObject): KubeObject {
-  const { [lastApplied]: _old, ...given } = object.metadata.annotations ?? {};
+  const { [lastAppliedAnnotation]: _old, ...given } = object.metadata.annotations ?? {};
   const others = Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? '']));
   const annotated = (annotations: Record<string, string>) => ({
     ...object,
     metadata: { ...object.metadata, annotations },
   });
-  return annotated({ ...others, [lastApplied]: `${goJson(annotated(others))}\n` });
+  return annotated({ ...others, [lastAppliedAnnotation]: `${goJson(annotated(others))}\n` });
 }
 
 /** `create` and `replace` update the annotation if the manifest has one. */
-export function withRenewedRecord({ kind, object }: Found): Found {
-  return { kind, object: object.metadata.annotations?.[lastApplied] ? withLastApplied(object) : object };
+export function withUpdatedLastApplied({ kind, object }: ObjectWithKind): ObjectWithKind {
+  return {
+    kind,
+    object: object.metadata.annotations?.[lastAppliedAnnotation] ? withLastApplied(object) : object,
+  };
 }
 
 /** Returns the manifest that was applied last, or undefined if there is no record of one. */
-export function lastAppliedOf({ kind, object }: Found): JsonObject | undefined {
+export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | undefined {
   const { annotations, managedFields = [] } = object.metadata;
-  const text = annotations?.[lastApplied];
-  const recorded = text === undefined ? undefined : parsed(text || '{}');
+  const text = annotations?.[lastAppliedAnnotation];
+  const recorded = text === undefined ? undefined : parseAnnotation(text || '{}');
   const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
   const entry = entryOf(serverSideManager);
   if (entry === undefined || (entryOf(applyManager)?.time ?? '') > (entry.time ?? '')) return recorded;
@@ -45,14 +48,14 @@ export function lastAppliedOf({ kind, object }: Found): JsonObject | undefined {
   return strategicMergePatch(kind.schema, recorded ?? {}, owned);
 }
 
-function parsed(text: string): JsonObject {
+function parseAnnotation(text: string): JsonObject {
   try {
     const value = parseExact(text);
     if (isObject(value)) return value;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new KubectlError(`the annotation ${lastApplied} of the live object is not a JSON object`);
+  throw new KubectlError(`the annotation ${lastAppliedAnnotation} of the live object is not a JSON object`);
 }
 
 const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(([key]) => key !== '.') : []);

@@ -1,8 +1,8 @@
 import { findKind, type KindInfo, type KubeObject, parseManifests } from '@kubelab/api';
 import { KubectlError, RefusedError, type UserFile } from './contract.js';
 import { servedKinds } from './discovery.js';
-import { kustomized } from './kustomize/build.js';
-import type { Found, Session } from './session.js';
+import { buildKustomization } from './kustomize/build.js';
+import type { ObjectWithKind, Session } from './session.js';
 import { parseFile } from './user-files.js';
 
 export const fileFlag = '-f, --filename=FILE';
@@ -16,9 +16,9 @@ export const hasManifests = ({ args }: Session): boolean =>
  * Visits each object in the `-f` files. A kind is looked up when its turn comes, because an earlier
  * object may define it. Resolves to the number of objects.
  */
-export async function eachManifest(
+export async function forEachManifest(
   session: Session,
-  work: (found: Found, file: string) => Promise<unknown>,
+  visit: (found: ObjectWithKind, file: string) => Promise<unknown>,
 ): Promise<number> {
   const paths = session.args.list('filename');
   const folder = session.args.text('kustomize');
@@ -28,13 +28,13 @@ export async function eachManifest(
   const manifests =
     folder === undefined
       ? []
-      : (await kustomized(session, folder)).map((object) => ({ object, file: folder }));
+      : (await buildKustomization(session, folder)).map((object) => ({ object, file: folder }));
   for (const path of paths)
     for (const file of await filesOf(session, path))
       manifests.push(...parseFile(file, parseManifests).map((object) => ({ object, file: file.path })));
   await session.each(manifests, async ({ object, file }) => {
     const kind = await kindOf(session, object, file);
-    await work({ kind, object: withNamespace(session, { kind, object }) }, file);
+    await visit({ kind, object: withNamespace(session, { kind, object }) }, file);
   });
   return manifests.length;
 }
@@ -63,16 +63,16 @@ async function filesOf({ args, context }: Session, path: string): Promise<UserFi
 
 async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObject, file: string) {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
-  const fits = (served: KindInfo) =>
+  const matches = (served: KindInfo) =>
     served.group === group && served.version === version && served.kind === kind;
-  const found = findKind({ group, version, kind }) ?? (await servedKinds(session)).find(fits);
+  const found = findKind({ group, version, kind }) ?? (await servedKinds(session)).find(matches);
   if (found !== undefined) return found;
   throw new KubectlError(
     `resource mapping not found for name: "${metadata.name ?? ''}" namespace: "${metadata.namespace ?? ''}" from "${file}": no matches for kind "${kind}" in version "${apiVersion}"\nensure CRDs are installed first`,
   );
 }
 
-function withNamespace(session: Session, { kind, object }: Found): KubeObject {
+function withNamespace(session: Session, { kind, object }: ObjectWithKind): KubeObject {
   const { namespace: declared, ...metadata } = object.metadata;
   if (!kind.namespaced) return { ...object, metadata };
   if (session.args.has('all-namespaces')) {

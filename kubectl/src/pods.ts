@@ -9,8 +9,8 @@ import {
   type SelectorLike,
 } from '@kubelab/api';
 import { KubectlError } from './contract.js';
-import { kindsCalled } from './discovery.js';
-import type { Found, Session } from './session.js';
+import { resolveKinds } from './discovery.js';
+import type { ObjectWithKind, Session } from './session.js';
 import { readTarget } from './targets.js';
 
 export const containerFlag = '-c, --container=NAME';
@@ -29,7 +29,7 @@ export function selectorOf({ kind, spec }: KubeObject): SelectorLike | undefined
 }
 
 /** Returns the spec and the containers of a pod or of a workload's template. */
-export function podSpecOf({ kind, object }: Found) {
+export function podSpecOf({ kind, object }: ObjectWithKind) {
   const template = ['spec', 'template', 'spec'];
   const path = { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...template] }[kind.kind] ?? template;
   const spec = path.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), object);
@@ -37,19 +37,19 @@ export function podSpecOf({ kind, object }: Found) {
     throw new KubectlError(
       `error: ${kind.resource}/${object.metadata.name} the object is not a pod or does not have a pod template: *${kind.version}.${kind.kind}`,
     );
-  const listed = (value: unknown): Container[] => (Array.isArray(value) ? value : []);
-  return { spec, containers: listed(spec.containers), initContainers: listed(spec.initContainers) };
+  const asList = (value: unknown): Container[] => (Array.isArray(value) ? value : []);
+  return { spec, containers: asList(spec.containers), initContainers: asList(spec.initContainers) };
 }
 
 /** Resolves `POD` or `TYPE/NAME` to pods. A workload's ready pods come first, then the oldest. */
-export async function podsCalled(
+export async function resolvePods(
   session: Session,
   word: string | undefined,
   namespace = session.namespace,
 ): Promise<[Pod, ...Pod[]]> {
   const [name, type = 'pods'] = (word ?? '').split('/').reverse();
   if (!name) throw new KubectlError('pod or type/name must be specified');
-  const [kind = podKind] = await kindsCalled(session, type);
+  const [kind = podKind] = await resolveKinds(session, type);
   const { client } = session;
   const object: Pod = await readTarget(session, { kind, namespace, name });
   if (kind === podKind) return [object];
@@ -62,8 +62,8 @@ export async function podsCalled(
     const isReady = status?.conditions?.some(
       (condition) => condition.type === 'Ready' && condition.status === 'True',
     );
-    const flaws = [metadata.deletionTimestamp !== undefined, status?.phase !== 'Running', !isReady];
-    return `${flaws.map(Number).join('')}${metadata.creationTimestamp}`;
+    const penalties = [metadata.deletionTimestamp !== undefined, status?.phase !== 'Running', !isReady];
+    return `${penalties.map(Number).join('')}${metadata.creationTimestamp}`;
   };
   const [first, ...others] = items.toSorted((a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)));
   if (first === undefined) throw new KubectlError(`${word} has no pods`);

@@ -26,7 +26,7 @@ export function typeName({ kind, group }: Pick<KindInfo, 'kind' | 'group'>): str
 }
 
 /** Returns a function that aligns rows. Its later calls continue the table, and only the first has titles. */
-export function continuedTable(args: Arguments): (titles: string[], rows: string[][]) => string[] {
+export function createTableFormatter(args: Arguments): (titles: string[], rows: string[][]) => string[] {
   let widest: string[] = [];
   return (titles, rows) => {
     const all = widest.length > 0 || args.has('no-headers') ? rows : [titles, ...rows];
@@ -60,7 +60,7 @@ export function listPrinter(terminal: Terminal, args: Arguments): Printer | unde
       'custom-columns,go-template,json,jsonpath,jsonpath-as-json,kyaml,name,wide,yaml',
     );
   const { header, cellsOf } = customColumns(output.slice('custom-columns='.length));
-  const table = continuedTable(args);
+  const table = createTableFormatter(args);
   return (value) => {
     for (const line of table(header, itemsOf(value).map(cellsOf))) terminal.print(line);
   };
@@ -74,7 +74,7 @@ export function objectPrinter(
 ): Printer | undefined {
   const output = args.text('output') ?? '';
   const shown = (value: KubeObject | ObjectList) =>
-    args.has('show-managed-fields') ? value : withoutManagers(value);
+    args.has('show-managed-fields') ? value : withoutManagedFields(value);
   let printed = 0;
   const [, format = output.toLowerCase(), template = ''] =
     /^(jsonpath[\w-]*|(?:go-)?template)=(.*)/s.exec(output) ?? [];
@@ -146,9 +146,9 @@ function customColumns(text: string) {
   };
 }
 
-function withoutManagers(value: KubeObject | ObjectList): object {
-  if (value.kind === 'List') return { ...value, items: itemsOf(value).map(withoutManagers) };
+function withoutManagedFields(value: KubeObject | ObjectList): object {
+  if (value.kind === 'List') return { ...value, items: itemsOf(value).map(withoutManagedFields) };
   return { ...value, metadata: { ...value.metadata, managedFields: undefined } };
 }
 
-export const manifestText = (object: KubeObject): string => yamlOutput(withoutManagers(object));
+export const manifestText = (object: KubeObject): string => yamlOutput(withoutManagedFields(object));

@@ -14,24 +14,24 @@ export function withTimeout(transport: ApiTransport, timers: Timers, text = '0')
       'Invalid timeout value. Timeout must be a single integer in seconds, or an integer followed by a corresponding time unit (e.g. 1s | 2m | 3h)',
     );
   if (timeoutMs <= 0) return transport;
-  const within = <T>(request: ApiRequest, send: (request: ApiRequest) => Promise<T>) =>
+  const sendWithTimeout = <T>(request: ApiRequest, send: (request: ApiRequest) => Promise<T>) =>
     new Promise<T>((resolve, reject) => {
-      const late = new AbortController();
-      const giveUp = () => {
+      const controller = new AbortController();
+      const onTimeout = () => {
         reject(new ConnectionError('Unable to connect to the server: context deadline exceeded'));
-        late.abort();
+        controller.abort();
       };
-      const timer = timers.setTimeout(giveUp, Math.min(timeoutMs, timeoutMsMax));
-      send({ ...request, signal: request.signal ?? late.signal })
+      const timer = timers.setTimeout(onTimeout, Math.min(timeoutMs, timeoutMsMax));
+      send({ ...request, signal: request.signal ?? controller.signal })
         .finally(() => timer.cancel())
         .then(resolve, reject);
     });
   return {
-    request: (request) => within(request, (timedRequest) => transport.request(timedRequest)),
+    request: (request) => sendWithTimeout(request, (timedRequest) => transport.request(timedRequest)),
     stream: async (request) => {
       if (request.query?.follow) throw new RefusedError('--request-timeout for following a log');
       const timeoutSeconds = request.query?.watch && String(Math.ceil(timeoutMs / 1000));
-      return within({ ...request, query: { ...request.query, timeoutSeconds } }, (timedRequest) =>
+      return sendWithTimeout({ ...request, query: { ...request.query, timeoutSeconds } }, (timedRequest) =>
         transport.stream(timedRequest),
       );
     },

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 import { selectorOf } from './pods.js';
-import type { Found, Session } from './session.js';
+import type { ObjectWithKind, Session } from './session.js';
 
 export interface Revision {
   readonly number: number;
@@ -20,7 +20,7 @@ const revisionAnnotation = 'deployment.kubernetes.io/revision';
 
 /** Throws unless the kind has rollouts. `part` is kubectl's name for the missing ability. */
 export function requireRollouts(
-  { kind }: Found,
+  { kind }: ObjectWithKind,
   part: 'history viewer' | 'status viewer' | 'rollbacker',
 ): void {
   const name = [kind.kind, kind.group].filter(Boolean).join('.');
@@ -35,7 +35,7 @@ export function hasRollouts({ group, kind }: KindInfo): boolean {
 }
 
 /** Returns the revisions of a workload, the oldest first. */
-export async function revisionsOf(session: Session, { kind, object }: Found): Promise<Revision[]> {
+export async function revisionsOf(session: Session, { kind, object }: ObjectWithKind): Promise<Revision[]> {
   const { namespace, uid } = object.metadata;
   const revisionKind =
     kind.kind === 'Deployment' ? replicaSetKind : knownKind('apps', 'v1', 'ControllerRevision');

@@ -14,7 +14,7 @@ import {
 import { type ApiRequest, Client } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError, type ServerLink } from './contract.js';
-import { refusal, worded } from './errors.js';
+import { responseError, toKubectlError } from './errors.js';
 import { impersonationOf, withHeaders } from './impersonation.js';
 import { objectPrinter, type Printer, typeName } from './printers.js';
 import { loggedTransport } from './request-log.js';
@@ -38,7 +38,7 @@ export function titleOf({ name }: Pick<Verb, 'name'>): string {
 }
 
 /** An object with its kind. */
-export interface Found<T extends KubeObject = KubeObject> {
+export interface ObjectWithKind<T extends KubeObject = KubeObject> {
   readonly kind: KindInfo;
   readonly object: T;
 }
@@ -132,7 +132,7 @@ export class Session {
   /** Sends a request and parses the response, in which large integers stay exact. Rejects with ApiError. */
   async send(request: ApiRequest): Promise<unknown> {
     const { code, body } = await this.client.transport.request(request);
-    if (code >= 400) throw refusal(code, body);
+    if (code >= 400) throw responseError(code, body);
     return parseExact(decoder.decode(body));
   }
 
@@ -144,7 +144,7 @@ export class Session {
       if (stream.code < 400) yield bytes;
       else for (const byte of bytes) failure.push(byte);
     }
-    if (stream.code >= 400) throw refusal(stream.code, Uint8Array.from(failure));
+    if (stream.code >= 400) throw responseError(stream.code, Uint8Array.from(failure));
   }
 
   /** Like chunks(), but yields whole lines with their line breaks. */
@@ -161,7 +161,8 @@ export class Session {
 
   /** Works on the items in order. An error does not stop the others: it is printed at the end. */
   async each<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
-    for (const item of items) await work(item).catch((error: unknown) => this.errors.push(worded(error)));
+    for (const item of items)
+      await work(item).catch((error: unknown) => this.errors.push(toKubectlError(error)));
   }
 
   /** With `--record`, adds the command line as the cause of the change. */
@@ -211,7 +212,7 @@ export class Session {
   }
 
   /** Creates or replaces the object of a manifest, unless `--dry-run` is `client`. */
-  async write(method: 'POST' | 'PUT', { kind, object }: Found): Promise<Found> {
+  async write(method: 'POST' | 'PUT', { kind, object }: ObjectWithKind): Promise<ObjectWithKind> {
     if (this.dryRun === 'client') return { kind, object };
     const { resourceVersion: _stale, ...metadata } = object.metadata;
     const path = objectPath(kind, metadata.namespace, method === 'PUT' ? metadata.name : undefined);
@@ -224,11 +225,11 @@ export class Session {
 
   /** With `--dry-run=client`, the patch is applied here. */
   async patch(
-    { kind, object }: Found,
+    { kind, object }: ObjectWithKind,
     type: PatchType,
     patch: unknown,
     fieldValidation?: string,
-  ): Promise<Found> {
+  ): Promise<ObjectWithKind> {
     if (this.dryRun === 'client') return { kind, object: patchedLocally({ kind, object }, type, patch) };
     const patched = await this.object({
       method: 'PATCH',
@@ -246,12 +247,12 @@ export class Session {
   }
 
   /** Prints `deployment.apps/web created`, or the object in the format of `-o`. */
-  report(found: Found, outcome: string): void {
-    this.reportPlainly(found, `${outcome}${this.dryRunNote}`);
+  report(found: ObjectWithKind, outcome: string): void {
+    this.reportWithoutDryRunNote(found, `${outcome}${this.dryRunNote}`);
   }
 
   /** Like report(), for the verbs in which kubectl does not mention a dry run. */
-  reportPlainly({ kind, object }: Found, outcome: string): void {
+  reportWithoutDryRunNote({ kind, object }: ObjectWithKind, outcome: string): void {
     if (this.printer === undefined)
       this.print(`${typeName(kind)}/${object.metadata.name || '<unknown>'} ${outcome}`);
     else this.printer(object);
@@ -263,7 +264,7 @@ export class Session {
   }
 
   /** Gives a new object the namespace of the command. */
-  placed(kind: KindInfo, object: KubeObject): Found {
+  placed(kind: KindInfo, object: KubeObject): ObjectWithKind {
     const isLocal = this.dryRun === 'client';
     // A printed manifest has a namespace only if the user specified one.
     const namespace =
@@ -291,7 +292,7 @@ export class Session {
   }
 }
 
-function patchedLocally({ kind, object }: Found, type: PatchType, patch: unknown): KubeObject {
+function patchedLocally({ kind, object }: ObjectWithKind, type: PatchType, patch: unknown): KubeObject {
   if (type === 'strategic' && kind.schema === '')
     throw new KubectlError(
       `strategic merge patch is not supported for ${object.apiVersion}, Kind=${kind.kind} locally, try --type merge`,

@@ -1,7 +1,7 @@
 import { getField, isObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { Arguments } from './arguments.js';
 import { KubectlError } from './contract.js';
-import { continuedTable, typeName } from './printers.js';
+import { createTableFormatter, typeName } from './printers.js';
 
 /** Table of meta.k8s.io/v1. In a watch, only the first one has columns. */
 export interface Table {
@@ -30,7 +30,7 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
     ...(args.has('show-labels') ? [labels] : []),
   ];
   let definitions: NonNullable<Table['columnDefinitions']> = [];
-  const aligned = continuedTable(args);
+  const aligned = createTableFormatter(args);
   return (table) => {
     if (table.columnDefinitions?.length) definitions = table.columnDefinitions;
     if (table.rows.length === 0) return [];

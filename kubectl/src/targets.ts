@@ -7,10 +7,10 @@ import {
   parseLabelSelector,
 } from '@kubelab/api';
 import { KubectlError, RefusedError } from './contract.js';
-import { kindsCalled } from './discovery.js';
-import { ifMissing } from './errors.js';
-import { eachManifest, fileFlag, hasManifests } from './manifests.js';
-import type { Found, Session } from './session.js';
+import { resolveKinds } from './discovery.js';
+import { ignoreNotFound } from './errors.js';
+import { fileFlag, forEachManifest, hasManifests } from './manifests.js';
+import type { ObjectWithKind, Session } from './session.js';
 
 /** One object, or without a name all objects of a kind that match the selectors. */
 export interface Target {
@@ -23,7 +23,7 @@ export interface Target {
   readonly manifest?: { readonly object: KubeObject; readonly file: string };
 }
 
-interface Choice {
+interface TargetOptions {
   /** Default: all arguments. */
   readonly words?: readonly string[];
   /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
@@ -41,11 +41,11 @@ export const targetFlags = [...selectorFlags, '--all'];
 export const listFlags = ['-A, --all-namespaces', '--field-selector=SELECTOR'];
 
 /** Resolves `TYPE[,TYPE] [NAME...]`, `TYPE/NAME...` or the files of `-f`. */
-export async function targetsOf(session: Session, choice: Choice = {}): Promise<Target[]> {
+export async function resolveTargets(session: Session, options: TargetOptions = {}): Promise<Target[]> {
   const { args } = session;
-  const { words = args.words } = choice;
+  const { words = args.words } = options;
   const [labelSelector, fieldSelector] = ['selector', 'field-selector'].map(
-    (flag) => (!choice.ignoresSelector && args.text(flag)?.trim()) || undefined,
+    (flag) => (!options.ignoresSelector && args.text(flag)?.trim()) || undefined,
   );
   const hasSelector = (labelSelector ?? fieldSelector) !== undefined;
   const hasSlash = words.some((word) => word.includes('/'));
@@ -58,16 +58,16 @@ export async function targetsOf(session: Session, choice: Choice = {}): Promise<
       );
     if (fieldSelector !== undefined)
       throw new RefusedError('--field-selector with -f, where it has no effect');
-    return fileTargets(session, labelSelector, choice);
+    return fileTargets(session, labelSelector, options);
   }
   const namespace = args.has('all-namespaces') ? undefined : session.namespace;
   const targets: Target[] = [];
   for (const [type, name] of typesAndNames(words))
-    for (const kind of await kindsCalled(session, type))
+    for (const kind of await resolveKinds(session, type))
       if (name !== undefined || !targets.some((target) => target.kind === kind))
         targets.push({ kind, namespace, name, labelSelector, fieldSelector });
   if (!hasSlash && words.length === 1) {
-    if (hasSelector || choice.listsType || args.has('all')) return targets;
+    if (hasSelector || options.listsType || args.has('all')) return targets;
     throw new KubectlError('resource(s) were provided, but no name was specified');
   }
   if (hasSelector)
@@ -95,7 +95,11 @@ export function refuseAllWithSelector({ args }: Session): void {
   if (flag && args.has('all')) throw new KubectlError(`cannot set --all and --${flag} at the same time`);
 }
 
-async function fileTargets(session: Session, labelSelector: string | undefined, { trustsFiles }: Choice) {
+async function fileTargets(
+  session: Session,
+  labelSelector: string | undefined,
+  { trustsFiles }: TargetOptions,
+) {
   try {
     parseLabelSelector(labelSelector ?? '');
   } catch (error) {
@@ -103,7 +107,7 @@ async function fileTargets(session: Session, labelSelector: string | undefined, 
     throw new KubectlError(`the provided selector "${labelSelector}" is not valid: ${error.message}`);
   }
   const targets: Target[] = [];
-  await eachManifest(session, async ({ kind, object }, file) => {
+  await forEachManifest(session, async ({ kind, object }, file) => {
     const { namespace, name } = object.metadata;
     const target = { kind, namespace, name, labelSelector };
     if (trustsFiles && !isSelected(target, object)) return;
@@ -181,12 +185,12 @@ export async function readObjects(
   session: Session,
   targets: readonly Target[],
   ignoresMissing = false,
-): Promise<Found[]> {
-  const found: Found[] = [];
+): Promise<ObjectWithKind[]> {
+  const found: ObjectWithKind[] = [];
   await session.each(targets, async (target) => {
     const response =
       target.manifest?.object ??
-      (await readTarget(session, target).catch(ignoresMissing ? ifMissing : undefined));
+      (await readTarget(session, target).catch(ignoresMissing ? ignoreNotFound : undefined));
     for (const object of response === undefined ? [] : objectsIn(response))
       if (isSelected(target, object)) found.push({ kind: target.kind, object });
   });
@@ -194,12 +198,15 @@ export async function readObjects(
 }
 
 /** Returns the objects that the command line names. */
-export async function chosenObjects(session: Session, choice: Choice = {}): Promise<Found[]> {
-  return readObjects(session, await targetsOf(session, choice), choice.ignoresMissing);
+export async function readSelectedObjects(
+  session: Session,
+  options: TargetOptions = {},
+): Promise<ObjectWithKind[]> {
+  return readObjects(session, await resolveTargets(session, options), options.ignoresMissing);
 }
 
 /** Says that nothing matched, unless an error explains it. */
-export function reportNothing(session: Session, isNamespaced = true): void {
+export function reportNoResources(session: Session, isNamespaced = true): void {
   if (session.errors.length > 0 || session.args.has('ignore-not-found')) return;
   session.warn(
     isNamespaced && !session.args.has('all-namespaces')
@@ -209,14 +216,14 @@ export function reportNothing(session: Session, isNamespaced = true): void {
 }
 
 /** Separates the words that name objects from the changes after them, such as `KEY=VALUE` and `KEY-`. */
-export function objectsAndChanges(
+export function splitObjectsAndChanges(
   words: readonly string[],
   what: string,
   change = /^[^=].*(=|-$)/s,
 ): [objects: string[], changes: string[]] {
   const objects = words.filter((word) => !change.test(word));
-  const late = objects.find((word, at) => word !== words[at]);
-  if (late !== undefined)
-    throw new KubectlError(`all resources must be specified before ${what} changes: ${late}`);
+  const misplaced = objects.find((word, at) => word !== words[at]);
+  if (misplaced !== undefined)
+    throw new KubectlError(`all resources must be specified before ${what} changes: ${misplaced}`);
   return [objects, words.slice(objects.length)];
 }

@@ -25,30 +25,30 @@ interface Versions<T = unknown> {
 /** Returns a strategic merge patch, or a merge patch for a custom kind. Undefined if nothing differs. */
 export function threeWayPatch(kind: KindInfo, versions: Versions<JsonObject>) {
   const type = kind.schema === '' ? 'merge' : 'strategic';
-  const patch = type === 'merge' ? plainPatch(versions) : mapPatch(kind.schema, versions);
+  const patch = type === 'merge' ? jsonMergePatch(versions) : mapPatch(kind.schema, versions);
   return isEmpty(patch) ? undefined : ({ type, patch } as const);
 }
 
 const isEmpty = (patch: JsonObject) => Object.keys(patch).length === 0;
 const mapOf = (value: unknown) => (isObject(value) ? value : {});
 const keysOf = (map: JsonObject) => Object.keys(map).filter((key) => map[key] !== undefined);
-const dropped = (from: JsonObject, to: JsonObject) =>
+const removedKeys = (from: JsonObject, to: JsonObject) =>
   keysOf(from).filter((key) => getField(to, key) === undefined);
 
 function removals({ earlier, wanted }: Versions<JsonObject>): JsonObject {
-  return Object.fromEntries(dropped(earlier, wanted).map((key) => [key, null]));
+  return Object.fromEntries(removedKeys(earlier, wanted).map((key) => [key, null]));
 }
 
 function fieldOf({ earlier, wanted, live }: Versions<JsonObject>, key: string): Versions {
   return { earlier: getField(earlier, key), wanted: getField(wanted, key), live: getField(live, key) };
 }
 
-function plainPatch(versions: Versions<JsonObject>): JsonObject {
+function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
   for (const key of keysOf(versions.wanted)) {
     const { earlier, wanted, live } = fieldOf(versions, key);
     if (isObject(wanted) && (isObject(live) || !isEmpty(wanted))) {
-      const inner = plainPatch({ earlier: mapOf(earlier), wanted, live: mapOf(live) });
+      const inner = jsonMergePatch({ earlier: mapOf(earlier), wanted, live: mapOf(live) });
       if (!isEmpty(inner)) setField(patch, key, inner);
     } else if (wanted === null ? earlier !== null : !deepEqual(wanted, live)) setField(patch, key, wanted);
   }
@@ -81,7 +81,7 @@ function innerPatch(field: Field | undefined, versions: Versions<JsonObject>): J
   const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
   const { wanted, live } = versions;
   const retained = keysOf(wanted).filter((key) => wanted[key] !== null);
-  const differs = !isEmpty(patch) || dropped(live, wanted).length > 0;
+  const differs = !isEmpty(patch) || removedKeys(live, wanted).length > 0;
   return field?.strategies.includes('retainKeys') && retained.length > 0 && differs
     ? { $retainKeys: retained.sort(), ...patch }
     : patch;
@@ -105,20 +105,20 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
     });
     return isEmpty(patch) ? [] : [{ ...keyPart(item), ...patch }];
   });
-  const gone = [...earlier.keys()]
+  const removed = [...earlier.keys()]
     .filter((key) => !wanted.has(key))
     .sort()
     .map((key) => earlier.get(key));
-  if (changed.length + gone.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
+  if (changed.length + removed.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
   const entries =
     mergeKey === undefined
       ? {
           [name]: changed,
-          [`$deleteFromPrimitiveList/${name}`]: gone,
+          [`$deleteFromPrimitiveList/${name}`]: removed,
           [`$setElementOrder/${name}`]: versions.wanted,
         }
       : {
-          [name]: [...changed, ...gone.map((item) => ({ ...keyPart(item), $patch: 'delete' }))],
+          [name]: [...changed, ...removed.map((item) => ({ ...keyPart(item), $patch: 'delete' }))],
           [`$setElementOrder/${name}`]: versions.wanted.map(keyPart),
         };
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));

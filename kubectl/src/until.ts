@@ -1,7 +1,7 @@
 import { ApiError, type KubeObject } from '@kubelab/api';
 import { ConnectionError, KubectlError } from './contract.js';
 import { timeoutMsMax } from './request-timeout.js';
-import type { Found, Session } from './session.js';
+import type { ObjectWithKind, Session } from './session.js';
 
 const retryMs = 500;
 
@@ -11,28 +11,28 @@ export function deadlineOf({ args, context }: Session): number {
 }
 
 /**
- * Watches an object until `holds` returns true, and returns false at the deadline. `holds` gets undefined if
- * the object does not exist. The watch survives the loss of an apiserver.
+ * Watches an object until `predicate` returns true, and returns false at the deadline. `predicate` gets
+ * undefined if the object does not exist. The watch survives the loss of an apiserver.
  */
 export async function until<T extends KubeObject>(
   session: Session,
-  { kind, object: { metadata } }: Found<T>,
+  { kind, object: { metadata } }: ObjectWithKind<T>,
   deadlineMs: number,
-  holds: (object: T | undefined) => boolean,
+  predicate: (object: T | undefined) => boolean,
 ): Promise<boolean> {
   const { clock, timers } = session.context;
   const client = session.client.for<T>(kind);
   const options = { namespace: metadata.namespace, fieldSelector: `metadata.name=${metadata.name}` };
-  const end = new AbortController();
+  const controller = new AbortController();
   const timer = timers.setTimeout(
-    () => end.abort(),
+    () => controller.abort(),
     Math.min(deadlineMs - clock.monotonicMs(), timeoutMsMax),
   );
-  const follow = async () => {
+  const listAndWatch = async () => {
     const { items, resourceVersion } = await client.list(options);
-    if (holds(items[0])) return true;
-    for await (const { type, object } of client.watch({ ...options, resourceVersion }, end.signal))
-      if (type !== 'BOOKMARK' && holds(type === 'DELETED' ? undefined : object)) return true;
+    if (predicate(items[0])) return true;
+    for await (const { type, object } of client.watch({ ...options, resourceVersion }, controller.signal))
+      if (type !== 'BOOKMARK' && predicate(type === 'DELETED' ? undefined : object)) return true;
     return false;
   };
   const ignoreTransient = (error: unknown) => {
@@ -42,23 +42,27 @@ export async function until<T extends KubeObject>(
     return false;
   };
   try {
-    while (!(await follow().catch(ignoreTransient))) {
-      if (end.signal.aborted) return false;
+    while (!(await listAndWatch().catch(ignoreTransient))) {
+      if (controller.signal.aborted) return false;
       await timers.sleep(retryMs);
     }
     return true;
   } finally {
     timer.cancel();
-    end.abort();
+    controller.abort();
   }
 }
 
 /** Waits until an object is gone, or replaced by another one with its name. */
-export async function untilDeleted(session: Session, found: Found, deadlineMs: number): Promise<void> {
+export async function waitForDeletion(
+  session: Session,
+  found: ObjectWithKind,
+  deadlineMs: number,
+): Promise<void> {
   const isGone = (object: KubeObject | undefined) => object?.metadata.uid !== found.object.metadata.uid;
   if (!(await until(session, found, deadlineMs, isGone))) throw timedOut(found);
 }
 
-export function timedOut({ kind, object }: Found): KubectlError {
+export function timedOut({ kind, object }: ObjectWithKind): KubectlError {
   return new KubectlError(`timed out waiting for the condition on ${kind.resource}/${object.metadata.name}`);
 }

@@ -9,37 +9,39 @@ const depthMax = 32;
 /** Implements `readFiles` of KubectlContext over a disk. `resolve` makes the user's path absolute. */
 export function userFiles(disk: Disk, resolve: (path: string) => string): KubectlContext['readFiles'] {
   const read = async (path: string) => ({ path, bytes: await readUserBytes(disk, resolve(path)) });
-  const unless = (code: string | undefined) => (error: unknown) => {
+  const ignoreCode = (code: string | undefined) => (error: unknown) => {
     if (error instanceof DiskError && error.code === code) return undefined;
     throw error;
   };
-  const namesIn = (path: string) => disk.list(resolve(path)).catch(unless('notDirectory'));
+  const namesIn = (path: string) => disk.list(resolve(path)).catch(ignoreCode('notDirectory'));
   const pathsIn = async (folder: string, names: readonly string[], levels: number): Promise<string[]> => {
     const paths: string[] = [];
     for (const path of names.map((name) => `${folder.replace(/\/$/, '')}/${name}`)) {
-      const inner = levels > 0 ? await namesIn(path).catch(unless('notFound')) : undefined;
+      const inner = levels > 0 ? await namesIn(path).catch(ignoreCode('notFound')) : undefined;
       if (inner !== undefined && levels === 1) throw new KubectlError(`${path} is nested too deeply`);
       paths.push(...(inner === undefined ? [path] : await pathsIn(path, inner, levels - 1)));
     }
     return paths;
   };
-  return async (given, wanted, isDeep) => {
-    let path = given;
+  return async (rootPath, namePattern, isRecursive) => {
+    let path = rootPath;
     try {
-      const names = await namesIn(given);
-      if (names === undefined) return [await read(given)];
+      const names = await namesIn(rootPath);
+      if (names === undefined) return [await read(rootPath)];
       const files: UserFile[] = [];
-      const paths = await pathsIn(given, names, isDeep ? depthMax : 0);
-      for (path of paths.filter((candidate) => wanted?.test(candidate) ?? true)) {
+      const paths = await pathsIn(rootPath, names, isRecursive ? depthMax : 0);
+      for (path of paths.filter((candidate) => namePattern?.test(candidate) ?? true)) {
         // A dangling link is an error only if its name was asked for.
-        const size = await disk.fileSize(resolve(path)).catch(unless(wanted ? undefined : 'notFound'));
+        const size = await disk
+          .fileSize(resolve(path))
+          .catch(ignoreCode(namePattern ? undefined : 'notFound'));
         if (size !== undefined) files.push(await read(path));
       }
       return files;
     } catch (error) {
       if (error instanceof UserFileError) throw new KubectlError(`${path}: ${error.reason}`);
       if (!(error instanceof DiskError)) throw error;
-      if (error.code === 'notFound' && path === given) return undefined;
+      if (error.code === 'notFound' && path === rootPath) return undefined;
       throw new KubectlError(
         `open ${path}: ${error.code === 'notFound' ? 'no such file or directory' : error.message}`,
       );

@@ -5,7 +5,7 @@ import { isObject, jsonPathText } from '@kubelab/api';
 const columnMax = 80;
 const unprintable = /[^\n -~\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/u;
 /** Texts that would be read as a value of another type. */
-const otherTypes = [
+const nonStringPatterns = [
   /^(|~|<<|[yYnN]|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF|[Nn]ull|NULL)$/,
   /^[-+]?(0b[01_]+|0o[0-7_]+|0x[\da-f_]+|(\.\d+|\d[\d_]*(\.[\d_]*)?)(e[-+]?\d+)?|\.inf|\.nan)$/i,
   /^[-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?$/,
@@ -19,30 +19,30 @@ const escapes = new Map(
 
 /** The text has no line break at its end. */
 export function yamlOutput(value: unknown): string {
-  return written(value, '', 0);
+  return renderValue(value, '', 0);
 }
 
 const keysOf = (value: unknown) =>
   isObject(value) ? Object.keys(value).filter((key) => value[key] !== undefined) : [];
 
 /** The value begins at `column`, and its further lines with `indent`. */
-function written(value: unknown, indent: string, column: number): string {
+function renderValue(value: unknown, indent: string, column: number): string {
   const inner = `${indent}  `;
   if (typeof value === 'string') return scalar(value, indent, column);
   if (Array.isArray(value))
-    return value.map((item) => `- ${written(item, inner, inner.length)}`).join(`\n${indent}`) || '[]';
+    return value.map((item) => `- ${renderValue(item, inner, inner.length)}`).join(`\n${indent}`) || '[]';
   if (!isObject(value)) return jsonPathText(value);
   const entry = (key: string) => {
     const head = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
     const item = value[key];
-    if (Array.isArray(item) && item.length > 0) return `${head}\n${indent}${written(item, indent, 0)}`;
-    return `${head}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${written(item, inner, indent.length + head.length + 1)}`;
+    if (Array.isArray(item) && item.length > 0) return `${head}\n${indent}${renderValue(item, indent, 0)}`;
+    return `${head}${keysOf(item).length > 0 ? `\n${inner}` : ' '}${renderValue(item, inner, indent.length + head.length + 1)}`;
   };
-  return keysOf(value).sort(naturally).map(entry).join(`\n${indent}`) || '{}';
+  return keysOf(value).sort(compareNaturally).map(entry).join(`\n${indent}`) || '{}';
 }
 
 /** Numbers within keys count by their value, and letters come after all other characters. */
-function naturally(a: string, b: string): number {
+function compareNaturally(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at += 1;
   if (at === a.length || at === b.length) return a.length - b.length;
@@ -57,18 +57,18 @@ function naturally(a: string, b: string): number {
 
 function scalar(text: string, indent: string, column: number): string {
   const hasLines = text.includes('\n');
-  if (unprintable.test(text) || (hasLines && / (\n|$)/.test(text)) || isOtherType(text))
-    return folded(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
+  if (unprintable.test(text) || (hasLines && / (\n|$)/.test(text)) || looksLikeNonString(text))
+    return foldLines(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
   if (hasLines) {
     const chomp = /(^|\n)\n$/.test(text) ? '+' : text.endsWith('\n') ? '' : '-';
     return `|${/^[ \n]/.test(text) ? '2' : ''}${chomp}\n${text.replace(/\n$/, '').replace(/^(?=.)/gm, indent)}`;
   }
-  if (!looksLikeSyntax.test(text)) return folded(text.split(/(?<! ) (?! )/), indent, column);
-  return folded(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);
+  if (!looksLikeSyntax.test(text)) return foldLines(text.split(/(?<! ) (?! )/), indent, column);
+  return foldLines(`'${text.replaceAll("'", "''")}'`.split(/(?<! |^') (?! |'$)/), indent, column);
 }
 
-export function isOtherType(text: string): boolean {
-  return otherTypes.some((type) => type.test(text));
+export function looksLikeNonString(text: string): boolean {
+  return nonStringPatterns.some((type) => type.test(text));
 }
 
 /** `special` matches the characters to escape. */
@@ -84,7 +84,7 @@ export function doubleQuoted(text: string, special: RegExp = needsEscape): strin
   return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? code(character)}`)}"`;
 }
 
-function folded([first = '', ...words]: readonly string[], indent: string, start: number): string {
+function foldLines([first = '', ...words]: readonly string[], indent: string, start: number): string {
   let [text, column] = [first, start + first.length];
   for (const word of words) {
     const breaks = column > columnMax;

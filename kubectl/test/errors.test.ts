@@ -1,8 +1,8 @@
 import t from 'tap';
-import { upgradeRefusal } from '../src/errors.js';
+import { upgradeError } from '../src/errors.js';
 
 t.test("a refused exec keeps the kubelet's reason or the apiserver's Status", async (t) => {
-  const messageOf = (body: string) => upgradeRefusal(404, Buffer.from(body)).message;
+  const messageOf = (body: string) => upgradeError(404, Buffer.from(body)).message;
   t.match(
     messageOf('container not found ("c")\n'),
     /unable to upgrade connection: container not found \("c"\)$/,

@@ -1,7 +1,7 @@
 import {
   ApiError,
   type CustomResourceDefinition,
-  definitionKind,
+  crdKind,
   findKind,
   type KindInfo,
   type KubeObject,
@@ -9,14 +9,14 @@ import {
 } from '@kubelab/api';
 import { applyManifest, type Client, findCustomKind, isNotFound } from '@kubelab/client';
 import { ManifestError } from './errors.js';
-import { isDefinition, type SourcedObject } from './manifest-files.js';
+import { isCrd, type SourcedObject } from './manifest-files.js';
 
 const fieldManager = 'kubelab';
 
 export interface ApplyTools {
   readonly client: Client;
   /** Resolves when the condition is true. Rejects after the cluster's time limit. */
-  readonly until: (what: string, holds: () => Promise<boolean>) => Promise<void>;
+  readonly until: (what: string, condition: () => Promise<boolean>) => Promise<void>;
   /** Whether a controller creates the default service account of each new namespace, which pods need. */
   readonly makesServiceAccounts: boolean;
 }
@@ -41,9 +41,9 @@ async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
   const { client, until, makesServiceAccounts } = tools;
   const kind = await kindOf(client, object);
   const { name, namespace = 'default' } = object.metadata;
-  const where = { name, namespace: kind.namespaced ? namespace : undefined };
-  await applyManifest(client.for(kind), where, object, { fieldManager });
-  if (isDefinition(object)) await until(`the definition ${name} is served`, () => isServed(client, name));
+  const objectKey = { name, namespace: kind.namespaced ? namespace : undefined };
+  await applyManifest(client.for(kind), objectKey, object, { fieldManager });
+  if (isCrd(object)) await until(`the definition ${name} is served`, () => isServed(client, name));
   if (kind.kind === 'Namespace' && makesServiceAccounts)
     await until(`the namespace ${name} has its service account`, () => hasServiceAccount(client, name));
 }
@@ -54,8 +54,8 @@ async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
  */
 export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
-  const fits = (info: KindInfo) => info.group === group && info.version === version && info.kind === kind;
-  const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, fits));
+  const matches = (info: KindInfo) => info.group === group && info.version === version && info.kind === kind;
+  const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, matches));
   if (found !== undefined) return found;
   throw new ApiError({
     kind: 'Status',
@@ -69,7 +69,7 @@ export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): 
 }
 
 async function isServed(client: Client, name: string): Promise<boolean> {
-  const { status } = await client.for<CustomResourceDefinition>(definitionKind).get(undefined, name);
+  const { status } = await client.for<CustomResourceDefinition>(crdKind).get(undefined, name);
   return (
     status?.conditions?.some(
       (condition) => condition.type === 'Established' && condition.status === 'True',

@@ -12,10 +12,10 @@ export interface ClusterTimers {
 
 export function createClusterTimers(real: Timers): ClusterTimers {
   const running = new Set<Timer>();
-  let isOver = false;
-  const start = (begin: (done: () => void) => Timer): Timer => {
-    if (isOver) return { cancel: () => {} };
-    const timer: Timer = begin(() => running.delete(tracked));
+  let isStopped = false;
+  const start = (schedule: (done: () => void) => Timer): Timer => {
+    if (isStopped) return { cancel: () => {} };
+    const timer: Timer = schedule(() => running.delete(tracked));
     const tracked: Timer = {
       cancel: () => {
         running.delete(tracked);
@@ -41,21 +41,21 @@ export function createClusterTimers(real: Timers): ClusterTimers {
           reject(signal.reason);
           return;
         }
-        const aborted = () => {
+        const onAbort = () => {
           timer.cancel();
           reject(signal?.reason);
         };
         const timer = timers.setTimeout(() => {
-          signal?.removeEventListener('abort', aborted);
+          signal?.removeEventListener('abort', onAbort);
           resolve();
         }, delayMs);
-        signal?.addEventListener('abort', aborted, { once: true });
+        signal?.addEventListener('abort', onAbort, { once: true });
       }),
   };
   return {
     timers,
     cancelAll: () => {
-      isOver = true;
+      isStopped = true;
       for (const timer of [...running]) timer.cancel();
     },
   };

@@ -23,10 +23,10 @@ import type { Cluster } from './contract.js';
 import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
 import type { FaultObjects } from './fault-objects.js';
 import { FaultInjector, type FaultTargets } from './faults.js';
-import { type Internals, withInternals } from './internals.js';
+import { type Internals, registerInternals } from './internals.js';
 import { admin, Credentials } from './kubeconfigs.js';
-import { readDefinitions, readManifests, type SourcedObject } from './manifest-files.js';
-import type { ComponentOf } from './nodes.js';
+import { readCrds, readManifests, type SourcedObject } from './manifest-files.js';
+import type { ComponentConfigFactory } from './nodes.js';
 import { type CheckedOptions, checkOptions, checkUser, type StartOptions } from './options.js';
 import { type ClaimSubnet, type Subnet, takeSubnet } from './subnets.js';
 
@@ -35,7 +35,7 @@ const readyPollMs = 2;
 const defaultTolerationSeconds = 5;
 
 /** Changes the apiserver beyond the public options, so that it can stand in for kube-apiserver. */
-export interface Adaptation {
+export interface ApiserverOverrides {
   readonly tokenKeys?: ServiceAccountKeys;
   configure(defaults: ApiserverConfig): ApiserverConfig;
   /** The cluster closes the store. */
@@ -53,7 +53,7 @@ export interface Host {
   readonly processInfo: DebugOptions['processInfo'];
   readonly writeLog: (line: string) => void;
   readonly claimSubnet: ClaimSubnet;
-  readonly adaptation?: Adaptation | undefined;
+  readonly adaptation?: ApiserverOverrides | undefined;
   /** Called last, when the cluster no longer uses the World. */
   readonly released: () => void;
 }
@@ -69,13 +69,13 @@ export function checkStartOptions(options: StartOptions): CheckedOptions {
  * Runs the real apiserver, controller-manager and scheduler over the World. They communicate over a network
  * in this process; only HTTPS uses a socket. If one part fails to start, the others are stopped.
  */
-export async function runCluster(place: Host, options: CheckedOptions): Promise<Cluster> {
-  const { world, directory } = place;
+export async function runCluster(environment: Host, options: CheckedOptions): Promise<Cluster> {
+  const { world, directory } = environment;
   const running: RunningComponent[] = [];
-  const subnet = await takeSubnet(world, place.claimSubnet);
+  const subnet = await takeSubnet(world, environment.claimSubnet);
   let stopped: Promise<void> | undefined;
   let controls: Controls | undefined;
-  const whileRunning = () => {
+  const requireRunning = () => {
     if (controls === undefined) throw new Error('the cluster has stopped');
     return controls;
   };
@@ -90,22 +90,22 @@ export async function runCluster(place: Host, options: CheckedOptions): Promise<
     await apiserver?.stop();
     subnet.release();
     await world.disk.remove(directory);
-    place.released();
+    environment.released();
   };
   const stop = () => {
     stopped ??= stopAll();
     return stopped;
   };
   try {
-    const warn = (text: string) => place.writeLog(`kubelab: warning: ${text}\n`);
+    const warn = (text: string) => environment.writeLog(`kubelab: warning: ${text}\n`);
     const objects = [
-      ...(await readDefinitions(world.disk, options.crds, warn)),
+      ...(await readCrds(world.disk, options.crds, warn)),
       ...(await readManifests(world.disk, options.manifests, warn)),
     ];
     const credentials = await Credentials.create(world);
-    const tokenKeys = place.adaptation?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');
-    const started: Starting = {
-      ...place,
+    const tokenKeys = environment.adaptation?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');
+    const startup: StartupState = {
+      ...environment,
       options,
       credentials,
       tokenKeys,
@@ -114,25 +114,25 @@ export async function runCluster(place: Host, options: CheckedOptions): Promise<
       hosts: new Map(),
       proxies: [],
     };
-    const { server, ...internals } = await startControlPlane(started);
+    const { server, ...internals } = await startControlPlane(startup);
     const kubeconfigFor: Cluster['kubeconfigFor'] = async (who) =>
       credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(who) });
     const kubeconfig = await kubeconfigFor(admin);
-    await untilReady(started);
-    const tools = applyTools(started, internals.handler);
-    controls = controlsOf(started, tools, server, internals);
+    await untilReady(startup);
+    const tools = applyTools(startup, internals.handler);
+    controls = createControls(startup, tools, server, internals);
     if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
-    await prepare(started, tools, controls, objects);
-    return withInternals(internals, {
+    await prepare(startup, tools, controls, objects);
+    return registerInternals(internals, {
       name: options.name,
       url: server,
       kubeconfig,
       caPem: credentials.caPem,
       kubeconfigFor,
       stop,
-      setPodRules: async (rules) => whileRunning().setPodRules(rules),
-      dashboardLink: async () => whileRunning().dashboardLink(),
-      inject: async (fault) => whileRunning().faults.inject(fault),
+      setPodRules: async (rules) => requireRunning().setPodRules(rules),
+      dashboardLink: async () => requireRunning().dashboardLink(),
+      inject: async (fault) => requireRunning().faults.inject(fault),
       heal: async () => controls?.heal(),
       [Symbol.asyncDispose]: stop,
     });
@@ -142,7 +142,7 @@ export async function runCluster(place: Host, options: CheckedOptions): Promise<
   }
 }
 
-interface Starting extends Host {
+interface StartupState extends Host {
   readonly options: CheckedOptions;
   readonly credentials: Credentials;
   /** The keys that sign the tokens of service accounts. */
@@ -157,14 +157,14 @@ interface Starting extends Host {
   faultObjects?: FaultObjects;
 }
 
-async function startControlPlane(starting: Starting): Promise<Internals & { readonly server: string }> {
-  const { world, credentials, options, running } = starting;
-  const componentOf = componentsOf(starting);
-  const { apiserver, store } = await startApi(starting, componentOf);
+async function startControlPlane(startup: StartupState): Promise<Internals & { readonly server: string }> {
+  const { world, credentials, options, running } = startup;
+  const componentOf = componentConfigFactory(startup);
+  const { apiserver, store } = await startApi(startup, componentOf);
   running.push(apiserver);
   const { port } = apiserver.secureAddress;
   // Waits for the apiserver. A component that started earlier would be refused and lose time in backoff.
-  await untilReady(starting);
+  await untilReady(startup);
   const common = { apiservers: [apiserver.address] };
   if (options.controllers.length > 0)
     running.push(
@@ -176,10 +176,10 @@ async function startControlPlane(starting: Starting): Promise<Internals & { read
         ),
         ...common,
         controllers: options.controllers,
-        tokenKey: starting.tokenKeys.signingKey,
+        tokenKey: startup.tokenKeys.signingKey,
         signer: credentials.authority,
         nodeMonitorGraceMs: nodeMonitorGraceMsDefault,
-        localVolumeDir: `${starting.directory}/volumes`,
+        localVolumeDir: `${startup.directory}/volumes`,
       }),
     );
   if (options.scheduler)
@@ -189,7 +189,7 @@ async function startControlPlane(starting: Starting): Promise<Internals & { read
         ...common,
       }),
     );
-  await startNodes(starting, componentOf, apiserver.address);
+  await startNodes(startup, componentOf, apiserver.address);
   return {
     server: `https://${host}:${port}`,
     handler: apiserver.handler,
@@ -199,10 +199,10 @@ async function startControlPlane(starting: Starting): Promise<Internals & { read
 }
 
 async function startApi(
-  starting: Starting,
-  componentOf: ComponentOf,
+  startup: StartupState,
+  componentOf: ComponentConfigFactory,
 ): Promise<{ readonly apiserver: RunningApiserver } & Pick<Internals, 'store'>> {
-  const { world, credentials, options, subnet, adaptation } = starting;
+  const { world, credentials, options, subnet, adaptation } = startup;
   const name = 'apiserver-0';
   const names = ['localhost', host, 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'];
   const tls = await credentials.issue({ commonName: name, organizations: [groups.apiservers] }, [
@@ -217,7 +217,7 @@ async function startApi(
     advertise: secureListen,
     serviceCidr: subnet.serviceCidr,
     defaultTolerationSeconds,
-    tokens: defaultTokenConfig(starting.tokenKeys),
+    tokens: defaultTokenConfig(startup.tokenKeys),
   };
   const config = adaptation?.configure(defaults) ?? defaults;
   const store = (await adaptation?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
@@ -234,33 +234,33 @@ async function startApi(
  * some.
  */
 async function prepare(
-  starting: Starting,
+  startup: StartupState,
   tools: ApplyTools,
   { faults }: Controls,
   objects: readonly SourcedObject[],
 ): Promise<void> {
-  if (starting.options.faultObjects) {
+  if (startup.options.faultObjects) {
     const { startFaultObjects } = await import('./fault-objects.js');
-    const { telemetry } = componentsOf(starting)(
+    const { telemetry } = componentConfigFactory(startup)(
       'chaos',
       'chaos-0',
-      starting.credentials.named('kubelab:chaos-0'),
+      startup.credentials.named('kubelab:chaos-0'),
     );
-    starting.faultObjects = startFaultObjects(starting.world, telemetry, tools, faults);
-    await starting.faultObjects.untilHandled();
+    startup.faultObjects = startFaultObjects(startup.world, telemetry, tools, faults);
+    await startup.faultObjects.untilHandled();
   }
   if (tools.makesServiceAccounts)
     await tools.until('the first service account exists', () => hasServiceAccount(tools.client, 'default'));
   await applyAll(tools, objects);
-  await starting.faultObjects?.untilHandled();
+  await startup.faultObjects?.untilHandled();
 }
 
-function applyTools({ world, options }: Starting, handler: ApiHandler): ApplyTools {
+function applyTools({ world, options }: StartupState, handler: ApiHandler): ApplyTools {
   const user = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
   return {
     client: new Client(createInProcessTransport(world, handler, user)),
     makesServiceAccounts: options.controllers.some((name) => name === '*' || name === 'serviceaccount'),
-    until: (what, holds) => until(world, options, what, holds),
+    until: (what, condition) => until(world, options, what, condition),
   };
 }
 
@@ -271,69 +271,79 @@ interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal
   settled(): Promise<unknown>;
 }
 
-function controlsOf(
-  starting: Starting,
+function createControls(
+  startup: StartupState,
   tools: ApplyTools,
   server: string,
   { apiFaults }: Internals,
 ): Controls {
-  const faults = new FaultInjector(starting.world, { api: apiFaults, proxies: starting.proxies });
-  let page: Promise<{ link(): string }> | undefined;
+  const faults = new FaultInjector(startup.world, { api: apiFaults, proxies: startup.proxies });
+  let dashboard: Promise<{ link(): string }> | undefined;
   return {
     setPodRules: async (rules) => {
-      const { hollowKubelet, world } = starting;
+      const { hollowKubelet, world } = startup;
       if (hollowKubelet === undefined) throw new ClusterOptionError('podRules needs simulatedNodes');
       const { podRulesText, writePodRules } = await import('./simulated-nodes.js');
       await writePodRules(tools, hollowKubelet, await podRulesText(world.disk, rules));
     },
     dashboardLink: async () => {
-      page ??= addPage(starting, server);
-      return (await page).link();
+      dashboard ??= addDashboard(startup, server);
+      return (await dashboard).link();
     },
     faults,
     heal: async () => {
-      await starting.faultObjects?.heal();
+      await startup.faultObjects?.heal();
       await faults.heal();
     },
-    settled: () => Promise.allSettled([starting.faultObjects?.stop(), faults.heal(), page]),
+    settled: () => Promise.allSettled([startup.faultObjects?.stop(), faults.heal(), dashboard]),
   };
 }
 
-async function addPage(starting: Starting, server: string): Promise<{ link(): string }> {
+async function addDashboard(startup: StartupState, server: string): Promise<{ link(): string }> {
   const { startPage } = await import('./dashboard.js');
   const components: Record<string, Address> = {};
-  for (const name of starting.hosts.keys()) {
-    const component = componentNamed(starting, name);
+  for (const name of startup.hosts.keys()) {
+    const component = componentNamed(startup, name);
     if (component !== undefined) components[name] = component.address;
   }
-  const page = await startPage({ ...starting, componentOf: componentsOf(starting), server, components });
-  starting.running.push(page);
-  return page;
+  const dashboard = await startPage({
+    ...startup,
+    componentOf: componentConfigFactory(startup),
+    server,
+    components,
+  });
+  startup.running.push(dashboard);
+  return dashboard;
 }
 
 /** Starts the nodes and a DNS server for their pods. Loads their code only if the cluster has nodes. */
-async function startNodes(starting: Starting, componentOf: ComponentOf, apiserver: Address): Promise<void> {
-  const { nodes, simulatedNodes } = starting.options;
-  const places = { ...starting, componentOf, apiserver };
+async function startNodes(
+  startup: StartupState,
+  componentOf: ComponentConfigFactory,
+  apiserver: Address,
+): Promise<void> {
+  const { nodes, simulatedNodes } = startup.options;
+  const nodeOptions = { ...startup, componentOf, apiserver };
   if (simulatedNodes > 0) {
     const { startSimulatedNodes } = await import('./simulated-nodes.js');
-    starting.hollowKubelet = await startSimulatedNodes(places, starting.options);
-    starting.running.push(starting.hollowKubelet);
+    startup.hollowKubelet = await startSimulatedNodes(nodeOptions, startup.options);
+    startup.running.push(startup.hollowKubelet);
   }
   if (nodes === 0) return;
   const { startCloudControllers, startDnsServer, startNode } = await import('./nodes.js');
-  const dns = await startDnsServer(places);
-  starting.running.push(dns);
+  const dns = await startDnsServer(nodeOptions);
+  startup.running.push(dns);
   for (let index = 1; index <= nodes; index += 1) {
-    const node = await startNode({ ...places, dns }, index);
-    starting.running.push(node);
-    starting.proxies.push(node.faults);
+    const node = await startNode({ ...nodeOptions, dns }, index);
+    startup.running.push(node);
+    startup.proxies.push(node.faults);
   }
-  if (starting.options.controllers.includes('*')) starting.running.push(await startCloudControllers(places));
+  if (startup.options.controllers.includes('*'))
+    startup.running.push(await startCloudControllers(nodeOptions));
 }
 
-function componentsOf(starting: Starting): ComponentOf {
-  const { world, options, writeLog, processInfo, hosts } = starting;
+function componentConfigFactory(startup: StartupState): ComponentConfigFactory {
+  const { world, options, writeLog, processInfo, hosts } = startup;
   return (component, name, tls, listenHost = name) => {
     hosts.set(name, listenHost);
     const links = createLinks();
@@ -345,17 +355,17 @@ function componentsOf(starting: Starting): ComponentOf {
       level: options.logLevel,
       destination,
     });
-    const running = () => componentNamed(starting, name);
+    const running = () => componentNamed(startup, name);
     const debug = debugService({ world, name, component, telemetry, links, running, processInfo });
     return { name, tls, links, debug, telemetry, listen: { host: listenHost, port: 0 } };
   };
 }
 
-function componentNamed({ running, hosts }: Starting, name: string): RunningComponent | undefined {
+function componentNamed({ running, hosts }: StartupState, name: string): RunningComponent | undefined {
   return running.find(({ address }) => address.host === hosts.get(name));
 }
 
-function untilReady({ world, options, running }: Starting): Promise<void> {
+function untilReady({ world, options, running }: StartupState): Promise<void> {
   return until(world, options, 'the cluster is ready', async () =>
     running.every((component) => component.ready()),
   );
@@ -365,10 +375,10 @@ async function until(
   world: World,
   { readyTimeoutMs }: CheckedOptions,
   what: string,
-  holds: () => Promise<boolean>,
+  condition: () => Promise<boolean>,
 ): Promise<void> {
   const untilMs = world.clock.monotonicMs() + readyTimeoutMs;
-  while (!(await holds())) {
+  while (!(await condition())) {
     if (world.clock.monotonicMs() > untilMs)
       throw new ClusterTimeoutError(
         `not ready after ${readyTimeoutMs} ms (readyTimeoutMs): waited until ${what}; logLevel: 'info' shows the reason`,

@@ -7,7 +7,7 @@ import type { NodeOptions } from './nodes.js';
 const name = 'dashboard-0';
 const host = '127.0.0.1';
 
-export interface PageOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentOf'> {
+export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentOf'> {
   readonly siteDirectory: string;
   /** The apiserver's URL. */
   readonly server: string;
@@ -15,7 +15,9 @@ export interface PageOptions extends Pick<NodeOptions, 'world' | 'credentials' |
 }
 
 /** Starts the dashboard on free ports. `link()` returns a link that signs the administrator in. */
-export async function startPage(options: PageOptions): Promise<RunningDashboard & { link(): string }> {
+export async function startPage(
+  options: EmbeddedDashboardOptions,
+): Promise<RunningDashboard & { link(): string }> {
   const tls = await options.credentials.issue({ commonName: name, organizations: [groups.operators] }, [
     host,
   ]);

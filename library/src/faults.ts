@@ -14,7 +14,7 @@ import type { ClusterFaults, Fault, InjectedFault } from './faults-contract.js';
 import { internalsOf } from './internals.js';
 
 /** A fault in one component. */
-interface Part extends FaultActivity {
+interface ComponentFault extends FaultActivity {
   heal(): Promise<void> | void;
 }
 
@@ -22,7 +22,7 @@ interface Part extends FaultActivity {
 export interface FaultTargets {
   readonly api: ApiFaultControl;
   /** One for each node that runs pods. */
-  readonly proxies: readonly { add(id: string, fault: PodNetworkFault): Promise<Part> }[];
+  readonly proxies: readonly { add(id: string, fault: PodNetworkFault): Promise<ComponentFault> }[];
 }
 
 /** Gives kubelab's own commands the apiserver's faults and observers. It is not part of the public API. */
@@ -70,7 +70,7 @@ export class FaultInjector implements ClusterFaults {
         'fault.kind',
         `${fault.kind} needs the nodes option, because simulated pods have no connections`,
       );
-    const parts: readonly Part[] =
+    const parts: readonly ComponentFault[] =
       fault.kind === 'api'
         ? [api.add(id, fault)]
         : await Promise.all(proxies.map((proxy) => proxy.add(id, fault)));

@@ -2,4 +2,4 @@
 export { type ApplyTools, applyAll, hasServiceAccount, kindOf } from './apply.js';
 export { apiFaultsOf } from './faults.js';
 export { internalsOf } from './internals.js';
-export { isDefinition, readDefinitions, readManifests } from './manifest-files.js';
+export { isCrd, readCrds, readManifests } from './manifest-files.js';

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createInProcessNetwork, createRealWorld, NetworkError } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type Adaptation, checkStartOptions, runCluster } from './cluster.js';
+import { type ApiserverOverrides, checkStartOptions, runCluster } from './cluster.js';
 import { createClusterTimers } from './cluster-timers.js';
 import type { Cluster } from './contract.js';
 import { NamedOptionError, PortInUseError } from './errors.js';
@@ -18,7 +18,10 @@ const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/si
 /**
  * Implements startCluster(). It has its own file, because the public types must not import other packages.
  */
-export async function startAdaptedCluster(options: StartOptions, adaptation?: Adaptation): Promise<Cluster> {
+export async function startAdaptedCluster(
+  options: StartOptions,
+  adaptation?: ApiserverOverrides,
+): Promise<Cluster> {
   const checked = checkStartOptions(options);
   if (checked.nodes > 0 && process.platform === 'win32')
     throw new NamedOptionError(
@@ -29,8 +32,8 @@ export async function startAdaptedCluster(options: StartOptions, adaptation?: Ad
   const real = createRealWorld({ host: checked.name });
   const parent = resolve(checked.directory ?? tmpdir());
   const directory = await mkdtemp(join(parent, `${checked.name}-`)).catch((error: unknown) => {
-    const why = messageOf(error);
-    throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${why}`);
+    const reason = messageOf(error);
+    throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
   });
   const { timers, cancelAll } = createClusterTimers(real.timers);
   const starting = runCluster(

@@ -11,10 +11,13 @@ export interface Internals {
 }
 
 /** The references are weak, so that a stopped Cluster does not keep its memory. */
-const known = new WeakMap<Cluster, { readonly [name in keyof Internals]: WeakRef<Internals[name]> }>();
+const internalsByCluster = new WeakMap<
+  Cluster,
+  { readonly [name in keyof Internals]: WeakRef<Internals[name]> }
+>();
 
-export function withInternals({ handler, store, apiFaults }: Internals, cluster: Cluster): Cluster {
-  known.set(cluster, {
+export function registerInternals({ handler, store, apiFaults }: Internals, cluster: Cluster): Cluster {
+  internalsByCluster.set(cluster, {
     handler: new WeakRef(handler),
     store: new WeakRef(store),
     apiFaults: new WeakRef(apiFaults),
@@ -23,8 +26,11 @@ export function withInternals({ handler, store, apiFaults }: Internals, cluster:
 }
 
 export function internalsOf(cluster: Cluster): Internals {
-  const [handler, store] = [known.get(cluster)?.handler.deref(), known.get(cluster)?.store.deref()];
-  const apiFaults = known.get(cluster)?.apiFaults.deref();
+  const [handler, store] = [
+    internalsByCluster.get(cluster)?.handler.deref(),
+    internalsByCluster.get(cluster)?.store.deref(),
+  ];
+  const apiFaults = internalsByCluster.get(cluster)?.apiFaults.deref();
   assert(handler && store && apiFaults, 'the cluster must be running');
   return { handler, store, apiFaults };
 }

@@ -19,7 +19,7 @@ export class Credentials {
   /** Signs the cluster's certificates and approved certificate requests. */
   readonly authority: AuthorityPem;
   readonly #world: World;
-  #written = 0;
+  #kubeconfigCount = 0;
 
   private constructor(world: World, authority: AuthorityPem) {
     this.#world = world;
@@ -56,11 +56,11 @@ export class Credentials {
     readonly user: string;
     readonly groups: readonly string[];
   }): Promise<Kubeconfig> {
-    if (this.#written >= kubeconfigsMax)
+    if (this.#kubeconfigCount >= kubeconfigsMax)
       throw new ClusterOptionError(`a cluster can create at most ${kubeconfigsMax} kubeconfigs`);
-    this.#written += 1;
+    this.#kubeconfigCount += 1;
     const { cluster, server, directory, user } = options;
-    const file = this.#written === 1 ? 'kubeconfig' : `kubeconfig-${this.#written}`;
+    const file = this.#kubeconfigCount === 1 ? 'kubeconfig' : `kubeconfig-${this.#kubeconfigCount}`;
     const tls = await this.issue({ commonName: user, organizations: options.groups });
     // Replaces characters that YAML could misread. This is only the name of the entry in the file; the
     // certificate has the real user name.
@@ -68,13 +68,13 @@ export class Credentials {
     const text = kubeconfig({ ...tls, server, clusterName: cluster, userName });
     const path = `${directory}/${file}`;
     await this.#world.disk.writeFileAtomic(path, text, { mode: 0o600 });
-    return { path, text, object: objectOf(tls, { cluster, server, user: userName }) };
+    return { path, text, object: toKubeconfigObject(tls, { cluster, server, user: userName }) };
   }
 }
 
 export const admin = { user: 'kubernetes-admin', groups: [groups.masters, groups.operators] };
 
-function objectOf(
+function toKubeconfigObject(
   tls: TlsMaterial,
   names: { readonly cluster: string; readonly server: string; readonly user: string },
 ): KubeconfigObject {

@@ -1,4 +1,4 @@
-import { definitionKind, isKubeObject, type KubeObject, parseManifests } from '@kubelab/api';
+import { crdKind, isKubeObject, type KubeObject, parseManifests } from '@kubelab/api';
 import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { NamedOptionError } from './errors.js';
 
@@ -17,7 +17,7 @@ const manifestName = /\.(ya?ml|json)$/i;
  * Reads the option `crds`: files, directories and objects. Only CustomResourceDefinitions are used, because
  * an operator's directory often has other files, such as a kustomization or a patch.
  */
-export function readDefinitions(
+export function readCrds(
   disk: Disk,
   sources: readonly (string | object)[],
   warn: Warn,
@@ -55,8 +55,8 @@ async function readSources(
 }
 
 async function readPath(disk: Disk, option: string, path: string, warn: Warn): Promise<SourcedObject[]> {
-  const read = async (place: string) => {
-    const files = await filesOf(disk, place);
+  const read = async (source: string) => {
+    const files = await filesOf(disk, source);
     return { files, objects: (await Promise.all(files.map((file) => readFile(disk, option, file)))).flat() };
   };
   try {
@@ -70,7 +70,7 @@ async function readPath(disk: Disk, option: string, path: string, warn: Warn): P
         option,
         (name) => `${name} names the folder '${path}', which has no .yaml, .yml or .json file`,
       );
-    const wanted = option === 'crds' ? definitionKind.kind : 'object';
+    const wanted = option === 'crds' ? crdKind.kind : 'object';
     if (objects.length === 0)
       warn(`${option} names '${path}', which has no ${wanted}; subfolders are not read`);
     return objects;
@@ -101,11 +101,11 @@ async function filesOf(disk: Disk, path: string): Promise<string[]> {
 
 async function readFile(disk: Disk, option: string, file: string): Promise<SourcedObject[]> {
   const objects = parseUserFile(file, await readUserBytes(disk, file), (text) =>
-    parseManifests(text, option === 'crds' ? isDefinition : undefined),
+    parseManifests(text, option === 'crds' ? isCrd : undefined),
   );
   return objects.map((object) => ({ object, file }));
 }
 
-export function isDefinition(value: unknown): value is KubeObject {
-  return isKubeObject(value) && value.kind === definitionKind.kind;
+export function isCrd(value: unknown): value is KubeObject {
+  return isKubeObject(value) && value.kind === crdKind.kind;
 }

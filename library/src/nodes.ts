@@ -11,7 +11,7 @@ import type { Subnet } from './subnets.js';
 const containerRestartBackoffMs = 1_000;
 
 /** Returns the configuration with which a component starts. `host` defaults to the component's name. */
-export type ComponentOf = (
+export type ComponentConfigFactory = (
   component: string,
   name: string,
   tls: TlsMaterial,
@@ -21,7 +21,7 @@ export type ComponentOf = (
 export interface NodeOptions {
   readonly world: World;
   readonly credentials: Credentials;
-  readonly componentOf: ComponentOf;
+  readonly componentOf: ComponentConfigFactory;
   readonly apiserver: Address;
   readonly subnet: Subnet;
   readonly directory: string;

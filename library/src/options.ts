@@ -95,8 +95,8 @@ export const nodesMax = 20;
 export const simulatedNodesMax = 1_000;
 export const logLevels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent'];
 
-type Known = { readonly [K in keyof Required<StartOptions>]: true };
-const known: Known = {
+type KnownOptions = { readonly [K in keyof Required<StartOptions>]: true };
+const knownOptions: KnownOptions = {
   name: true,
   nodes: true,
   simulatedNodes: true,
@@ -119,35 +119,40 @@ const known: Known = {
  * JavaScript can pass any value.
  */
 export function checkOptions(options: StartOptions, controllerNames: readonly string[]): CheckedOptions {
-  if (typeof options !== 'object' || options === null) throw wrong('options', 'an object', options);
+  if (typeof options !== 'object' || options === null) throw invalidOption('options', 'an object', options);
   for (const key of Object.keys(options))
-    if (!Object.hasOwn(known, key))
+    if (!Object.hasOwn(knownOptions, key))
       throw new ClusterOptionError(
-        `unknown option '${key}'; valid options: ${Object.keys(known).join(', ')}`,
+        `unknown option '${key}'; valid options: ${Object.keys(knownOptions).join(', ')}`,
       );
   const { name = 'kubelab', logLevel = 'silent', scheduler = true, faultObjects = false } = options;
   if (typeof name !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name))
-    throw wrong('name', 'a DNS label (lower case, digits, inner dashes; at most 63 characters)', name);
-  if (!logLevels.includes(logLevel)) throw wrong('logLevel', `one of ${logLevels.join(', ')}`, logLevel);
-  if (typeof scheduler !== 'boolean') throw wrong('scheduler', 'true or false', scheduler);
-  if (typeof faultObjects !== 'boolean') throw wrong('faultObjects', 'true or false', faultObjects);
+    throw invalidOption(
+      'name',
+      'a DNS label (lower case, digits, inner dashes; at most 63 characters)',
+      name,
+    );
+  if (!logLevels.includes(logLevel))
+    throw invalidOption('logLevel', `one of ${logLevels.join(', ')}`, logLevel);
+  if (typeof scheduler !== 'boolean') throw invalidOption('scheduler', 'true or false', scheduler);
+  if (typeof faultObjects !== 'boolean') throw invalidOption('faultObjects', 'true or false', faultObjects);
   return {
     name,
     kubernetesVersion: checkVersion(options.kubernetesVersion),
     logLevel,
     scheduler,
     faultObjects,
-    nodes: whole('nodes', options.nodes ?? 0, 0, nodesMax),
-    simulatedNodes: whole('simulatedNodes', options.simulatedNodes ?? 0, 0, simulatedNodesMax),
+    nodes: checkInteger('nodes', options.nodes ?? 0, 0, nodesMax),
+    simulatedNodes: checkInteger('simulatedNodes', options.simulatedNodes ?? 0, 0, simulatedNodesMax),
     // An empty list still creates the ConfigMap of the pod rules, so that tests can always patch it.
     podRules: options.podRules ?? ((options.simulatedNodes ?? 0) > 0 ? [] : undefined),
     controllers: checkControllers(options.controllers ?? true, controllerNames),
-    port: whole('port', options.port ?? 0, 0, 65_535),
-    directory: path('directory', options.directory),
-    readyTimeoutMs: whole('readyTimeoutMs', options.readyTimeoutMs ?? 30_000, 100, 600_000),
-    imageDirectory: path('imageDirectory', options.imageDirectory),
-    crds: objects('crds', options.crds ?? []),
-    manifests: objects('manifests', options.manifests ?? []),
+    port: checkInteger('port', options.port ?? 0, 0, 65_535),
+    directory: checkPath('directory', options.directory),
+    readyTimeoutMs: checkInteger('readyTimeoutMs', options.readyTimeoutMs ?? 30_000, 100, 600_000),
+    imageDirectory: checkPath('imageDirectory', options.imageDirectory),
+    crds: checkSources('crds', options.crds ?? []),
+    manifests: checkSources('manifests', options.manifests ?? []),
   };
 }
 
@@ -156,54 +161,54 @@ export function checkUser(who: Parameters<Cluster['kubeconfigFor']>[0]): {
   readonly user: string;
   readonly groups: readonly string[];
 } {
-  if (typeof who !== 'object' || who === null) throw wrong('who', '{ user, groups }', who);
+  if (typeof who !== 'object' || who === null) throw invalidOption('who', '{ user, groups }', who);
   const { user, groups = [] } = who;
   const isName = (text: unknown) => typeof text === 'string' && /^\P{Cc}{1,253}$/u.test(text);
-  if (!isName(user)) throw wrong('user', 'a string of 1 to 253 characters', user);
+  if (!isName(user)) throw invalidOption('user', 'a string of 1 to 253 characters', user);
   if (!Array.isArray(groups) || groups.length > 64 || !groups.every(isName))
-    throw wrong('groups', 'at most 64 strings of 1 to 253 characters', groups);
+    throw invalidOption('groups', 'at most 64 strings of 1 to 253 characters', groups);
   return { user, groups };
 }
 
 function checkControllers(given: boolean | readonly string[], names: readonly string[]): readonly string[] {
   if (given === true) return ['*'];
   if (given === false) return [];
-  const wanted = `names from ${names.join(', ')}`;
-  if (!Array.isArray(given)) throw wrong('controllers', `true, false, or ${wanted}`, given);
+  const expected = `names from ${names.join(', ')}`;
+  if (!Array.isArray(given)) throw invalidOption('controllers', `true, false, or ${expected}`, given);
   const unknown = given.find((name) => !names.includes(name));
-  if (unknown !== undefined) throw wrong('controllers', wanted, unknown);
+  if (unknown !== undefined) throw invalidOption('controllers', expected, unknown);
   return given;
 }
 
 function checkVersion(text: string | undefined): CheckedOptions['kubernetesVersion'] {
   const version = text === undefined ? oldestVersion : parseVersion(String(text));
-  if (version === undefined) throw wrong('kubernetesVersion', `a version from ${versionRange}`, text);
+  if (version === undefined) throw invalidOption('kubernetesVersion', `a version from ${versionRange}`, text);
   return version;
 }
 
-function whole(option: string, value: number, min: number, max: number): number {
+function checkInteger(option: string, value: number, min: number, max: number): number {
   if (!Number.isInteger(value) || value < min || value > max)
-    throw wrong(option, `a whole number from ${min} to ${max}`, value);
+    throw invalidOption(option, `a whole number from ${min} to ${max}`, value);
   return value;
 }
 
-function objects(option: string, value: readonly (string | object)[]): readonly (string | object)[] {
+function checkSources(option: string, value: readonly (string | object)[]): readonly (string | object)[] {
   const isSource = (source: unknown) =>
     typeof source === 'string'
       ? source !== '' && !source.includes('\0')
       : typeof source === 'object' && source !== null;
   if (Array.isArray(value) && value.every(isSource)) return value;
-  throw wrong(option, 'a list of paths and objects', value);
+  throw invalidOption(option, 'a list of paths and objects', value);
 }
 
-function path(option: string, value: string | undefined): string | undefined {
+function checkPath(option: string, value: string | undefined): string | undefined {
   if (value === undefined || (typeof value === 'string' && value !== '' && !value.includes('\0')))
     return value;
-  throw wrong(option, 'the path of a directory', value);
+  throw invalidOption(option, 'the path of a directory', value);
 }
 
-function wrong(option: string, wanted: string, given: unknown): ClusterOptionError {
+function invalidOption(option: string, expected: string, given: unknown): ClusterOptionError {
   const shown =
     typeof given === 'string' ? `'${given.slice(0, 80)}'` : String(JSON.stringify(given)).slice(0, 80);
-  return new NamedOptionError(option, (name) => `${name} must be ${wanted}, not ${shown}`);
+  return new NamedOptionError(option, (name) => `${name} must be ${expected}, not ${shown}`);
 }

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { type CustomResourceDefinition, configMapKind, definitionKind } from '@kubelab/api';
+import { type CustomResourceDefinition, configMapKind, crdKind } from '@kubelab/api';
 import { createInProcessTransport } from '@kubelab/apiserver';
 import { type FaultObjectStatus, faultDefinition } from '@kubelab/chaos';
 import { EmbeddedEngine, FaultController, type FaultObject, faultKind } from '@kubelab/chaos-engine/embedded';
@@ -12,7 +12,7 @@ import { internalsOf } from '../src/internals.js';
 import { eventually } from './eventually.js';
 
 const world = createRealWorld({ host: 'test' });
-async function open(t: Test, options: StartOptions) {
+async function setUp(t: Test, options: StartOptions) {
   const cluster = await startCluster({ controllers: false, scheduler: false, ...options });
   t.teardown(() => cluster.stop());
   const user = { name: 'ann', groups: ['system:masters'] };
@@ -34,7 +34,7 @@ const conditions = [{ type: 'Injected', status: 'True' }];
 
 t.test('an embedded cluster applies Fault objects', async (t) => {
   const example = fileURLToPath(new URL('../../../examples/chaos/api-conflicts.yaml', import.meta.url));
-  const { cluster, client, faults, statusOf, create } = await open(t, {
+  const { cluster, client, faults, statusOf, create } = await setUp(t, {
     faultObjects: true,
     manifests: [example],
   });
@@ -53,20 +53,20 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   t.match(await create('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
   await t.resolves(read());
 
-  const refusal = async (name: string, spec: object) => (await create(name, spec, 'Failed')).message;
+  const failureMessage = async (name: string, spec: object) => (await create(name, spec, 'Failed')).message;
   t.match(
-    await refusal('kill', { kind: 'kill', target: 'leader' }),
+    await failureMessage('kill', { kind: 'kill', target: 'leader' }),
     "kill needs a cluster started with 'kubelab up'",
   );
-  t.match(await refusal('pods', { kind: 'podPartition', from: 'a', to: 'b' }), /nodes/);
-  await t.rejects(refusal('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
+  t.match(await failureMessage('pods', { kind: 'podPartition', from: 'a', to: 'b' }), /nodes/);
+  await t.rejects(failureMessage('no-code', { kind: 'api', effect: 'fail' }), { message: /needs a code/ });
 });
 
 t.test(
   'the Fault CRD is absent by default, and the controller upgrades an older version of it',
   async (t) => {
-    const { client, create } = await open(t, {});
-    const definitions = client.for<CustomResourceDefinition>(definitionKind);
+    const { client, create } = await setUp(t, {});
+    const definitions = client.for<CustomResourceDefinition>(crdKind);
     t.same((await definitions.list()).items, []);
     const older = JSON.parse(JSON.stringify(faultDefinition));
     older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];

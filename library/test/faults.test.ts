@@ -73,8 +73,8 @@ t.test('faults in a cluster of startCluster()', async (t) => {
 /** This process connects from the address of the pod `client`. */
 async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<void> {
   const between = { from: { name: 'client' }, to: { selector: 'app=server' } };
-  const early = await cluster.inject({ kind: 'podPartition', ...between });
-  t.match(early.warnings, [
+  const earlyPartition = await cluster.inject({ kind: 'podPartition', ...between });
+  t.match(earlyPartition.warnings, [
     /no pod matches default\/client/,
     /app=server/,
     /only connections through Services/,
@@ -101,7 +101,7 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const socket = connect({ host, port, localAddress });
   t.teardown(() => socket.destroy());
   const received = buffer(socket);
-  const stalls = async (fault: typeof early, what: string) => {
+  const assertStalls = async (fault: typeof earlyPartition, what: string) => {
     socket.write('a');
     await eventually(() => fault.hits === 1);
     await buffer(connect({ host, port }).end('ping'));
@@ -109,8 +109,8 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
     await fault.heal();
     await eventually(() => socket.bytesRead === socket.bytesWritten);
   };
-  await stalls(early, 'a partition also affects pods that were created after it');
-  await stalls(
+  await assertStalls(earlyPartition, 'a partition also affects pods that were created after it');
+  await assertStalls(
     await cluster.inject({ kind: 'podPartition', from: between.to, to: between.from }),
     'a partition stalls established connections',
   );

@@ -26,9 +26,9 @@ function call(
   method: string,
   path: string,
   body?: object,
-  who = cluster.kubeconfig,
+  kubeconfig = cluster.kubeconfig,
 ): Promise<ApiResult> {
-  const [user] = who.object.users;
+  const [user] = kubeconfig.object.users;
   const decode = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
   return new Promise((resolve, reject) => {
     const sent = request(
@@ -74,7 +74,7 @@ const deployment = {
 const pods = '/api/v1/namespaces/default/pods';
 
 /** Returns the resources that the process holds open. */
-const held = () =>
+const openHandles = () =>
   process
     .getActiveResourcesInfo()
     .filter((kind) => /TCP|TLS|Server|Timeout|Immediate|Process/.test(kind))
@@ -83,7 +83,7 @@ const held = () =>
 t.test('a cluster runs controllers, and stop() removes everything that it created', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
   t.teardown(() => rmSync(parent, { recursive: true, force: true }));
-  const before = held();
+  const before = openHandles();
   const cluster = await startCluster({ directory: parent, name: 'one' });
   const { path, object, text: yaml } = cluster.kubeconfig;
   t.equal(readFileSync(path, 'utf8'), yaml);
@@ -104,10 +104,10 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   await cluster.stop();
   t.type(await watch, SyntaxError, 'the response is complete');
   t.strictSame(readdirSync(parent), [], 'no file is left');
-  await eventually('nothing held', async () => (held().join() === before.join() ? true : undefined)).catch(
-    () => {},
-  );
-  t.strictSame(held(), before, 'no handle is left');
+  await eventually('nothing held', async () =>
+    openHandles().join() === before.join() ? true : undefined,
+  ).catch(() => {});
+  t.strictSame(openHandles(), before, 'no handle is left');
   await t.rejects(call(cluster, 'GET', '/version'), 'nobody listens');
 });
 
@@ -155,9 +155,9 @@ t.test('many embedded clusters are independent', async (t) => {
     );
   const [first, second] = clusters;
   if (first === undefined || second === undefined) throw new Error('not started');
-  const stranger: Kubeconfig = second.kubeconfig;
+  const otherKubeconfig: Kubeconfig = second.kubeconfig;
   t.equal(
-    (await call(first, 'GET', '/api/v1/namespaces', undefined, stranger)).code,
+    (await call(first, 'GET', '/api/v1/namespaces', undefined, otherKubeconfig)).code,
     401,
     "another cluster's certificate",
   );
@@ -192,7 +192,7 @@ t.test('without controllers, a Deployment has no effect', async (t) => {
 });
 
 t.test('a node runs pods; stop() kills their processes', async (t) => {
-  const before = held();
+  const before = openHandles();
   const cluster = await startCluster({ nodes: 1, name: 'noded' });
   t.teardown(() => cluster.stop());
   const folder = join(cluster.kubeconfig.path, '..');
@@ -205,24 +205,24 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
   const files = readdirSync(folder, { recursive: true }).map(String);
   const containers = files.filter((file) => file.endsWith('container.json'));
   const pids = containers.map((file) => {
-    const { process: of }: { process: { pid: number } } = JSON.parse(
+    const { process: containerProcess }: { process: { pid: number } } = JSON.parse(
       readFileSync(join(folder, file), 'utf8'),
     );
-    return of.pid;
+    return containerProcess.pid;
   });
   t.equal(pids.length, 1);
-  const lives = (pid: number) =>
+  const isAlive = (pid: number) =>
     existsSync(`/proc/${pid}`) && !/^\d+ \(.*\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  t.ok(pids.every(lives));
+  t.ok(pids.every(isAlive));
   await cluster.stop();
-  t.notOk(pids.some(lives), 'no process is left');
+  t.notOk(pids.some(isAlive), 'no process is left');
   t.notOk(existsSync(folder), 'no file is left');
   // Node.js releases a child process once the system reports its exit, which can be a moment later.
-  await eventually('no handle', async () => (held().join() === before.join() ? true : undefined));
+  await eventually('no handle', async () => (openHandles().join() === before.join() ? true : undefined));
 });
 
 /** Invalid options and the expected error messages. */
-const refused: readonly (readonly [object, RegExp])[] = [
+const invalidOptions: readonly (readonly [object, RegExp])[] = [
   [{ nodes: -1 }, /^nodes must be a whole number from 0 to 20, not -1$/],
   [{ nodes: 21 }, /^nodes must be a whole number from 0 to 20, not 21$/],
   [{ nodes: 1.5 }, /^nodes must be/],
@@ -241,7 +241,7 @@ const refused: readonly (readonly [object, RegExp])[] = [
   [{ kubelets: 2 }, /^unknown option 'kubelets'; valid options: name, nodes, /],
 ];
 
-for (const [options, message] of refused) {
+for (const [options, message] of invalidOptions) {
   t.test(`an invalid option is rejected: ${JSON.stringify(options)}`, async (t) => {
     const given: StartOptions = options;
     await t.rejects(startCluster(given), { name: 'ClusterOptionError', message });

@@ -14,7 +14,7 @@ import {
   startCluster,
 } from '../src/index.js';
 
-const definition = {
+const crd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: 'sites.example.com' },
@@ -36,16 +36,16 @@ const site = `apiVersion: example.com/v1
 kind: Site
 metadata: { name: home, namespace: shop }
 `;
-const quiet = { scheduler: false } satisfies StartOptions;
+const withoutScheduler = { scheduler: false } satisfies StartOptions;
 
 /**
  * Creates a directory like an operator's: a definition, a kustomization, notes, and
  * manifests that depend on each other.
  */
-function project(t: Test) {
+function createProject(t: Test) {
   const folder = t.testdir({
     crd: {
-      'sites.json': JSON.stringify(definition),
+      'sites.json': JSON.stringify(crd),
       'kustomization.yaml': 'resources: [sites.json]\n',
       'notes.txt': 'no: [manifest',
     },
@@ -71,19 +71,25 @@ function read(cluster: Cluster, object: { apiVersion: string; kind: string; name
 }
 
 t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
-  const at = project(t);
+  const pathOf = createProject(t);
   const extra = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
   // As in kubebuilder's config/crd.
-  mkdirSync(at('config'));
-  renameSync(at('crd'), at('config/bases'));
-  writeFileSync(at('config/kustomization.yaml'), 'resources: [bases]');
+  mkdirSync(pathOf('config'));
+  renameSync(pathOf('crd'), pathOf('config/bases'));
+  writeFileSync(pathOf('config/kustomization.yaml'), 'resources: [bases]');
   const env = ['default', 'override'].map((value) => ({ name: 'MESSAGE', value }));
   const template = { spec: { containers: [{ name: 'web', image: 'web', env }] } };
   const repeating = { ...extra, kind: 'PodTemplate', template };
   const cluster = await startCluster({
-    ...quiet,
-    crds: [at('config')],
-    manifests: [at('manifests'), at('pod.yaml'), { ...extra, data: { dropped: null } }, repeating, repeating],
+    ...withoutScheduler,
+    crds: [pathOf('config')],
+    manifests: [
+      pathOf('manifests'),
+      pathOf('pod.yaml'),
+      { ...extra, data: { dropped: null } },
+      repeating,
+      repeating,
+    ],
   });
   t.teardown(() => cluster.stop());
   for (const wanted of [
@@ -102,38 +108,38 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
 
 t.test('a path without CRDs causes a warning, and the cluster starts', async (t) => {
   const written = t.capture(process.stderr, 'write');
-  const cluster = await startCluster({ ...quiet, crds: [project(t)('manifests')] });
+  const cluster = await startCluster({ ...withoutScheduler, crds: [createProject(t)('manifests')] });
   await cluster.stop();
   t.match(written.args().join(), /crds names '.*manifests', which has no CustomResourceDefinition/);
 });
 
 t.test('if the API refuses an object, the error names it and its file, and the cluster stops', async (t) => {
-  const at = project(t);
+  const pathOf = createProject(t);
   const before = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
-  const starting = startCluster({ ...quiet, manifests: [at('manifests')] });
+  const starting = startCluster({ ...withoutScheduler, manifests: [pathOf('manifests')] });
   await t.rejects(starting, {
     name: 'ManifestError',
     code: 404,
     reason: 'NotFound',
-    file: at('manifests/2-site.yml'),
+    file: pathOf('manifests/2-site.yml'),
   });
   t.ok(await starting.catch((error: unknown) => error instanceof ManifestError));
   t.equal(process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length, before);
 });
 
 t.test('for unusable sources, the error names them before anything starts', async (t) => {
-  const at = project(t);
-  mkdirSync(at('empty'));
-  writeFileSync(at('broken.yaml'), 'a: [b\n');
+  const pathOf = createProject(t);
+  mkdirSync(pathOf('empty'));
+  writeFileSync(pathOf('broken.yaml'), 'a: [b\n');
   const cases: [options: StartOptions, message: RegExp][] = [
-    [{ crds: [at('absent')] }, /crds names '.*absent', which cannot be read/],
-    [{ manifests: [at('empty')] }, /manifests names the folder '.*empty', which has no \.yaml/],
-    [{ manifests: [at('broken.yaml')] }, /manifests: .*broken\.yaml, line \d: /],
+    [{ crds: [pathOf('absent')] }, /crds names '.*absent', which cannot be read/],
+    [{ manifests: [pathOf('empty')] }, /manifests names the folder '.*empty', which has no \.yaml/],
+    [{ manifests: [pathOf('broken.yaml')] }, /manifests: .*broken\.yaml, line \d: /],
     [{ manifests: [{ kind: 'Pod' }] }, /without apiVersion, kind and metadata\.name: \{"kind":"Pod"\}/],
     [{ manifests: [''] }, /manifests must be a list of paths and objects/],
   ];
   for (const [options, message] of cases) {
-    const error: unknown = await startCluster(options).catch((why: unknown) => why);
+    const error: unknown = await startCluster(options).catch((cause: unknown) => cause);
     t.ok(error instanceof ClusterOptionError);
     t.match(error, { message });
   }
@@ -148,7 +154,7 @@ t.test('a port that is in use causes a PortInUseError', async (t) => {
     }),
   );
   t.teardown(() => other.close());
-  const error: unknown = await startCluster({ ...quiet, port }).catch((why: unknown) => why);
+  const error: unknown = await startCluster({ ...withoutScheduler, port }).catch((cause: unknown) => cause);
   t.ok(error instanceof PortInUseError);
   t.match(error, { port, code: 'addressInUse', name: 'NetworkError' });
 });
@@ -166,8 +172,8 @@ t.test('keys without a value and wrong types are handled as in `kubectl apply`',
   const object = { apiVersion: 'example.com/v1', kind: 'Site', metadata: { name: 'home' } };
   const spec = { tags: null, owner: null, labels: { 'a.b/c': null, d: 'e' }, ports: [{ name: null }] };
   const cluster = await startCluster({
-    ...quiet,
-    crds: [{ ...definition, spec: { ...definition.spec, versions } }],
+    ...withoutScheduler,
+    crds: [{ ...crd, spec: { ...crd.spec, versions } }],
     manifests: [{ ...object, spec }],
   });
   t.teardown(() => cluster.stop());
@@ -177,7 +183,7 @@ t.test('keys without a value and wrong types are handled as in `kubectl apply`',
   t.strictSame(propertiesOf(stored).spec, { owner: null, labels: { d: 'e' }, ports: [{}] });
 
   const mistyped = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { port: 80 } };
-  await t.rejects(startCluster({ ...quiet, manifests: [mistyped] }), {
+  await t.rejects(startCluster({ ...withoutScheduler, manifests: [mistyped] }), {
     code: 400,
     reason: 'BadRequest',
     message: /\.data\.port: expected string/,

@@ -28,24 +28,24 @@ t.test(
 );
 
 t.test('an embedded cluster claims its subnet until it stops', async (t) => {
-  const free = async () => {
-    const listens = (host: string, port: number) =>
+  const unclaimedAddresses = async () => {
+    const canListen = (host: string, port: number) =>
       new Promise<boolean>((resolve) => {
         const server = createServer();
         server.once('error', () => resolve(false));
         server.listen({ host, port }, () => server.close(() => resolve(true)));
       });
     const addresses = Array.from({ length: 31 }, (_, subnet) => subnetClaimAddress(subnet));
-    const results = await Promise.all(addresses.map(({ host, port }) => listens(host, port)));
+    const results = await Promise.all(addresses.map(({ host, port }) => canListen(host, port)));
     return addresses.filter((_, index) => results[index]).map(({ host }) => host);
   };
-  const before = await free();
+  const before = await unclaimedAddresses();
   const cluster = await startCluster();
-  const during = await free();
+  const during = await unclaimedAddresses();
   // Other clusters may start and stop at the same time.
   const taken = before.filter((host) => !during.includes(host));
   t.ok(taken.length > 0);
   await cluster.stop();
-  const after = await free();
+  const after = await unclaimedAddresses();
   t.ok(taken.some((host) => after.includes(host)));
 });

@@ -15,12 +15,12 @@ if (out === undefined) {
 
 const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 /** Files that package.json's `files` does not name: those that npm always adds, and the scripts of containers. */
-const more = [
+const extraFiles = [
   'LICENSE',
   'package.json',
   'deploy/close-ranges.sh',
   'deploy/healthy.sh',
-  ...filesOf(['deploy/compose/*.sh']),
+  ...matchFiles(['deploy/compose/*.sh']),
   'deploy/swarm/run.sh',
 ];
 /** The bundled programs load it by name, because it is native code. */
@@ -32,8 +32,8 @@ await import('./cluster.mjs');
 const { componentKinds } = await importSource('packages/topology/src/index.ts');
 const cachedPrograms = [...componentKinds, 'kubelab'];
 await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
-const caches = filesOf(cachedPrograms.map((name) => `dist/${name}/*.cache`));
-for (const path of [...filesOf(files), ...more, ...caches]) copy(path);
+const caches = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
+for (const path of [...matchFiles(files), ...extraFiles, ...caches]) copy(path);
 for (const path of packagesOf(nativePackage))
   cpSync(join(root, path), join(out, path), { recursive: true, filter: (source) => !unused.test(source) });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
@@ -61,8 +61,8 @@ function copy(path) {
  * The files that package.json's `files` selects. As in npm, a folder includes everything in it, and `!`
  * excludes.
  */
-function filesOf(patterns) {
-  const matches = (path, pattern) => new RegExp(`^${expressionOf(pattern)}(/|$)`).test(path);
+function matchFiles(patterns) {
+  const matches = (path, pattern) => new RegExp(`^${globToRegExpSource(pattern)}(/|$)`).test(path);
   const included = patterns.filter((pattern) => !pattern.startsWith('!'));
   const excluded = patterns.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
   const folders = new Set(included.map((pattern) => pattern.replace(/\/[^/]*\*.*/, '')));
@@ -75,7 +75,7 @@ function filesOf(patterns) {
     .filter((path) => !excluded.some((pattern) => matches(path, pattern)));
 }
 
-function expressionOf(pattern) {
+function globToRegExpSource(pattern) {
   const parts = { '**/': '(.*/)?', '*': '[^/]*' };
   return pattern.replaceAll(/\*\*\/|\*|[.+?()[\]{}|^$\\]/g, (part) => parts[part] ?? `\\${part}`);
 }
@@ -86,10 +86,10 @@ function packagesOf(first) {
   const waiting = [first];
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     const path = `node_modules/${name}`;
-    const description = join(root, path, 'package.json');
-    if (found.has(path) || !existsSync(description)) continue;
+    const manifestPath = join(root, path, 'package.json');
+    if (found.has(path) || !existsSync(manifestPath)) continue;
     found.add(path);
-    const { dependencies = {}, optionalDependencies = {} } = JSON.parse(readFileSync(description, 'utf8'));
+    const { dependencies = {}, optionalDependencies = {} } = JSON.parse(readFileSync(manifestPath, 'utf8'));
     waiting.push(...Object.keys({ ...dependencies, ...optionalDependencies }));
   }
   return found;

@@ -5,16 +5,18 @@ import { root } from '../prepare.mjs';
 
 const installed = join(root, 'node_modules');
 export const licensesFile = 'THIRD_PARTY_LICENSES.txt';
-const texts = /^(licen[cs]e|copying|notice|copyright)/i;
+const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
 
 /**
  * Returns the licence texts of the packages to which `modules` belong. These are paths, or `\0vite/...` for
  * modules of the bundler. Throws if a package has no licence text.
  */
 export function licensesOf(modules) {
-  const packages = [...new Set(modules.flatMap(packageOf))].map(read);
+  const packages = [...new Set(modules.flatMap(packageOf))].map(readPackageLicense);
   const ids = new Map(packages.map((bundled) => [`${bundled.name} ${bundled.version}`, bundled]));
-  const parts = [...ids].sort(([a], [b]) => (a < b ? -1 : 1)).map(([id, bundled]) => partOf(id, bundled));
+  const parts = [...ids]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([id, bundled]) => formatSection(id, bundled));
   return `This program contains the following packages.\n\n${parts.join('\n')}`;
 }
 
@@ -25,9 +27,9 @@ function packageOf(module) {
   return folder === undefined ? [] : [folder];
 }
 
-function read(folder) {
+function readPackageLicense(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const files = readdirSync(folder).filter((file) => texts.test(file));
+  const files = readdirSync(folder).filter((file) => licenseFilePattern.test(file));
   if (files.length === 0) throw new Error(`${name} ${version} has no licence text and cannot be bundled`);
   // Vite's text includes licences of packages that are only in Vite itself, not in the dashboard.
   const text = files.map(
@@ -36,7 +38,7 @@ function read(folder) {
   return { name, version, license, text: text.map((part) => part.trim()).join('\n\n') };
 }
 
-function partOf(id, { license, text }) {
+function formatSection(id, { license, text }) {
   const title = `${id} (${license})`;
   return `${'='.repeat(title.length)}\n${title}\n${'='.repeat(title.length)}\n\n${text}\n`;
 }

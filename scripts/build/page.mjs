@@ -11,7 +11,7 @@ const dashboard = join(root, 'services/dashboard');
 const site = join(dashboard, 'dist/site');
 const record = join(dashboard, 'dist/site.modules');
 /** Imported style sheets are not modules, and Vite finds new course pages by a pattern. */
-const pageFiles = [join(dashboard, 'page'), join(root, 'docs/course')].flatMap(filesIn);
+const sourceFiles = [join(dashboard, 'page'), join(root, 'docs/course')].flatMap(filesIn);
 
 function filesIn(folder) {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
@@ -22,13 +22,13 @@ function filesIn(folder) {
 function isCurrent() {
   if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(record)) return false;
   const recorded = new Set(recordedInputs(record));
-  return pageFiles.every((path) => recorded.has(path));
+  return sourceFiles.every((path) => recorded.has(path));
 }
 
-async function buildPage() {
+async function buildDashboard() {
   rmSync(record, { force: true });
   const { build } = await import('vite');
-  const inputs = new Set(pageFiles);
+  const inputs = new Set(sourceFiles);
   const { output } = await build({
     configFile: join(dashboard, 'page/vite.config.mjs'),
     configLoader: 'native',
@@ -45,4 +45,4 @@ async function buildPage() {
   recordInputs(record, inputs);
 }
 
-if (!isCurrent()) await buildPage();
+if (!isCurrent()) await buildDashboard();

@@ -14,7 +14,7 @@ import { readWithoutTypes, typescript, workspaceSources } from './sources.mjs';
 const folder = join(root, 'tab/dist/worker');
 const substituteOf = (name) => join(root, `tab/src/substitutes/${name}.ts`);
 const jqBinary = /jq-binary\.adapter\.ts$/;
-const standIn = '\0stand-in:';
+const stubPrefix = '\0stand-in:';
 const unloaded = 'unloaded';
 /** Packages that need Node.js. */
 const replacedPackages = ['pino', 'ws', '@grpc/grpc-js', 'protobufjs'];
@@ -57,7 +57,7 @@ const substitutes = {
     // Loading takes real time, so a run cannot use such a module.
     if (kind === 'dynamic-import') return { id: unloaded, external: true };
     if (id === 're2js') return substituteOf(id);
-    return isBuiltin(id) || replacedPackages.includes(id) ? standIn + id.replace('node:', '') : null;
+    return isBuiltin(id) || replacedPackages.includes(id) ? stubPrefix + id.replace('node:', '') : null;
   },
   renderChunk: (code) =>
     code.replaceAll(
@@ -71,8 +71,8 @@ const substitutes = {
         const bytes = readFileSync(createRequire(id).resolve('jq-wasm/jq.wasm'), 'base64');
         return `export const jqBinary = () => Uint8Array.from(atob('${bytes}'), (byte) => byte.charCodeAt(0));`;
       }
-      if (id.startsWith(standIn)) return standInFor(id.slice(standIn.length));
-      return refusals(exportedNames(id));
+      if (id.startsWith(stubPrefix)) return stubModuleFor(id.slice(stubPrefix.length));
+      return throwingStubs(exportedNames(id));
     },
   },
 };
@@ -84,17 +84,18 @@ function exportedNames(path) {
   );
 }
 
-async function standInFor(name) {
+async function stubModuleFor(name) {
   const path = substituteOf(name);
-  const offered = existsSync(path) ? exportedNames(path) : [];
+  const implemented = existsSync(path) ? exportedNames(path) : [];
   const missing = Object.keys(await import(name)).filter(
-    (key) => /^\w+$/.test(key) && !offered.includes(key),
+    (key) => /^\w+$/.test(key) && !implemented.includes(key),
   );
-  const passed = offered.length === 0 ? '' : `export { ${offered.join(', ')} } from ${JSON.stringify(path)};`;
-  return passed + refusals(missing, `${name}.`);
+  const reexports =
+    implemented.length === 0 ? '' : `export { ${implemented.join(', ')} } from ${JSON.stringify(path)};`;
+  return reexports + throwingStubs(missing, `${name}.`);
 }
 
-function refusals(names, prefix = '') {
+function throwingStubs(names, prefix = '') {
   const lines = names.map(
     (name) =>
       `const _${name} = /* @__PURE__ */ unavailable('${prefix}${name}'); export { _${name} as ${name} };`,

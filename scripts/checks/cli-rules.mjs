@@ -1,6 +1,6 @@
 // Checks the structure of cli/src, which cli/README.md describes. The order of its folders is in rules.mjs.
 import { basename } from 'node:path';
-import { circlesIn, importsOf } from './import-circles.mjs';
+import { findCycles, importsOf } from './import-circles.mjs';
 
 const forbidden = [
   {
@@ -16,7 +16,7 @@ const forbidden = [
 ];
 
 /** Yields `[path, line, message]`. `sources` maps paths to texts. */
-export function* cliBreaches(sources) {
+export function* cliViolations(sources) {
   for (const [path, text] of sources) {
     if (!path.startsWith('cli/src/')) continue;
     const folder = path.split('/')[2];
@@ -27,18 +27,18 @@ export function* cliBreaches(sources) {
       if (folder !== 'commands' || basename(path, '.ts') !== command)
         yield [path, lineOf(index), `defines a command that belongs in cli/src/commands/${command}.ts`];
   }
-  for (const [first, ...others] of circlesIn(subjectImports(sources)))
+  for (const [first, ...others] of findCycles(featureImports(sources)))
     yield [first, 1, `imports itself through ${others.join(', ')}: move what they share to a folder below`];
 }
 
-function subjectImports(sources) {
-  const subjectOf = (path) => /^cli\/src\/features\/[\w-]+(?=\/)/.exec(path)?.[0];
+function featureImports(sources) {
+  const featureOf = (path) => /^cli\/src\/features\/[\w-]+(?=\/)/.exec(path)?.[0];
   const imports = new Map();
   for (const [path, text] of sources) {
-    const subject = subjectOf(path);
-    if (subject === undefined) continue;
-    const imported = importsOf(path, text, sources).flatMap((target) => subjectOf(target) ?? []);
-    imports.set(subject, [...(imports.get(subject) ?? []), ...imported]);
+    const feature = featureOf(path);
+    if (feature === undefined) continue;
+    const imported = importsOf(path, text, sources).flatMap((target) => featureOf(target) ?? []);
+    imports.set(feature, [...(imports.get(feature) ?? []), ...imported]);
   }
   return imports;
 }

@@ -12,7 +12,7 @@ const pagePath =
   /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|bench|cli|e2e|examples|packages|scripts|services|sim)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
 
 /** Yields `[path, line, message]`. */
-export function* docBreaches(root) {
+export function* docViolations(root) {
   const files = textFiles(root);
   for (const path of files) {
     const text = readFileSync(join(root, path), 'utf8');

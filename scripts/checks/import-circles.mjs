@@ -4,31 +4,31 @@ import { dirname, join } from 'node:path';
  * Returns the groups of files that import each other in a cycle, even if only types are imported. `sources`
  * maps paths to texts. Imports of packages do not matter, because these have an order.
  */
-export function importCircles(sources) {
-  return circlesIn(new Map([...sources].map(([path, text]) => [path, importsOf(path, text, sources)])));
+export function importCycles(sources) {
+  return findCycles(new Map([...sources].map(([path, text]) => [path, importsOf(path, text, sources)])));
 }
 
 /** `imports` maps each file or folder to those that it imports. */
-export function circlesIn(imports) {
-  const circles = [];
+export function findCycles(imports) {
+  const cycles = [];
   const order = new Map();
-  const lowest = new Map();
-  const open = [];
+  const lowLink = new Map();
+  const stack = [];
   // Tarjan's algorithm for strongly connected components.
   const visit = (path) => {
     order.set(path, order.size);
-    lowest.set(path, order.get(path));
-    open.push(path);
+    lowLink.set(path, order.get(path));
+    stack.push(path);
     for (const next of imports.get(path)) {
       if (!order.has(next)) visit(next);
-      if (open.includes(next)) lowest.set(path, Math.min(lowest.get(path), lowest.get(next)));
+      if (stack.includes(next)) lowLink.set(path, Math.min(lowLink.get(path), lowLink.get(next)));
     }
-    if (lowest.get(path) !== order.get(path)) return;
-    const group = open.splice(open.indexOf(path));
-    if (group.length > 1) circles.push(group);
+    if (lowLink.get(path) !== order.get(path)) return;
+    const group = stack.splice(stack.indexOf(path));
+    if (group.length > 1) cycles.push(group);
   };
   for (const path of imports.keys()) if (!order.has(path)) visit(path);
-  return circles;
+  return cycles;
 }
 
 export function importsOf(path, text, sources) {

@@ -12,11 +12,15 @@ const rules = [
 ];
 
 /** Returns `[path, line, message]` for the files below `root`. */
-export function npxBreaches(root) {
+export function npxViolations(root) {
   return textFiles(root).flatMap((path) => {
     const text = readFileSync(join(root, path), 'utf8');
-    return rules.flatMap(([pattern, breach]) =>
-      [...text.matchAll(pattern)].map(({ index }) => [path, text.slice(0, index).split('\n').length, breach]),
+    return rules.flatMap(([pattern, message]) =>
+      [...text.matchAll(pattern)].map(({ index }) => [
+        path,
+        text.slice(0, index).split('\n').length,
+        message,
+      ]),
     );
   });
 }

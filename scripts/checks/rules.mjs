@@ -5,11 +5,11 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cliBreaches } from './cli-rules.mjs';
-import { docBreaches } from './docs.mjs';
+import { cliViolations } from './cli-rules.mjs';
+import { docViolations } from './docs.mjs';
 import { emptyPatternLines } from './empty-patterns.mjs';
-import { importCircles } from './import-circles.mjs';
-import { npxBreaches } from './npx-downloads.mjs';
+import { importCycles } from './import-circles.mjs';
+import { npxViolations } from './npx-downloads.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const fileLinesMax = 500;
@@ -81,7 +81,7 @@ const layers = {
 };
 
 /** Patterns of code that does I/O directly instead of through packages/world. */
-const outside = [
+const directIoPatterns = [
   [/\bDate\.now\(|\bnew Date\(\)|\bperformance\.now\(|\bprocess\.hrtime/, 'the clock', 'world.clock'],
   [/(?<![.\w])(setTimeout|setInterval|setImmediate)\(/, 'timers', 'world.timers'],
   [/\bMath\.random\(|\brandom(Bytes|UUID|Int)\(|\bgetRandomValues\(/, 'chance', 'world.random'],
@@ -93,40 +93,41 @@ const outside = [
 ];
 /** A long message may exceed the line limit, because splitting it would make it hard to search for. */
 const longText = /'[^']{70,}'|"[^"]{70,}"|`[^`]{70,}`|\/.{70,}\/;$/;
-const laterWords = /\b(TODO|FIXME|XXX|HACK)\b|not implemented|\.skip\(|skip: *true|\.only\(/i;
-const typesGivenUp = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|nocheck|expect-error)/;
+const unfinishedWorkPattern = /\b(TODO|FIXME|XXX|HACK)\b|not implemented|\.skip\(|skip: *true|\.only\(/i;
+const typeEscapePattern = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|nocheck|expect-error)/;
 /** Both return `any`. The trap of a Proxy may pass a read on to its `target`. */
 const hiddenCast = /(?<![\w^])Object\(|\bReflect\.get\((?!target, )/;
 const helpersFile = 'packages/world/src/helpers.ts';
 const copiedHelper =
   /(function |const )(isRecord|codeOf|messageOf|propertiesOf)( = )?\(\w+: unknown\)|instanceof Error \? \w+\.message : String\(/;
 
-const breaches = [];
+const violations = [];
 /** Texts of all files that are not tests, by path. */
 const sources = new Map();
-const places = ['packages', 'services'].flatMap((top) =>
+const nestedWorkspaces = ['packages', 'services'].flatMap((top) =>
   readdirSync(join(root, top)).map((name) => `${top}/${name}`),
 );
 const { workspaces } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const topWorkspaces = workspaces.filter((name) => !name.includes('/'));
-for (const place of [...places, ...topWorkspaces]) {
-  if (!existsSync(join(root, place, 'package.json'))) continue;
-  checkPlace(place);
+for (const workspace of [...nestedWorkspaces, ...topWorkspaces]) {
+  if (!existsSync(join(root, workspace, 'package.json'))) continue;
+  checkWorkspace(workspace);
 }
-for (const breach of [...cliBreaches(sources), ...npxBreaches(root), ...docBreaches(root)]) report(...breach);
-for (const circle of importCircles(sources))
+for (const violation of [...cliViolations(sources), ...npxViolations(root), ...docViolations(root)])
+  report(...violation);
+for (const cycle of importCycles(sources))
   report(
-    circle[0],
+    cycle[0],
     1,
-    `imports itself through ${circle.slice(1).join(', ')}: move what they share to a file below`,
+    `imports itself through ${cycle.slice(1).join(', ')}: move what they share to a file below`,
   );
-for (const breach of breaches) console.error(breach);
-process.exit(breaches.length === 0 ? 0 : 1);
+for (const violation of violations) console.error(violation);
+process.exit(violations.length === 0 ? 0 : 1);
 
-function checkPlace(place) {
-  if (!existsSync(join(root, place, 'README.md')))
-    report(`${place}/README.md`, 1, 'is missing: say what this is, in one page');
-  for (const path of sourceFiles(join(root, place))) {
+function checkWorkspace(workspace) {
+  if (!existsSync(join(root, workspace, 'README.md')))
+    report(`${workspace}/README.md`, 1, 'is missing: say what this is, in one page');
+  for (const path of sourceFiles(join(root, workspace))) {
     const name = relative(root, path);
     const lines = readFileSync(path, 'utf8').split('\n');
     if (name.endsWith('.cts')) {
@@ -135,13 +136,13 @@ function checkPlace(place) {
       continue;
     }
     if (!name.includes('/test/')) sources.set(name, lines.join('\n'));
-    checkImports(place, name, lines);
+    checkImports(workspace, name, lines);
     checkLayers(name, lines);
     checkWords(name, lines);
     if (name.endsWith('.ts')) checkAssertions(name, lines);
     if (name.includes('/generated/')) continue;
     checkSizes(name, lines);
-    if (!mayReachOutside(place, name)) checkWorld(name, lines);
+    if (!mayBypassWorld(workspace, name)) checkWorld(name, lines);
   }
 }
 
@@ -154,8 +155,8 @@ function sourceFiles(folder) {
 }
 
 /** Whether a file may bypass packages/world. Tests, benchmarks and adapters may. */
-function mayReachOutside(place, name) {
-  if (['packages/world', 'bench', 'compare', 'conformance', 'e2e'].includes(place)) return true;
+function mayBypassWorld(workspace, name) {
+  if (['packages/world', 'bench', 'compare', 'conformance', 'e2e'].includes(workspace)) return true;
   // The dashboard uses the browser's APIs instead of a World.
   if (name.startsWith('services/dashboard/page/')) return true;
   return name.includes('/test/') || basename(name) === 'main.ts' || /(-main|\.adapter)\.ts$/.test(name);
@@ -164,20 +165,20 @@ function mayReachOutside(place, name) {
 function checkWorld(name, lines) {
   lines.forEach((line, index) => {
     if (isComment(line) || line.includes("from './")) return;
-    for (const [pattern, what, instead] of outside) {
+    for (const [pattern, what, instead] of directIoPatterns) {
       if (pattern.test(line))
         report(name, index + 1, `reaches ${what} around the World; use ${instead} (or an *.adapter.ts)`);
     }
   });
 }
 
-function checkImports(place, name, lines) {
+function checkImports(workspace, name, lines) {
   lines.forEach((line, index) => {
     const target = /(?:from |import\()'(?:@kubelab\/([\w-]+)|(kubelab))/.exec(line);
     if (target === null) return;
-    const imported = target[2] === undefined ? placeOf(target[1]) : 'library';
-    if (imported === place || name.includes('/test/')) return;
-    const importerRank = rank(place);
+    const imported = target[2] === undefined ? workspaceOf(target[1]) : 'library';
+    if (imported === workspace || name.includes('/test/')) return;
+    const importerRank = rank(workspace);
     const importedRank = rank(imported);
     if (importedRank < importerRank) return;
     report(name, index + 1, `imports ${imported}: imports go down only (docs/architecture.md)`);
@@ -206,24 +207,24 @@ function checkLayers(name, lines) {
 }
 
 /** Finds a workspace by the name in its package.json, which may differ from its folder's name. */
-function placeOf(name) {
-  return places.find((place) => packageName(place) === `@kubelab/${name}`) ?? name;
+function workspaceOf(name) {
+  return nestedWorkspaces.find((workspace) => packageName(workspace) === `@kubelab/${name}`) ?? name;
 }
 
-function packageName(place) {
-  const path = join(root, place, 'package.json');
+function packageName(workspace) {
+  const path = join(root, workspace, 'package.json');
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).name : undefined;
 }
 
-function rank(place) {
-  return ranks.find(([pattern]) => pattern.test(place))?.[1] ?? 9;
+function rank(workspace) {
+  return ranks.find(([pattern]) => pattern.test(workspace))?.[1] ?? 9;
 }
 
 function checkWords(name, lines) {
   lines.forEach((line, index) => {
-    if (laterWords.test(line))
+    if (unfinishedWorkPattern.test(line))
       report(name, index + 1, 'promises later work: do it, or say what is not done in the docs');
-    if (typesGivenUp.test(line) && !isComment(line))
+    if (typeEscapePattern.test(line) && !isComment(line))
       report(name, index + 1, 'bypasses the type checker: give the value its real type');
     if (hiddenCast.test(line) && !isComment(line))
       report(name, index + 1, 'casts to any: use codeOf, propertiesOf or valueAt of @kubelab/world/helpers');
@@ -243,9 +244,9 @@ function checkSizes(name, lines) {
   if (count > fileLinesMax)
     report(name, 1, `has ${count} lines; at most ${fileLinesMax}: one thing per file`);
   lines.forEach((line, index) => {
-    const most = comment.test(line) ? commentLengthMax : lineLengthMax;
-    if (line.length > most && !longText.test(line))
-      report(name, index + 1, `line of ${line.length} characters; at most ${most}`);
+    const limit = comment.test(line) ? commentLengthMax : lineLengthMax;
+    if (line.length > limit && !longText.test(line))
+      report(name, index + 1, `line of ${line.length} characters; at most ${limit}`);
   });
 }
 
@@ -254,5 +255,5 @@ function isComment(line) {
 }
 
 function report(name, line, what) {
-  breaches.push(`${name}:${line}: ${what}`);
+  violations.push(`${name}:${line}: ${what}`);
 }

@@ -47,11 +47,13 @@ for (const [version, { api: commit }] of Object.entries(commits)) {
   const kinds = [...served, api.evictionKind, api.scaleKind, api.tokenRequestKind].filter((kind) =>
     files.includes(`${nameOf(kind)}.json`),
   );
-  const faults = kinds.flatMap((kind) =>
+  const differences = kinds.flatMap((kind) =>
     check(kind, cluster, (form) => show(`${nameOf(kind)}.${form}`)).map(
-      (fault) => `${nameOf(kind)}: ${fault}`,
+      (difference) => `${nameOf(kind)}: ${difference}`,
     ),
   );
-  console.log([`${version}: ${kinds.length} kinds, ${faults.length} differences`, ...faults].join('\n  '));
-  if (faults.length > 0) process.exitCode = 1;
+  console.log(
+    [`${version}: ${kinds.length} kinds, ${differences.length} differences`, ...differences].join('\n  '),
+  );
+  if (differences.length > 0) process.exitCode = 1;
 }

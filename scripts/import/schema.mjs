@@ -93,21 +93,23 @@ export function withHistory(versions) {
   const newest = versions.at(-1).schema;
   return new Map(
     [...newest.keys()].sort().map((type) => {
-      const having = versions.filter(({ schema }) => schema.has(type));
+      const versionsWithType = versions.filter(({ schema }) => schema.has(type));
       const fields = newest.get(type).map((field) => {
         const fieldIn = ({ schema }) => schema.get(type).find(({ name }) => name === field.name);
-        const known = having.filter(fieldIn);
-        const requiredIn = known.filter((version) => fieldIn(version).isRequired).map(({ minor }) => minor);
-        const since = known[0] === having[0] ? undefined : known[0].minor;
-        const { isRequired } = fieldIn(known.find(({ minor }) => minor >= storedFormMinor));
+        const versionsWithField = versionsWithType.filter(fieldIn);
+        const requiredIn = versionsWithField
+          .filter((version) => fieldIn(version).isRequired)
+          .map(({ minor }) => minor);
+        const since = versionsWithField[0] === versionsWithType[0] ? undefined : versionsWithField[0].minor;
+        const { isRequired } = fieldIn(versionsWithField.find(({ minor }) => minor >= storedFormMinor));
         // An added field must not appear in the objects of earlier versions.
-        const unset = since && field.unset !== '-' ? undefined : fieldIn(known[0]).unset;
+        const unset = since && field.unset !== '-' ? undefined : fieldIn(versionsWithField[0]).unset;
         return {
           ...field,
           since,
           isRequired,
           unset,
-          requiredIn: requiredIn.length < known.length ? requiredIn : [],
+          requiredIn: requiredIn.length < versionsWithField.length ? requiredIn : [],
         };
       });
       return [type, fields];

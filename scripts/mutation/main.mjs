@@ -27,7 +27,7 @@ const candidates = files
     mutantsOf(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
   )
   .map((mutant, id) => ({ id, ...mutant }));
-if (candidates.length === 0) refuse(`no file with mutants matches "${word}"`);
+if (candidates.length === 0) exitWithUsage(`no file with mutants matches "${word}"`);
 const sample = candidates
   .sort((a, b) => a.rank - b.rank)
   .slice(0, sampleSize)
@@ -86,9 +86,9 @@ function readArguments() {
       console.log(usage);
       process.exit(0);
     }
-    if (process.platform !== 'linux') refuse('this needs Linux: it reads CPU times from /proc');
-    if (positionals.length !== 1 || !areas.has(positionals[0])) refuse('name one area');
-    if (!/^[1-9]\d*$/.test(values.sample)) refuse('--sample must be a positive whole number');
+    if (process.platform !== 'linux') exitWithUsage('this needs Linux: it reads CPU times from /proc');
+    if (positionals.length !== 1 || !areas.has(positionals[0])) exitWithUsage('name one area');
+    if (!/^[1-9]\d*$/.test(values.sample)) exitWithUsage('--sample must be a positive whole number');
     return {
       area: areas.get(positionals[0]),
       sampleSize: Number(values.sample),
@@ -96,11 +96,11 @@ function readArguments() {
       word: values.file,
     };
   } catch (error) {
-    return refuse(error.message);
+    return exitWithUsage(error.message);
   }
 }
 
-function refuse(reason) {
+function exitWithUsage(reason) {
   console.error(`${reason}\n\n${usage}`);
   process.exit(2);
 }

@@ -38,11 +38,11 @@ const workload = (kind, name, replicas, script) => ({
     template: { metadata: { labels: { app: name } }, spec: pod(script) },
   },
 });
-const serving = 'while true; do i=$((i + 1)); echo "$(date +%T) GET /cart/$i 200"; sleep 0.5; done';
+const requestLogScript = 'while true; do i=$((i + 1)); echo "$(date +%T) GET /cart/$i 200"; sleep 0.5; done';
 const objects = [
   workload('Deployment', 'web', 3, 'sleep 10000'),
   workload('Deployment', 'crashing', 1, 'echo "no DATABASE_URL"; exit 3'),
-  workload('StatefulSet', 'db', 2, serving),
+  workload('StatefulSet', 'db', 2, requestLogScript),
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: pod('true', '500') },
 ];
 
@@ -161,7 +161,7 @@ const tabViews = {
   },
 };
 /** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */
-const passing = ['topology'];
+const transientViews = ['topology'];
 
 const isWanted = (name) => wanted.length === 0 || wanted.includes(name);
 const needsCluster = Object.keys(views).some(isWanted);
@@ -179,7 +179,7 @@ const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 page.setDefaultTimeout(90_000);
 page.on('pageerror', (error) => console.error('page error:', error.message));
 await page.goto(link);
-const painter = await browser.newPage();
+const encoderPage = await browser.newPage();
 
 /** Converts a PNG to WebP in the browser, which makes it five times smaller. */
 async function asWebp(png) {
@@ -190,14 +190,14 @@ async function asWebp(png) {
     canvas.getContext('2d').drawImage(image, 0, 0);
     return canvas.toDataURL('image/webp', quality).split(',')[1];
   };
-  return Buffer.from(await painter.evaluate(encode, [png.toString('base64'), quality]), 'base64');
+  return Buffer.from(await encoderPage.evaluate(encode, [png.toString('base64'), quality]), 'base64');
 }
 
 for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
   if (!isWanted(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
     await page.emulateMedia({ colorScheme });
-    if (colorScheme === 'light' || passing.includes(name)) await show(page);
+    if (colorScheme === 'light' || transientViews.includes(name)) await show(page);
     await page.mouse.move(1, 1);
     await page.waitForTimeout(600);
     const png = await page.screenshot({ timeout: 60_000 });

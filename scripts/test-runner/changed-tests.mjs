@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { bundles, workspaceOf } from './file-graph.mjs';
 
 /** A change to one of these can break any test. */
-const common = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
+const globalFiles = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
 
 /** The files with which the steps of .ci/run begin, besides those that run on every change and the tests. */
 const stepEntries = {
@@ -53,16 +53,16 @@ export function changedFiles(root, commit) {
  * @returns {{ near: string[], clusters: string[], long: string[], steps: string[] }}
  */
 export function testsForChange(graph, changed) {
-  const paths = changed.flatMap((path) => widened(graph, path));
+  const paths = changed.flatMap((path) => affectedPaths(graph, path));
   const reached = graph.usersOf(paths);
-  const isPart = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
-  const reachedFromAbove = graph.usersOf(paths.filter((path) => !isPart(path)));
+  const isPackageOrService = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
+  const reachedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
   const withCluster = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
   const workspaces = new Set(paths.map(workspaceOf));
   const isNear = (/** @type {string} */ test) =>
     !withCluster.has(test) ||
     workspaces.has(workspaceOf(test)) ||
-    (reachedFromAbove.has(test) && !(test.startsWith('e2e/') && reachedFromAbove.has(bundles)));
+    (reachedByOtherChanges.has(test) && !(test.startsWith('e2e/') && reachedByOtherChanges.has(bundles)));
   const tests = testsOf(graph).filter((test) => reached.has(test));
   const long = tests.filter(isLong);
   const near = tests.filter((test) => !isLong(test) && isNear(test));
@@ -79,8 +79,8 @@ export function testsForChange(graph, changed) {
  * Settings, and data that no code names, count as a change of all files that they may affect.
  * @type {(graph: import('./file-graph.mjs').FileGraph, path: string) => string[]}
  */
-function widened(graph, path) {
-  if (common.test(path)) return [...graph.files];
+function affectedPaths(graph, path) {
+  if (globalFiles.test(path)) return [...graph.files];
   if (/\.(tsx?|md|mjs)$/.test(path)) return [path];
   const isNamed = [...graph.usersOf([path])].some((user) => user.endsWith('.ts'));
   if (isNamed && !/\/(package|tsconfig)\.json$/.test(path)) return [path];

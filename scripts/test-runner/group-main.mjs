@@ -16,24 +16,25 @@ const connections = new Set(['PipeWrap', 'TCPSocketWrap', 'TLSWrap', 'TTYWrap'])
 const [limitSeconds, ...files] = process.argv.splice(2);
 // tap names its root, and the folders of testdir(), after the arguments.
 const { default: t } = await import('tap');
-const ownMethods = Object.getPrototypeOf(t);
-const open = openResources();
+const originalPrototype = Object.getPrototypeOf(t);
+const initialResources = openResources();
 let usedSeconds = 0;
 for (const file of files) {
   /** @type {import('tap').Test} */
   let test = t;
   await t.test(file, { timeout: Number(limitSeconds) * 1000 }, async (t) => {
     test = t;
-    actAs(t);
+    redirectRootTo(t);
     await import(pathToFileURL(join(root, file)).href);
   });
-  Object.setPrototypeOf(t, ownMethods);
-  const left = test.passing() ? await leftOpen() : [];
-  if (left.length > 0) process.stdout.write(`\nnot ok - the file left handles open: ${left.join(', ')}\n`);
+  Object.setPrototypeOf(t, originalPrototype);
+  const leaked = test.passing() ? await leakedResources() : [];
+  if (leaked.length > 0)
+    process.stdout.write(`\nnot ok - the file left handles open: ${leaked.join(', ')}\n`);
   const seconds = secondsOfProcess(process.pid);
   const { pass: passed, fail: failed } = test.counts;
   const result = {
-    ok: test.passing() && left.length === 0,
+    ok: test.passing() && leaked.length === 0,
     passed,
     failed,
     cpuSeconds: seconds - usedSeconds,
@@ -51,7 +52,7 @@ for (const file of files) {
  * Redirects tap's root object, which test files import, to a subtest.
  * @param {import('tap').Test} test
  */
-function actAs(test) {
+function redirectRootTo(test) {
   /** @type {ProxyHandler<object>} */
   const handler = {
     get: (_, name) => {
@@ -77,9 +78,10 @@ function openResources() {
   return counts;
 }
 
-async function leftOpen() {
-  const more = () => [...openResources()].filter(([kind, count]) => count > (open.get(kind) ?? 0));
+async function leakedResources() {
+  const extraResources = () =>
+    [...openResources()].filter(([kind, count]) => count > (initialResources.get(kind) ?? 0));
   const untilMs = performance.now() + closingMs;
-  while (more().length > 0 && performance.now() < untilMs) await sleep(10);
-  return more().map(([kind]) => kind);
+  while (extraResources().length > 0 && performance.now() < untilMs) await sleep(10);
+  return extraResources().map(([kind]) => kind);
 }

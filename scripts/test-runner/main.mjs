@@ -72,7 +72,7 @@ async function run(tests) {
     limitSeconds: values.time === 'virtual' ? 4_800 : 480,
     // End-to-end tests mostly wait for their cluster, so unit tests run beside them.
     waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
-    groupOf: partOf,
+    groupOf: sharedProcessKey,
     setUpOf: (file) => (needBundles.has(file) ? bundled : undefined),
     env: { ...testEnvironment(), PATH: pathWithEtcd },
   });
@@ -88,13 +88,13 @@ async function bundle() {
 /** @type {() => { tests: string[], notes: string[] }} */
 function selectByWords() {
   const all = testsOf(graph);
-  const isRightLength = (/** @type {string} */ test) => isLong(test) === values.long;
+  const matchesLongFlag = (/** @type {string} */ test) => isLong(test) === values.long;
   const isLeftOut = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
   if (words.length === 0)
-    return { tests: all.filter((test) => isRightLength(test) && !isLeftOut(test)), notes: [] };
+    return { tests: all.filter((test) => matchesLongFlag(test) && !isLeftOut(test)), notes: [] };
   const selected = words.flatMap((word) => {
     const matching = all.filter((test) => test.includes(word) || compiledOf(test).includes(word));
-    const found = word.includes('.long') ? matching : matching.filter(isRightLength);
+    const found = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
     if (found.length > 0) return found;
     const advice = matching.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
     return fail(`no test matches ${word}${advice}`, 1);
@@ -182,7 +182,7 @@ function argumentsOrUsage() {
  *     // Own process: it measures memory.
  * @param {string} file
  */
-function partOf(file) {
+function sharedProcessKey(file) {
   const [, part, path = ''] =
     /^((?:packages|services)\/[^/]+|kubectl|library|supervisor|cli|sim|tab)\/dist\/test\/(.+)\.js$/.exec(
       file,

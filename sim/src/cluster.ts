@@ -9,8 +9,12 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { DiskError, type Simulation, type TlsMaterial, type World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type ComponentDependencies, type Observation, runSimulated } from './component-dependencies.js';
-import { DurableBackend, emptyPlatter, type Platter } from './durable-backend.js';
+import {
+  type ComponentDependencies,
+  type ObservationOptions,
+  runSimulated,
+} from './component-dependencies.js';
+import { DurableBackend, type DurableData, emptyDurableData } from './durable-backend.js';
 import { initialMembers } from './faults/store-schedule.js';
 import { RaftInvariants, Violation } from './invariants.js';
 import type { SimulationRecorder } from './recording.js';
@@ -45,7 +49,7 @@ interface Member {
    */
   readonly joined: number;
   /** The contents of the member's database that survive a crash. */
-  readonly platter: Platter;
+  readonly platter: DurableData;
   /** Whether the member votes. A new member starts as a learner. */
   votes: boolean;
   /** Bits of its log have been flipped, or are about to be, so the member is right to refuse to start. */
@@ -57,7 +61,7 @@ export class SimulatedStore {
   readonly #simulation: Simulation;
   readonly #startEtcdRaft: StartMember;
   readonly #settings: Settings;
-  readonly #observation: Observation;
+  readonly #observation: ObservationOptions;
   readonly #initialNames: readonly string[];
   readonly #timing: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   readonly #recorder: SimulationRecorder | undefined;
@@ -65,7 +69,7 @@ export class SimulatedStore {
   readonly #members = new Map<string, Member>();
   /** Number of starts per host, including earlier members on the same host. */
   readonly #starts = new Map<string, number>();
-  #joined = 0;
+  #joinCount = 0;
   /** Hashes of the replicated state by applied index. They must be equal on all members. */
   readonly #hashes = new Map<number, { readonly hash: string; readonly by: string }>();
   /** The timeline of the run, one line per event. */
@@ -122,8 +126,8 @@ export class SimulatedStore {
 
   /** Starts a host for a new member, which was already added to the group. Its directory is empty. */
   join(name: string): void {
-    this.#joined += 1;
-    this.#members.set(name, newMember(name, this.#joined));
+    this.#joinCount += 1;
+    this.#members.set(name, newMember(name, this.#joinCount));
     this.restart(name);
   }
 
@@ -159,7 +163,7 @@ export class SimulatedStore {
     return this.#members.get(name)?.server;
   }
 
-  isRotten(name: string): boolean {
+  hasCorruptLog(name: string): boolean {
     return this.#members.get(name)?.rotten === true;
   }
 
@@ -238,7 +242,7 @@ export class SimulatedStore {
   /** Whether all members that can serve do so, and have the same state. */
   areEqual(): boolean {
     const states = this.#states();
-    const expected = this.members().filter((name) => !this.isRotten(name)).length;
+    const expected = this.members().filter((name) => !this.hasCorruptLog(name)).length;
     return (
       states.length >= expected &&
       new Set(states.map(({ appliedIndex, hash }) => `${appliedIndex} ${hash}`)).size === 1
@@ -268,7 +272,7 @@ export class SimulatedStore {
         if (isCurrent()) member.server = server;
       },
       (error: unknown) => {
-        if (isCurrent()) this.#cannotStart(member, error);
+        if (isCurrent()) this.#handleStartFailure(member, error);
       },
     );
   }
@@ -322,7 +326,7 @@ export class SimulatedStore {
    * Handles a member that does not start. It tries again later if its disk fails or is full, or if it is new
    * and no member responds. If its log was damaged, it stays down. Any other reason violates a property.
    */
-  #cannotStart({ name, rotten }: Member, error: unknown): void {
+  #handleStartFailure({ name, rotten }: Member, error: unknown): void {
     if (rotten) {
       this.note(`${name} refuses to start: ${messageOf(error)}`);
       return;
@@ -343,7 +347,7 @@ export class SimulatedStore {
 function newMember(name: string, joined: number): Member {
   const votes = joined === 0;
   const notStarted = { started: false, server: undefined, state: undefined, role: '', rotten: false };
-  return { name, joined, votes, platter: emptyPlatter(), ...notStarted };
+  return { name, joined, votes, platter: emptyDurableData(), ...notStarted };
 }
 
 /**

@@ -1,10 +1,15 @@
-import { type ComponentConfig, debugService, type RunningComponent, withLifeSteps } from '@kubelab/component';
+import {
+  type ComponentConfig,
+  debugService,
+  type RunningComponent,
+  withLifecycleSteps,
+} from '@kubelab/component';
 import { createTelemetry, formatLogLine } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { SimulationRecorder } from './recording.js';
 
-export interface Observation {
+export interface ObservationOptions {
   /** Adds the components' logs to the timeline. */
   readonly withLogs: boolean;
   /** Components keep journals and record their starts and stops, for a history-0. */
@@ -20,7 +25,7 @@ export type ComponentDependencies = Pick<ComponentConfig, 'name' | 'telemetry' |
 export function runSimulated(
   world: World,
   component: string,
-  { withLogs, withHistory = false, recorder, note }: Observation,
+  { withLogs, withHistory = false, recorder, note }: ObservationOptions,
   start: (dependencies: ComponentDependencies) => Promise<RunningComponent>,
 ): Promise<RunningComponent> {
   const { host: name } = world;
@@ -45,5 +50,5 @@ export function runSimulated(
     running: () => undefined,
   });
   const run = () => start({ name, telemetry, links, debug });
-  return withHistory ? withLifeSteps(world, telemetry, run) : run();
+  return withHistory ? withLifecycleSteps(world, telemetry, run) : run();
 }

@@ -13,14 +13,14 @@ import {
 import type { DiskFaults, World } from '@kubelab/world';
 
 /** Content of a member's database, which survives a crash. */
-export interface Platter {
+export interface DurableData {
   /** Undefined for an empty database, or after an interrupted restore. */
   state: BackendState | undefined;
   readonly records: Map<string, Buffer>;
   readonly meta: Map<string, Uint8Array>;
 }
 
-export function emptyPlatter(): Platter {
+export function emptyDurableData(): DurableData {
   return { state: undefined, records: new Map(), meta: new Map() };
 }
 
@@ -46,7 +46,7 @@ export class DurableBackend implements Backend {
   readonly #memory = new MemoryBackend();
   readonly meta: MetaMap = this.#memory.meta;
   readonly #world: World;
-  readonly #platter: Platter;
+  readonly #durable: DurableData;
   readonly #faults: () => DiskFaults;
   #durableIndex = 0;
   #cleared = false;
@@ -56,9 +56,9 @@ export class DurableBackend implements Backend {
   #writing = false;
   #waiting: (() => void)[] = [];
 
-  constructor(world: World, platter: Platter, faults: () => DiskFaults) {
+  constructor(world: World, durable: DurableData, faults: () => DiskFaults) {
     this.#world = world;
-    this.#platter = platter;
+    this.#durable = durable;
     this.#faults = faults;
   }
 
@@ -83,7 +83,7 @@ export class DurableBackend implements Backend {
   }
 
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> } {
-    const { state, records, meta } = this.#platter;
+    const { state, records, meta } = this.#durable;
     if (state === undefined) {
       records.clear();
       meta.clear();
@@ -116,7 +116,7 @@ export class DurableBackend implements Backend {
 
   commit(state: BackendState | undefined): void {
     const meta = this.meta.takeDirty().map((key) => [key, this.meta.get(key)] as const);
-    const added = this.#added.map((version) => [keyOf(version), recordOf(version)] as const);
+    const added = this.#added.map((version) => [keyOf(version), encodeRecord(version)] as const);
     this.#batches.push({ state, cleared: this.#cleared, removed: this.#removed, added, meta });
     this.#cleared = false;
     this.#added = [];
@@ -156,25 +156,25 @@ export class DurableBackend implements Backend {
       const batches = this.#batches.splice(0);
       await timers.sleep(random.next() * writeMsMax);
       while (this.#faults().failing || this.#faults().full) await timers.sleep(retryMs);
-      for (const batch of batches) this.#settle(batch);
+      for (const batch of batches) this.#persist(batch);
     }
     this.#writing = false;
     for (const resolve of this.#waiting.splice(0)) resolve();
   }
 
-  #settle({ state, cleared, removed, added, meta }: Batch): void {
-    const platter = this.#platter;
+  #persist({ state, cleared, removed, added, meta }: Batch): void {
+    const durable = this.#durable;
     if (cleared) {
-      platter.records.clear();
-      platter.meta.clear();
+      durable.records.clear();
+      durable.meta.clear();
     }
-    for (const key of removed) platter.records.delete(key);
-    for (const [key, record] of added) platter.records.set(key, record);
+    for (const key of removed) durable.records.delete(key);
+    for (const [key, record] of added) durable.records.set(key, record);
     for (const [key, value] of meta) {
-      if (value === undefined) platter.meta.delete(key);
-      else platter.meta.set(key, value);
+      if (value === undefined) durable.meta.delete(key);
+      else durable.meta.set(key, value);
     }
-    platter.state = state;
+    durable.state = state;
     this.#durableIndex = state?.appliedIndex ?? 0;
   }
 }
@@ -183,7 +183,7 @@ function keyOf({ main, sub }: Version): string {
   return `${main}.${sub}`;
 }
 
-function recordOf(version: Version): Buffer {
+function encodeRecord(version: Version): Buffer {
   const { slab, at, bodyLength } = version;
   const record = Buffer.alloc(recordBytes(version));
   if (slab !== undefined) writeRecord(record, 0, version, slab.bytes.subarray(at, at + bodyLength));

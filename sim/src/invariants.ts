@@ -10,7 +10,7 @@ export class Violation extends Error {
   }
 }
 
-interface Applied {
+interface AppliedEntry {
   readonly term: number;
   readonly data: string;
   /** The member that applied the entry. */
@@ -23,8 +23,8 @@ interface Applied {
  */
 export class RaftInvariants {
   readonly #leaders = new Map<number, string>();
-  readonly #committed = new Map<number, Applied>();
-  #highest = 0;
+  readonly #committed = new Map<number, AppliedEntry>();
+  #highestCommittedIndex = 0;
   readonly #progress = new Map<
     string,
     { appliedIndex: number; role: string; term: number; lastIndex: number }
@@ -43,7 +43,7 @@ export class RaftInvariants {
       if (known !== undefined && known !== name)
         throw new Violation('election safety', `term ${term} has two leaders, ${known} and ${name}`);
       this.#leaders.set(term, name);
-      if (before?.role !== 'leader' || before.term !== term) this.#leaderCompleteness(name, term, raft);
+      if (before?.role !== 'leader' || before.term !== term) this.#checkLeaderCompleteness(name, term, raft);
       else if (status.lastIndex < before.lastIndex)
         throw new Violation('leader append-only', `${name} shortened its log in term ${term}`);
     }
@@ -54,31 +54,31 @@ export class RaftInvariants {
       );
     }
     for (const entry of applied)
-      this.#stateMachineSafety(name, entry.index, {
+      this.#checkStateMachineSafety(name, entry.index, {
         term: entry.term,
         data: fingerprint(entry.data),
         by: name,
       });
-    this.#logMatching(name, raft);
+    this.#checkLogMatching(name, raft);
     this.#progress.set(name, { appliedIndex: status.appliedIndex, role, term, lastIndex: status.lastIndex });
   }
 
-  #leaderCompleteness(name: string, term: number, raft: RaftObservation['raft']): void {
-    for (let index = raft.log.firstIndex; index <= this.#highest; index += 1) {
+  #checkLeaderCompleteness(name: string, term: number, raft: RaftObservation['raft']): void {
+    for (let index = raft.log.firstIndex; index <= this.#highestCommittedIndex; index += 1) {
       const committed = this.#committed.get(index);
       if (committed === undefined || committed.term > term || raft.log.termAt(index) === committed.term)
         continue;
-      const has = raft.log.termAt(index) ?? 'nothing';
+      const actualTerm = raft.log.termAt(index) ?? 'nothing';
       throw new Violation(
         'leader completeness',
-        `${name} leads term ${term}; entry ${index} was committed in term ${committed.term}, it has ${has}`,
+        `${name} leads term ${term}; entry ${index} was committed in term ${committed.term}, it has ${actualTerm}`,
       );
     }
   }
 
   /** A member that considers an entry committed must have it in its log. */
-  #logMatching(name: string, raft: RaftObservation['raft']): void {
-    const index = Math.min(raft.log.commit, this.#highest);
+  #checkLogMatching(name: string, raft: RaftObservation['raft']): void {
+    const index = Math.min(raft.log.commit, this.#highestCommittedIndex);
     const committed = this.#committed.get(index);
     const term = raft.log.termAt(index);
     if (committed === undefined || term === undefined || term === committed.term) return;
@@ -88,11 +88,11 @@ export class RaftInvariants {
     );
   }
 
-  #stateMachineSafety(name: string, index: number, entry: Applied): void {
+  #checkStateMachineSafety(name: string, index: number, entry: AppliedEntry): void {
     const known = this.#committed.get(index);
     if (known === undefined) {
       this.#committed.set(index, entry);
-      this.#highest = Math.max(this.#highest, index);
+      this.#highestCommittedIndex = Math.max(this.#highestCommittedIndex, index);
       return;
     }
     if (known.term === entry.term && known.data === entry.data) return;

@@ -24,7 +24,7 @@ const nightlySeeds = 10_000;
 /** Each planted bug must be caught within this many seeds, as docs/design/simulation.md promises. */
 const plantedSeedsMax = 2_000;
 const incidentSeeds = 25;
-const bugWidth = 26;
+const bugColumnWidth = 26;
 
 const help = `Simulates the store under faults, in virtual time: Raft's safety, linearizability, watches, leases, convergence.
 
@@ -50,15 +50,15 @@ Usage: npm run sim -- [--seeds N [--from N] [--jobs N] | --nightly | --seed N | 
 
 Planted bugs:
 ${Object.entries(storeBugs)
-  .map(([name, { effect }]) => `  ${name.padEnd(bugWidth)} ${effect}`)
+  .map(([name, { effect }]) => `  ${name.padEnd(bugColumnWidth)} ${effect}`)
   .join('\n')}
 and with --cluster:
 ${Object.entries(controllerBugs)
-  .map(([name, { effect }]) => `  ${name.padEnd(bugWidth)} ${effect}`)
+  .map(([name, { effect }]) => `  ${name.padEnd(bugColumnWidth)} ${effect}`)
   .join('\n')}
 and with --stories:
 ${Object.entries(historyBugs)
-  .map(([name, { effect }]) => `  ${name.padEnd(bugWidth)} ${effect}`)
+  .map(([name, { effect }]) => `  ${name.padEnd(bugColumnWidth)} ${effect}`)
   .join('\n')}
 
 Examples:
@@ -69,7 +69,7 @@ Examples:
   npm run sim -- --explore
 `;
 
-function options() {
+function parseOptions() {
   try {
     return parseArgs({
       options: {
@@ -109,7 +109,7 @@ function wholeNumber(name: string, text: string): number {
   return Number(text);
 }
 
-const values = options();
+const values = parseOptions();
 if (values.output !== 'text' && values.output !== 'json') fail(`-o is text or json, not '${values.output}'`);
 const json = values.output === 'json';
 const jobs = wholeNumber('jobs', values.jobs ?? String(availableParallelism()));
@@ -119,12 +119,12 @@ function progress(text: string): void {
   if (process.stderr.isTTY && !json) process.stderr.write(`\r\x1b[K${text}`);
 }
 
-function replay(seed: number, planted: StoreBug | undefined): string {
+function replayCommand(seed: number, planted: StoreBug | undefined): string {
   return `npm run sim -- --seed ${seed}${planted === undefined ? '' : ` --planted ${planted}`}`;
 }
 
 /** Collects the lines of a recording in memory. `save` writes them to the file. */
-function recording(path: string) {
+function createRecording(path: string) {
   const lines: string[] = [];
   const save = () => {
     const text = lines.join('');
@@ -135,15 +135,15 @@ function recording(path: string) {
 }
 
 /** Finds the shortest schedule that still violates the same property. */
-async function shortest(result: RunResult, planted: StoreBug | undefined): Promise<RunResult> {
+async function shrinkFailure(result: RunResult, planted: StoreBug | undefined): Promise<RunResult> {
   const { seed, violation } = result;
   let best = result;
   await shrinkSchedule(
     result.schedule,
     async (schedule) => {
-      const again = await runSeed({ seed, plantedBug: planted, schedule, withLogs: values.logs });
-      if (again.violation?.property !== violation?.property) return false;
-      best = again;
+      const rerun = await runSeed({ seed, plantedBug: planted, schedule, withLogs: values.logs });
+      if (rerun.violation?.property !== violation?.property) return false;
+      best = rerun;
       return true;
     },
     (schedule, runs) =>
@@ -166,9 +166,9 @@ function printTimeline({ violation, story, schedule }: RunResult): void {
 async function runAndReport(seed: number, planted: StoreBug | undefined): Promise<boolean> {
   const result = await runSeed({ seed, plantedBug: planted, withLogs: values.logs });
   const shown =
-    result.violation === undefined || values['no-shrink'] ? result : await shortest(result, planted);
+    result.violation === undefined || values['no-shrink'] ? result : await shrinkFailure(result, planted);
   if (values.record !== undefined) {
-    const { record, save } = recording(values.record);
+    const { record, save } = createRecording(values.record);
     await runSeed({ seed, plantedBug: planted, schedule: shown.schedule, record });
     save();
   }
@@ -187,7 +187,7 @@ async function runAndReport(seed: number, planted: StoreBug | undefined): Promis
 }
 
 /** Runs every `step`-th seed of the range, and prints one line of JSON for each. */
-async function worker(
+async function runWorker(
   from: number,
   count: number,
   step: number,
@@ -213,7 +213,7 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
         failures.push(result);
         if (!json)
           print(
-            `seed ${result.seed} FAILED  ${result.violation.property}: ${result.violation.message}\n  again: ${replay(result.seed, undefined)}`,
+            `seed ${result.seed} FAILED  ${result.violation.property}: ${result.violation.message}\n  again: ${replayCommand(result.seed, undefined)}`,
           );
       }
       progress(`${done} of ${count} seeds, ${failures.length} failed `);
@@ -222,22 +222,22 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
   );
   progress('');
   for (const seed of crashed) process.stderr.write(`seed ${seed}: its process crashed or timed out\n`);
-  const bad = failed + crashed.length;
-  if (json) return bad === 0;
+  const failureCount = failed + crashed.length;
+  if (json) return failureCount === 0;
   const [first] = failures;
   if (first !== undefined && !values['no-shrink']) {
     print(`\nthe shortest schedule with which seed ${first.seed} fails:\n`);
-    printTimeline(await shortest(await runSeed({ seed: first.seed }), undefined));
+    printTimeline(await shrinkFailure(await runSeed({ seed: first.seed }), undefined));
   }
   if (undecided > 0) print(`${undecided} parts of histories were too long to decide`);
   print(
     `${passed + failed} seeds in ${seconds.toFixed(0)} s (${((passed + failed) / seconds).toFixed(1)}/s)`,
   );
-  print(`${passed} passed, ${bad} failed`);
-  return bad === 0;
+  print(`${passed} passed, ${failureCount} failed`);
+  return failureCount === 0;
 }
 
-async function plant(bugs: readonly StoreBug[], from: number, count: number): Promise<boolean> {
+async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: number): Promise<boolean> {
   let missed = 0;
   for (const planted of bugs) {
     let caught: RunResult | undefined;
@@ -249,10 +249,10 @@ async function plant(bugs: readonly StoreBug[], from: number, count: number): Pr
     progress('');
     if (json) print(JSON.stringify({ planted, seconds, caught: caught?.violation, seed: caught?.seed }));
     else if (caught === undefined)
-      print(`${planted.padEnd(bugWidth)} NOT caught in ${count} seeds, ${seconds.toFixed(0)} s`);
+      print(`${planted.padEnd(bugColumnWidth)} NOT caught in ${count} seeds, ${seconds.toFixed(0)} s`);
     else
       print(
-        `${planted.padEnd(bugWidth)} seed ${String(caught.seed).padEnd(5)} ${seconds.toFixed(0).padStart(4)} s  ${caught.violation?.property}`,
+        `${planted.padEnd(bugColumnWidth)} seed ${String(caught.seed).padEnd(5)} ${seconds.toFixed(0).padStart(4)} s  ${caught.violation?.property}`,
       );
     if (caught === undefined) missed += 1;
   }
@@ -260,15 +260,15 @@ async function plant(bugs: readonly StoreBug[], from: number, count: number): Pr
   return missed === 0;
 }
 
-async function cluster(): Promise<boolean> {
+async function simulateCluster(): Promise<boolean> {
   const { planted, seed, seeds, minutes, logs, worker: isWorker } = values;
-  const recorded = values.record === undefined ? undefined : recording(values.record);
+  const recorded = values.record === undefined ? undefined : createRecording(values.record);
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
     fail(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const optional = (name: string, text: string | undefined) =>
     text === undefined ? undefined : wholeNumber(name, text);
   const shrinks = !values['no-shrink'];
-  const held = await runClusterCommand(
+  const passed = await runClusterCommand(
     {
       planted,
       logs,
@@ -286,13 +286,13 @@ async function cluster(): Promise<boolean> {
     { print, progress },
   );
   recorded?.save();
-  return held;
+  return passed;
 }
 
-async function incidents(): Promise<boolean> {
-  const { planted: named, seed } = values;
+async function simulateIncidents(): Promise<boolean> {
+  const { planted: bugName, seed } = values;
   const bugs = Object.keys(historyBugs).filter(isHistoryBug);
-  if (named !== undefined && named !== 'all' && !isHistoryBug(named))
+  if (bugName !== undefined && bugName !== 'all' && !isHistoryBug(bugName))
     fail(`with --stories, --planted is all, or one of ${bugs.join(', ')}`);
   const command = {
     mode: values.worker ? 'worker' : seed === undefined ? 'many' : 'print',
@@ -300,10 +300,10 @@ async function incidents(): Promise<boolean> {
     count: wholeNumber('seeds', values.seeds ?? String(incidentSeeds)),
     step: wholeNumber('step', values.step),
   } as const;
-  let held = true;
-  for (const planted of named === 'all' ? bugs : [named])
-    if (!(await runIncidentsCommand({ ...command, planted, jobs, json, print }))) held = false;
-  return held;
+  let passed = true;
+  for (const planted of bugName === 'all' ? bugs : [bugName])
+    if (!(await runIncidentsCommand({ ...command, planted, jobs, json, print }))) passed = false;
+  return passed;
 }
 
 process.on('unhandledRejection', (error) => {
@@ -313,12 +313,12 @@ process.on('unhandledRejection', (error) => {
 
 async function main(): Promise<boolean> {
   if (values.record !== undefined && values.seed === undefined) fail('--record needs a seed: --seed N');
-  if (values.cluster) return cluster();
-  if (values.stories) return incidents();
-  const named = values.planted;
-  if (named !== undefined && named !== 'all' && !isStoreBug(named))
+  if (values.cluster) return simulateCluster();
+  if (values.stories) return simulateIncidents();
+  const bugName = values.planted;
+  if (bugName !== undefined && bugName !== 'all' && !isStoreBug(bugName))
     fail(`--planted is all, or one of ${Object.keys(storeBugs).join(', ')}`);
-  const planted = named === undefined || named === 'all' ? undefined : named;
+  const planted = bugName === undefined || bugName === 'all' ? undefined : bugName;
   if (values.explore)
     return runExplore({
       statesMax: wholeNumber('states', values.states),
@@ -330,13 +330,13 @@ async function main(): Promise<boolean> {
   const from = wholeNumber('from', values.from);
   const count = values.seeds === undefined ? undefined : wholeNumber('seeds', values.seeds);
   if (values.worker) {
-    await worker(from, count ?? 1, wholeNumber('step', values.step), planted);
+    await runWorker(from, count ?? 1, wholeNumber('step', values.step), planted);
     return true;
   }
   if (values.seed !== undefined) return runAndReport(wholeNumber('seed', values.seed), planted);
-  if (planted !== undefined) return plant([planted], from, count ?? plantedSeedsMax);
-  if (named === 'all')
-    return plant(Object.keys(storeBugs).filter(isStoreBug), from, count ?? plantedSeedsMax);
+  if (planted !== undefined) return runPlantedBugs([planted], from, count ?? plantedSeedsMax);
+  if (bugName === 'all')
+    return runPlantedBugs(Object.keys(storeBugs).filter(isStoreBug), from, count ?? plantedSeedsMax);
   return runManySeeds(from, count ?? (values.nightly ? nightlySeeds : 100));
 }
 

@@ -14,7 +14,7 @@ const attemptsMax = 60;
  * Changes the membership like a person with etcdctl: asks the leader, retries refused requests, and gives up
  * after a while. Only one change at a time.
  */
-export class Operator {
+export class EtcdAdmin {
   readonly #simulation: Simulation;
   readonly #store: SimulatedStore;
   #busy = false;
@@ -35,33 +35,33 @@ export class Operator {
   }
 
   transfer(to: string): void {
-    this.#begin(async () => {
+    this.#startChange(async () => {
       const id = await this.#memberId(to);
       if (id !== undefined) await this.#request((server, caller) => server.moveLeader(id, caller), 1);
     });
   }
 
   grow(): void {
-    this.#begin(async () => {
+    this.#startChange(async () => {
       const names = Array.from({ length: membersMax }, (_, at) => nameOf(at));
-      const name = names.find((free) => !this.#store.members().includes(free));
+      const name = names.find((candidate) => !this.#store.members().includes(candidate));
       if (name !== undefined) await this.#add(name);
     });
   }
 
   remove(name: string): void {
-    this.#begin(async () => {
+    this.#startChange(async () => {
       if (this.#store.members().length > 2 && this.#store.canSpare(name)) await this.#remove(name);
     });
   }
 
   replace(name: string): void {
-    this.#begin(async () => {
+    this.#startChange(async () => {
       if (this.#store.canSpare(name) && (await this.#remove(name))) await this.#add(name);
     });
   }
 
-  #begin(work: () => Promise<void>): void {
+  #startChange(work: () => Promise<void>): void {
     if (this.#busy || this.#stopped) return;
     this.#busy = true;
     void work().finally(() => {

@@ -15,7 +15,7 @@ import type { Simulation } from '@kubelab/world';
  */
 const raftEveryMs = 100;
 
-export interface SimulationRecording {
+export interface RecorderOptions {
   readonly seed: number;
   readonly simulation: Simulation;
   /** All hosts that may exist. */
@@ -37,13 +37,16 @@ export class SimulationRecorder {
   readonly #status = new Map<string, RecordedStatus>();
   readonly #restarts = new Map<string, number>();
   /** Active faults with the times when they end. */
-  readonly #active = new Map<string, { readonly untilMs: number; readonly record: Begun }>();
+  readonly #activeFaults = new Map<string, { readonly untilMs: number; readonly record: InjectedFault }>();
 
-  constructor({ seed, simulation, components, write }: SimulationRecording) {
+  constructor({ seed, simulation, components, write }: RecorderOptions) {
     this.#simulation = simulation;
     const startedAtMs = simulation.startMs;
-    const named = components.map((name) => ({ name, kind: kindOf(name) }));
-    this.#writer = new RecordingWriter({ startedAtMs, source: 'simulation', seed, components: named }, write);
+    const descriptors = components.map((name) => ({ name, kind: kindOf(name) }));
+    this.#writer = new RecordingWriter(
+      { startedAtMs, source: 'simulation', seed, components: descriptors },
+      write,
+    );
   }
 
   /** Records all messages and spans of a component from now on. */
@@ -60,7 +63,7 @@ export class SimulationRecorder {
 
   /** `forMs` undefined: the fault lasts until everything is repaired. */
   fault(id: string, fault: object, text: string, forMs: number | undefined): void {
-    const record: Begun = {
+    const record: InjectedFault = {
       id: `f${id}`,
       fault,
       text,
@@ -68,14 +71,14 @@ export class SimulationRecorder {
       injectedAtMs: this.#wallMs(this.#simulation.nowMs),
     };
     this.#add({ t: this.#simulation.nowMs, fault: { ...record, state: 'active' } });
-    this.#active.set(record.id, {
+    this.#activeFaults.set(record.id, {
       record,
       untilMs: this.#simulation.nowMs + (forMs ?? Number.POSITIVE_INFINITY),
     });
   }
 
   healed(): void {
-    for (const id of [...this.#active.keys()]) this.#heal(id, this.#simulation.nowMs);
+    for (const id of [...this.#activeFaults.keys()]) this.#heal(id, this.#simulation.nowMs);
   }
 
   /** Records a host that starts, goes down, or changes its role. */
@@ -106,7 +109,7 @@ export class SimulationRecorder {
   /** Called after each step of a member. */
   raft(name: string, { status, raft }: RaftObservation): void {
     this.#names.set(status.id, name);
-    const named = (id: string | undefined) => (id === undefined ? '' : (this.#names.get(id) ?? id));
+    const memberName = (id: string | undefined) => (id === undefined ? '' : (this.#names.get(id) ?? id));
     const { role, term, commitIndex, appliedIndex, lastIndex } = status;
     const record: RaftMemberStatus = {
       name,
@@ -116,9 +119,9 @@ export class SimulationRecorder {
       appliedIndex,
       lastIndex,
       firstIndex: raft.log.firstIndex,
-      vote: named(raft.hardState.votedFor),
-      leader: named(status.leader),
-      ...(role === 'leader' ? { followers: followersOf(raft, named) } : {}),
+      vote: memberName(raft.hardState.votedFor),
+      leader: memberName(status.leader),
+      ...(role === 'leader' ? { followers: followersOf(raft, memberName) } : {}),
     };
     const before = this.#raft.get(name);
     const nowMs = this.#simulation.nowMs;
@@ -130,13 +133,13 @@ export class SimulationRecorder {
   }
 
   #add(entry: RecordingEntry): void {
-    for (const [id, { untilMs }] of this.#active) if (untilMs <= entry.t) this.#heal(id, untilMs);
+    for (const [id, { untilMs }] of this.#activeFaults) if (untilMs <= entry.t) this.#heal(id, untilMs);
     this.#writer.add(entry);
   }
 
   #heal(id: string, atMs: number): void {
-    const known = this.#active.get(id);
-    this.#active.delete(id);
+    const known = this.#activeFaults.get(id);
+    this.#activeFaults.delete(id);
     if (known === undefined) return;
     const healed = { ...known.record, state: 'healed', healedAtMs: this.#wallMs(atMs) };
     this.#writer.add({ t: atMs, fault: healed });
@@ -147,9 +150,12 @@ export class SimulationRecorder {
   }
 }
 
-function followersOf(raft: RaftObservation['raft'], named: (id: string) => string): RaftFollowerStatus[] {
+function followersOf(
+  raft: RaftObservation['raft'],
+  memberName: (id: string) => string,
+): RaftFollowerStatus[] {
   return [...raft.progress].map(([id, { match, next, state, inflight }]) => ({
-    name: named(id),
+    name: memberName(id),
     match,
     next,
     state,
@@ -157,7 +163,7 @@ function followersOf(raft: RaftObservation['raft'], named: (id: string) => strin
   }));
 }
 
-interface Begun {
+interface InjectedFault {
   readonly id: string;
   readonly fault: object;
   readonly text: string;

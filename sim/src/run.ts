@@ -15,7 +15,7 @@ import { membersMax, nameOf, SimulatedStore, type StartMember } from './cluster.
 import { FaultRunner } from './faults/store-runner.js';
 import { drawFaults, initialMembers } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
-import { Operator } from './operator.js';
+import { EtcdAdmin } from './operator.js';
 import type { StoreBug } from './planted/bugs.js';
 import { importWith } from './planted/load.adapter.js';
 import { SimulationRecorder } from './recording.js';
@@ -23,7 +23,7 @@ import { describeSettings, drawSettings, type Settings } from './settings.js';
 import type { Schedule } from './shrink.js';
 
 const faultsUntilMs = 9_000;
-const quietMs = 10_500;
+const quietUntilMs = 10_500;
 const finishMs = 10_000;
 const settleMs = 25_000;
 const compareEveryMs = 400;
@@ -74,7 +74,7 @@ export async function runSeed(options: RunOptions): Promise<RunResult> {
   return new Run(options, startEtcdRaft).run();
 }
 
-type ClientKind = (name: string) => Promise<void>;
+type RunClient = (name: string) => Promise<void>;
 
 class Run {
   readonly #options: RunOptions;
@@ -84,7 +84,7 @@ class Run {
   readonly #recorder = new Recorder();
   readonly #recording: SimulationRecorder | undefined;
   readonly #faults: FaultRunner;
-  readonly #operator: Operator;
+  readonly #operator: EtcdAdmin;
   readonly #watching = new AbortController();
   #stopped = false;
 
@@ -92,14 +92,14 @@ class Run {
     this.#options = options;
     this.#simulation = createSimulation({ seed: options.seed });
     this.#settings = drawSettings(this.#simulation.random);
-    this.#recording = recordingOf(options, this.#simulation);
+    this.#recording = createRecorder(options, this.#simulation);
     this.#store = new SimulatedStore(this.#simulation, {
       startEtcdRaft,
       settings: this.#settings,
       withLogs: options.withLogs === true,
       recorder: this.#recording,
     });
-    this.#operator = new Operator(this.#simulation, this.#store);
+    this.#operator = new EtcdAdmin(this.#simulation, this.#store);
     this.#faults = new FaultRunner(this.#simulation, this.#store, this.#operator, this.#recording);
   }
 
@@ -107,30 +107,30 @@ class Run {
     const { seed, schedule } = this.#options;
     const drawn = drawFaults(this.#simulation.random, this.#settings.faultEveryMsMax, faultsUntilMs);
     const faults = drawn.filter((fault) => schedule?.faults?.includes(fault.id) ?? true);
-    const kinds = this.#clientKinds();
-    const clients = [...kinds.keys()].filter((name) => schedule?.clients?.includes(name) ?? true);
+    const runners = this.#clientRunners();
+    const clients = [...runners.keys()].filter((name) => schedule?.clients?.includes(name) ?? true);
     this.#store.note(describeSettings(this.#settings));
     this.#store.start();
-    const working = clients.map((name) => kinds.get(name)?.(name));
-    const watchers = this.#watchers();
+    const clientRuns = clients.map((name) => runners.get(name)?.(name));
+    const watchers = this.#startWatchers();
     this.#faults.start(faults);
     this.#compareStates();
-    await this.#until(faultsUntilMs);
+    await this.#runUntil(faultsUntilMs);
     this.#operator.stop();
     this.#faults.heal();
-    await this.#until(quietMs);
+    await this.#runUntil(quietUntilMs);
     this.#stopped = true;
-    await this.#until(quietMs + finishMs, Promise.all(working));
-    const settled = this.#broken() ? undefined : await this.#settle();
+    await this.#runUntil(quietUntilMs + finishMs, Promise.all(clientRuns));
+    const recoveryViolation = this.#hasViolation() ? undefined : await this.#checkRecovery();
     this.#watching.abort();
-    await this.#until(this.#simulation.nowMs + 1_000, Promise.all(watchers));
+    await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
     const disturbedAtMs = [...this.#faults.injector.disturbedAtMs, ...this.#store.electedAtMs];
     const { finding, undecided } = judge(this.#recorder, { ...leaseBounds, disturbedAtMs });
-    const violation = this.#store.violation ?? settled;
+    const violation = this.#store.violation ?? recoveryViolation;
     const found: Finding | undefined =
       violation === undefined
         ? finding
-        : { property: violation.property, message: plain(violation), story: [] };
+        : { property: violation.property, message: messageWithoutProperty(violation), story: [] };
     if (found !== undefined) this.#recording?.note(`VIOLATION ${found.property}: ${found.message}`);
     const page = found?.page?.([`npm run sim -- --seed ${seed}`]);
     return {
@@ -150,17 +150,17 @@ class Run {
     };
   }
 
-  #broken(): boolean {
+  #hasViolation(): boolean {
     return this.#store.violation !== undefined || this.#recorder.violation !== undefined;
   }
 
-  async #until(untilMs: number, work?: Promise<unknown>): Promise<void> {
+  async #runUntil(untilMs: number, work?: Promise<unknown>): Promise<void> {
     let done = false;
     void work?.then(() => {
       done = true;
     });
     try {
-      await this.#simulation.run({ untilMs, until: () => done || this.#broken() });
+      await this.#simulation.run({ untilMs, until: () => done || this.#hasViolation() });
     } catch (error) {
       // A failed assertion in the Raft core would crash the member's process.
       if (!(error instanceof Error)) throw error;
@@ -170,11 +170,11 @@ class Run {
   }
 
   /** Clients by name. Each can be omitted without changing the random numbers of the others. */
-  #clientKinds(): ReadonlyMap<string, ClientKind> {
+  #clientRunners(): ReadonlyMap<string, RunClient> {
     const stop = () => this.#stopped;
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
-    const general: ClientKind = (name) =>
+    const general: RunClient = (name) =>
       runClient({ name, ...this.#store.client(name), recorder, workload, stop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
     // its successor also gets requests.
@@ -185,7 +185,7 @@ class Run {
       mix: { register: 0, read: 5, set: 0, txn: 0, serializable: 1 },
     };
     const pinnedTo =
-      (member: string, workload: Workload): ClientKind =>
+      (member: string, workload: Workload): RunClient =>
       (name) =>
         runClient({
           name,
@@ -195,7 +195,7 @@ class Run {
           stop,
           session: () => this.#store.incarnation(member),
         });
-    const lease: ClientKind = (name) =>
+    const lease: RunClient = (name) =>
       runLeaseClient({
         name,
         ...this.#store.client(name),
@@ -205,16 +205,16 @@ class Run {
         deadlineMs,
         stop,
       });
-    const compactor: ClientKind = (name) =>
+    const compactor: RunClient = (name) =>
       runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, keep: 30, stop });
     return new Map([
       ['client-0', general],
       ['client-1', general],
-      ...Array.from({ length: initialMembers }, (_, at): [string, ClientKind] => {
+      ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
         return [`client-of-${member}`, pinnedTo(member, withShortTimeout)];
       }),
-      ...Array.from({ length: initialMembers }, (_, at): [string, ClientKind] => {
+      ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
         return [`reader-of-${member}`, pinnedTo(member, reading)];
       }),
@@ -227,10 +227,10 @@ class Run {
    * Watchers are part of the checks and are never omitted: one stays connected, one reconnects often, and one
    * watches only the register keys.
    */
-  #watchers(): Promise<void>[] {
+  #startWatchers(): Promise<void>[] {
     const watcher = (
       name: string,
-      more: { watched?: string; leaveAfterMsMax?: number; startRevision?: number },
+      overrides: { watched?: string; leaveAfterMsMax?: number; startRevision?: number },
     ) =>
       runWatcher({
         name,
@@ -240,7 +240,7 @@ class Run {
         watched: prefix,
         startRevision: 1,
         stop: this.#watching.signal,
-        ...more,
+        ...overrides,
       });
     return [
       watcher('watcher', {}),
@@ -260,50 +260,53 @@ class Run {
    * After the faults, a write must succeed, leases must expire, all members must reach the same state,
    * and every watch must be complete.
    */
-  async #settle(): Promise<Violation | undefined> {
+  async #checkRecovery(): Promise<Violation | undefined> {
     const untilMs = this.#simulation.nowMs + settleMs;
     const { store } = this.#store.client('last');
     const revision = await this.#write(store, untilMs);
-    const late = (property: string, what: string) =>
+    const timeoutViolation = (property: string, what: string) =>
       new Violation(property, `${what} in ${settleMs / 1000} s after everything was mended`);
-    if (this.#broken()) return undefined;
-    if (revision === undefined) return late('liveness', 'no write went through');
+    if (this.#hasViolation()) return undefined;
+    if (revision === undefined) return timeoutViolation('liveness', 'no write went through');
     const leases = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));
-    if (this.#broken()) return undefined;
-    if (leases === undefined) return late('leases', 'a lease that nobody renews did not end');
+    if (this.#hasViolation()) return undefined;
+    if (leases === undefined) return timeoutViolation('leases', 'a lease that nobody renews did not end');
     // Ignores compacted watches, because each of them continued under another name.
-    const behind = () =>
+    const laggingWatches = () =>
       this.#recorder.watches.filter(
         (watch) => watch.compactRevision === undefined && watch.complete < revision,
       );
-    let lookedAtMs = 0;
-    const level = () => {
-      if (behind().length > 0) return false;
-      if (this.#simulation.nowMs - lookedAtMs < checkEveryMs) return false;
-      lookedAtMs = this.#simulation.nowMs;
+    let checkedAtMs = 0;
+    const hasConverged = () => {
+      if (laggingWatches().length > 0) return false;
+      if (this.#simulation.nowMs - checkedAtMs < checkEveryMs) return false;
+      checkedAtMs = this.#simulation.nowMs;
       return this.#store.areEqual();
     };
-    await this.#simulation.run({ untilMs, until: () => level() || this.#broken() });
-    if (this.#broken()) return undefined;
-    if (behind().length === 0 && this.#store.areEqual()) return this.#checkAvailability(store);
-    const [watch] = behind();
+    await this.#simulation.run({ untilMs, until: () => hasConverged() || this.#hasViolation() });
+    if (this.#hasViolation()) return undefined;
+    if (laggingWatches().length === 0 && this.#store.areEqual()) return this.#checkAvailability(store);
+    const [watch] = laggingWatches();
     if (watch !== undefined)
-      return late('watch', `${watch.options.name} came to ${watch.complete}, not to ${revision},`);
-    return late('convergence', `members did not converge (${this.#store.describeStates()})`);
+      return timeoutViolation(
+        'watch',
+        `${watch.options.name} came to ${watch.complete}, not to ${revision},`,
+      );
+    return timeoutViolation('convergence', `members did not converge (${this.#store.describeStates()})`);
   }
 
   /** Crashes one member permanently. The others must still be a majority. */
   async #checkAvailability(store: Store): Promise<Violation | undefined> {
     const members = this.#store.members();
     const name = members[Math.floor(this.#settings.lastCrash * members.length)] ?? '';
-    if (members.some((member) => this.#store.isRotten(member)) || !this.#store.canSpare(name))
+    if (members.some((member) => this.#store.hasCorruptLog(member)) || !this.#store.canSpare(name))
       return undefined;
     this.#store.note(`${name} crashes for good`);
     this.#store.crash(name);
     const revision = await this.#write(store, this.#simulation.nowMs + settleMs);
-    if (revision !== undefined || this.#broken()) return undefined;
-    const why = `no write went through in ${settleMs / 1000} s without ${name}, of ${members.join(', ')}`;
-    return new Violation('availability', why);
+    if (revision !== undefined || this.#hasViolation()) return undefined;
+    const message = `no write went through in ${settleMs / 1000} s without ${name}, of ${members.join(', ')}`;
+    return new Violation('availability', message);
   }
 
   #write(store: Store, untilMs: number): Promise<number | undefined> {
@@ -326,7 +329,7 @@ class Run {
   async #retryUntil<T>(untilMs: number, query: () => Promise<T>): Promise<T | undefined> {
     const { world } = this.#store.client('last');
     let result: T | undefined;
-    const turn = async () => {
+    const retryLoop = async () => {
       while (result === undefined && this.#simulation.nowMs < untilMs) {
         try {
           result = await query();
@@ -336,16 +339,19 @@ class Run {
         }
       }
     };
-    await this.#until(untilMs, turn());
+    await this.#runUntil(untilMs, retryLoop());
     return result;
   }
 }
 
-function plain({ message, property }: Violation): string {
+function messageWithoutProperty({ message, property }: Violation): string {
   return message.startsWith(`${property}: `) ? message.slice(property.length + 2) : message;
 }
 
-function recordingOf({ seed, record }: RunOptions, simulation: Simulation): SimulationRecorder | undefined {
+function createRecorder(
+  { seed, record }: RunOptions,
+  simulation: Simulation,
+): SimulationRecorder | undefined {
   if (record === undefined) return undefined;
   const components = Array.from({ length: membersMax }, (_, at) => nameOf(at));
   return new SimulationRecorder({ seed, simulation, components, write: record });

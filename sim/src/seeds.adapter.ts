@@ -40,25 +40,25 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
   let finished = false;
   const crashed: number[] = [];
   const children = new Set<ChildProcess>();
-  const finish = (result: R) => {
+  const recordResult = (result: R) => {
     if (finished) return;
     if (result.violation === undefined) passed += 1;
     else failed += 1;
     finished = !onResult(result);
     if (finished) for (const child of children) child.kill();
   };
-  const share = async (first: number) => {
+  const runWorker = async (first: number) => {
     for (let seed = first; seed < range.from + range.count && !finished; ) {
       const child = startWorker({ ...range, from: seed, count: range.from + range.count - seed, jobs });
       children.add(child);
-      seed = await readResults(child, seed, jobs, finish);
+      seed = await readResults(child, seed, jobs, recordResult);
       children.delete(child);
       if (finished || seed >= range.from + range.count) return;
       crashed.push(seed);
       seed += jobs;
     }
   };
-  await Promise.all(Array.from({ length: jobs }, (_, at) => share(range.from + at)));
+  await Promise.all(Array.from({ length: jobs }, (_, at) => runWorker(range.from + at)));
   return { passed, failed, crashed, seconds: (performance.now() - startedMs) / 1000 };
 }
 
@@ -68,8 +68,8 @@ function startWorker({ from, count, jobs, planted, flags = [] }: SeedRange): Chi
   if (planted !== undefined) args.push('--planted', planted);
   // Settings for speed. Most objects are short-lived, and nobody reads the stacks of expected errors; a seed
   // that fails is run again alone.
-  const speed = ['--max-semi-space-size=64', '--single-threaded-gc', '--stack-trace-limit=0'];
-  return spawn(process.execPath, [...speed, main, ...args], {
+  const v8Flags = ['--max-semi-space-size=64', '--single-threaded-gc', '--stack-trace-limit=0'];
+  return spawn(process.execPath, [...v8Flags, main, ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
 }
@@ -79,18 +79,18 @@ function readResults<R>(
   child: ChildProcess,
   from: number,
   step: number,
-  finish: (result: R) => void,
+  recordResult: (result: R) => void,
 ): Promise<number> {
-  let rest = '';
+  let partialLine = '';
   let seed = from;
   const kill = () => void child.kill('SIGKILL');
   let watchdog = setTimeout(kill, seedMsMax);
   child.stdout?.on('data', (chunk: Buffer) => {
-    const lines = `${rest}${chunk.toString()}`.split('\n');
-    rest = lines.pop() ?? '';
+    const lines = `${partialLine}${chunk.toString()}`.split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) {
       seed += step;
-      finish(JSON.parse(line));
+      recordResult(JSON.parse(line));
     }
     clearTimeout(watchdog);
     watchdog = setTimeout(kill, seedMsMax);

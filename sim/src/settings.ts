@@ -26,11 +26,11 @@ const snapshots = [
   { snapshotEntries: 60, snapshotKeepEntries: 20 },
   { snapshotEntries: 1_000, snapshotKeepEntries: 100 },
 ] as const;
-const densitiesMs = [500, 900, 1_400] as const;
+const faultIntervalsMs = [500, 900, 1_400] as const;
 
 export function drawSettings(random: Random): Settings {
   const { snapshotEntries, snapshotKeepEntries } = snapshots[random.int(snapshots.length)] ?? snapshots[0];
-  const faultEveryMsMax = densitiesMs[random.int(densitiesMs.length)] ?? densitiesMs[0];
+  const faultEveryMsMax = faultIntervalsMs[random.int(faultIntervalsMs.length)] ?? faultIntervalsMs[0];
   const leaseReads = random.next() < 0.5;
   const durableState = random.next() < 0.5;
   const entries = { snapshotEntries, snapshotKeepEntries };

@@ -7,7 +7,7 @@ import { runSeed } from '../src/run.js';
  * change which seed exposes a bug; the test then tries the next ones, and `npm run sim -- --planted all`
  * prints new values.
  */
-const caught: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
+const exposingSeeds: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
   ackBeforeFsync: { seed: 13, property: 'leader completeness' },
   voteWithoutPersisting: { seed: 22, property: 'election safety' },
   commitOlderTermByCounting: { seed: 2, property: 'leases' },
@@ -24,7 +24,7 @@ const triesMax = 60;
 
 /** Other violations do not count, because a bug in the simulation itself could cause them. */
 export async function catchPlanted(t: Test, plantedBug: StoreBug): Promise<void> {
-  const { seed: first, property } = caught[plantedBug];
+  const { seed: first, property } = exposingSeeds[plantedBug];
   for (let seed = first; seed < first + triesMax; seed += 1) {
     const { violation } = await runSeed({ seed, plantedBug });
     if (violation?.property !== property) continue;

@@ -1,6 +1,6 @@
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { type Fact, IncidentScene } from '../src/incidents/scene.js';
+import { IncidentScene, type ObservedEvent } from '../src/incidents/scene.js';
 
 // Compares the reports of history-0 with what a witness saw in the simulation.
 
@@ -21,7 +21,7 @@ function compare(
 ): void {
   const facts = scene.facts.filter(({ timeMs }) => timeMs >= fromMs);
   const steps = incidents.flatMap((incident) => incident.steps).filter(({ timeMs }) => timeMs >= fromMs);
-  const isSame = (step: IncidentStep, fact: Fact) =>
+  const isSame = (step: IncidentStep, fact: ObservedEvent) =>
     step.kind === fact.kind &&
     step.subject === fact.subject &&
     Math.abs(step.timeMs - fact.timeMs) <= slackMs;
@@ -33,13 +33,13 @@ function compare(
     'every step happened, and at the reported time',
   );
   // A kubelet reports an evicted pod as not ready when it stops the pod. That is not a separate fact.
-  const isReportable = (fact: Fact) =>
+  const isReportable = (fact: ObservedEvent) =>
     fact.kind !== 'pod.notReady' ||
     !scene.facts.some(
       ({ kind, subject, timeMs }) =>
         kind === 'pod.evicted' && subject === fact.subject && timeMs < fact.timeMs,
     );
-  const hasStep = (fact: Fact) =>
+  const hasStep = (fact: ObservedEvent) =>
     steps.some(
       (step) =>
         isSame(step, fact) || (step.inferred && step.kind === fact.kind && step.subject === fact.subject),

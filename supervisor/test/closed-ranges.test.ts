@@ -9,12 +9,12 @@ import {
   closeScript,
   countIcmpErrors,
   namespace,
-  projectFile,
+  readProjectFile,
   sysctlsOf,
   twoMachines,
 } from './two-machines.js';
 
-async function inContainers(t: Test) {
+async function testContainerCluster(t: Test) {
   const { first, second, leaving } = await twoMachines(t);
   const { clusterCidr, serviceCidr, loadBalancerCidr } = containerRanges;
   const addresses = [clusterCidr, serviceCidr, loadBalancerCidr].map((range) =>
@@ -32,7 +32,7 @@ async function inContainers(t: Test) {
   t.equal(leaving('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
 }
 
-async function asIcmpErrors(t: Test) {
+async function testIcmpErrors(t: Test) {
   const { router, first, second, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   first.run(
@@ -46,7 +46,7 @@ async function asIcmpErrors(t: Test) {
   t.equal(leaving('10.244.2.7'), 1, 'a node that has started forwards the packets');
 }
 
-async function duringTheScript(t: Test) {
+async function testInterruptedScript(t: Test) {
   const { first, second, leaving } = await twoMachines(t);
   first.run(`'${closeScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
   // Stops the script right after it has installed its rules.
@@ -55,7 +55,7 @@ async function duringTheScript(t: Test) {
   t.equal(leaving('10.244.2.7'), 0);
 }
 
-async function asResponses(t: Test) {
+async function testResponsePackets(t: Test) {
   const { router, first, second, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   first.run(`${sysctlsOf('docker-compose.yml')}; '${closeScript}'
@@ -65,7 +65,7 @@ async function asResponses(t: Test) {
   t.equal(leaving('192.0.2.2'), 0);
 }
 
-async function toOtherNetworks(t: Test) {
+async function testOtherNetworks(t: Test) {
   const { first, second, leavingFrom } = await twoMachines(t);
   for (const [machine, script] of [
     [first, closeScript],
@@ -78,7 +78,7 @@ async function toOtherNetworks(t: Test) {
   }
 }
 
-async function inSwarm(t: Test) {
+async function testSwarm(t: Test) {
   const { router, first, second, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   for (const { run } of [first, second]) run(sysctlsOf('deploy/swarm/stack.yml'));
@@ -92,15 +92,15 @@ async function inSwarm(t: Test) {
   t.throws(() => first.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
 }
 
-async function withAdvisedRoute(t: Test) {
+async function testDocumentedRoute(t: Test) {
   const { first, leaving } = await twoMachines(t);
   const firstAndLast = ['10.128.0.2', '10.167.15.2'];
   t.equal(leaving(...firstAndLast), 2, 'the counter works');
-  first.run(/`sudo (ip route .*?)`/.exec(projectFile('docs/reference/ports.md'))?.[1] ?? 'false');
+  first.run(/`sudo (ip route .*?)`/.exec(readProjectFile('docs/reference/ports.md'))?.[1] ?? 'false');
   t.equal(leaving(...firstAndLast), 0);
 }
 
-async function withProcesses(t: Test) {
+async function testProcessCluster(t: Test) {
   const { first, leaving, leavingFrom } = await twoMachines(t);
   const real = createRealWorld({ host: 'test' });
   const run: World['processes']['run'] = (options) =>
@@ -118,13 +118,13 @@ async function withProcesses(t: Test) {
     runtime: 'namespace',
     ipFamilies: 'ipv4,ipv6',
   };
-  const twin = { ...cluster, port: 6444 };
+  const sameRangesCluster = { ...cluster, port: 6444 };
   const routes = () => first.run('ip route show type unreachable; ip -6 route show type unreachable');
-  for (const starting of [cluster, twin]) await closeRanges(world, starting);
-  await releaseRanges(world, twin);
+  for (const starting of [cluster, sameRangesCluster]) await closeRanges(world, starting);
+  await releaseRanges(world, sameRangesCluster);
   t.equal(leaving('10.64.2.7', '10.96.0.10'), 0, 'also after a cluster with the same ranges has stopped');
   t.match(routes(), 'fd6b:7562:6500::/48');
-  for (const ending of [cluster, cluster]) await releaseRanges(world, ending);
+  for (const stopping of [cluster, cluster]) await releaseRanges(world, stopping);
   t.equal(routes(), '');
   t.equal(leaving('10.64.2.7'), 1, 'the counter works');
 
@@ -149,12 +149,12 @@ async function withProcesses(t: Test) {
 }
 
 if (spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0) {
-  t.test('no packet for pods or Services leaves a cluster of containers', inContainers);
-  t.test('no ICMP error for a pod leaves docker compose while a machine starts', asIcmpErrors);
-  t.test('no packet for a pod leaves while its node installs the rules', duringTheScript);
-  t.test("a starting machine's response to a pod does not leave docker compose", asResponses);
-  t.test('a machine that has started reaches other networks, with and without nftables', toOtherNetworks);
-  t.test('no ICMP error for a pod leaves Swarm if pods are processes', inSwarm);
-  t.test('the route of docs/reference/ports.md closes the range of hollow pods', withAdvisedRoute);
-  t.test('no packet for pods or Services leaves a machine on which no node runs', withProcesses);
+  t.test('no packet for pods or Services leaves a cluster of containers', testContainerCluster);
+  t.test('no ICMP error for a pod leaves docker compose while a machine starts', testIcmpErrors);
+  t.test('no packet for a pod leaves while its node installs the rules', testInterruptedScript);
+  t.test("a starting machine's response to a pod does not leave docker compose", testResponsePackets);
+  t.test('a machine that has started reaches other networks, with and without nftables', testOtherNetworks);
+  t.test('no ICMP error for a pod leaves Swarm if pods are processes', testSwarm);
+  t.test('the route of docs/reference/ports.md closes the range of hollow pods', testDocumentedRoute);
+  t.test('no packet for pods or Services leaves a machine on which no node runs', testProcessCluster);
 } else t.pass('no packet leaves the cluster', { skip: 'needs root and nftables' });

@@ -6,12 +6,12 @@ import { readCluster, writeCluster } from '../src/cluster/cluster-file.js';
 import { components } from '../src/cluster/topology.js';
 
 /** See e2e/test/format-1.test.ts. */
-const released = fileURLToPath(new URL('../../../e2e/fixtures/format-1/cluster.json', import.meta.url));
+const format1Fixture = fileURLToPath(new URL('../../../e2e/fixtures/format-1/cluster.json', import.meta.url));
 const world = createRealWorld({ host: 'cluster-file-test' });
 
 t.test('the state of the first release is read, and its file becomes private', async (t) => {
   const directory = t.testdir();
-  copyFileSync(released, `${directory}/cluster.json`);
+  copyFileSync(format1Fixture, `${directory}/cluster.json`);
   const cluster = await readCluster(world, directory);
   t.match(cluster, { port: 26443, nodes: 1, hollowNodes: 0, runtime: 'process', dataDirectory: directory });
   if (cluster !== undefined) await writeCluster(world, cluster);

@@ -28,10 +28,10 @@ t.test(
   'only the `set-up` container and the supervisor see all private keys; each component gets its own',
   async (t) => {
     const identities = identityFiles(topology);
-    const handedOut = (services['set-up']?.volumes ?? []).filter((volume) =>
+    const keyVolumes = (services['set-up']?.volumes ?? []).filter((volume) =>
       volume.includes(':/identities/'),
     );
-    t.same(handedOut.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
+    t.same(keyVolumes.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
     for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
       if (service === 'set-up' || service === 'supervisor') continue;
       const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;

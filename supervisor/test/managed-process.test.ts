@@ -15,11 +15,11 @@ t.test('the output file of a component is limited, and contains the reason for i
   const real = createRealWorld({ host: 'supervisor' });
   const timers = { ...real.timers, setInterval: (work: () => void) => real.timers.setInterval(work, 20) };
   const entry = join(folder, 'talkative.cjs');
-  const talks = `process.stderr.write('x'.repeat(3 << 20));
+  const script = `process.stderr.write('x'.repeat(3 << 20));
     require('node:fs').writeFileSync('talked', '');
     process.on('SIGTERM', () => { process.stderr.write('the reason'); process.exit(1); });
     setInterval(() => {}, 1000);`;
-  writeFileSync(entry, talks);
+  writeFileSync(entry, script);
   const component = new ManagedProcess(
     {
       world: { ...real, timers },
@@ -53,10 +53,10 @@ t.test('a component reports that it is ready, and waiting callers get a response
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const world = createRealWorld({ host: 'supervisor' });
   const entry = join(folder, 'reporting.cjs');
-  const reports = `const fd = Number(process.argv[process.argv.indexOf('--notification-fd') + 1]);
+  const script = `const fd = Number(process.argv[process.argv.indexOf('--notification-fd') + 1]);
     require('node:fs').writeSync(fd, 'leader\\n');
     setInterval(() => {}, 1000);`;
-  writeFileSync(entry, reports);
+  writeFileSync(entry, script);
   const hourMs = 3_600_000;
   const timers = { ...world.timers, setTimeout: (work: () => void) => world.timers.setTimeout(work, hourMs) };
   const reported = () => [reportedStatus(component)];
@@ -95,9 +95,9 @@ t.test('a component reports that it is ready, and waiting callers get a response
   );
   responds = true;
   t.match(await progress.next(0), { ready: true, components: [{ role: 'leader' }] });
-  const ended = progress.next(1);
+  const afterExit = progress.next(1);
   await component.stop(10_000);
-  t.match(await ended, { ready: false, components: [{ state: 'stopped', role: '' }] });
+  t.match(await afterExit, { ready: false, components: [{ state: 'stopped', role: '' }] });
 });
 
 t.test('an exit because of lost data is recorded with its remedy', async (t) => {

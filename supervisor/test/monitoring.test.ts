@@ -8,12 +8,12 @@ import { components } from '../src/cluster/topology.js';
 import { prometheusTargets } from '../src/containers/prometheus-targets.js';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
-const text = (path: string) => readFileSync(join(root, path), 'utf8');
+const readText = (path: string) => readFileSync(join(root, path), 'utf8');
 
 t.test(
   'Prometheus finds a file with targets for each of its jobs, and scrapes every component',
   async (t) => {
-    const config = parse(text('deploy/monitoring/prometheus.yml'));
+    const config = parse(readText('deploy/monitoring/prometheus.yml'));
     const jobs = prometheusTargets(topologyOf({ nodes: 3, containers: true }));
     t.same(
       config.scrape_configs.map((job: { file_sd_configs: object }) => job.file_sd_configs),
@@ -32,9 +32,9 @@ t.test(
 );
 
 t.test('Loki keeps its data in a volume, reports no usage, and only Grafana reaches it', async (t) => {
-  const { services } = parse(text('docker-compose.yml'), { merge: true, maxAliasCount: -1 });
-  const config = parse(text('deploy/monitoring/loki.yml'));
-  const { datasources } = parse(text('deploy/monitoring/grafana/provisioning/datasources/loki.yml'));
+  const { services } = parse(readText('docker-compose.yml'), { merge: true, maxAliasCount: -1 });
+  const config = parse(readText('deploy/monitoring/loki.yml'));
+  const { datasources } = parse(readText('deploy/monitoring/grafana/provisioning/datasources/loki.yml'));
   t.same(services.loki.profiles, services.grafana.profiles);
   t.equal(services.loki.ports, undefined);
   t.ok(services.loki.volumes.includes(`loki:${config.common.path_prefix}`));
@@ -47,7 +47,7 @@ t.test('Loki keeps its data in a volume, reports no usage, and only Grafana reac
   );
 });
 
-interface Board {
+interface GrafanaDashboard {
   readonly uid: string;
   readonly title: string;
   readonly schemaVersion: number;
@@ -62,15 +62,15 @@ interface Board {
 t.test('dashboards use the provisioned datasource, and their panels do not overlap', async (t) => {
   const folder = 'deploy/monitoring/grafana';
   const sources: { datasources: { uid: string }[] } = parse(
-    text(`${folder}/provisioning/datasources/prometheus.yml`),
+    readText(`${folder}/provisioning/datasources/prometheus.yml`),
   );
-  const boards = readdirSync(join(root, folder, 'boards')).map((name): Board => {
-    const board: Board = JSON.parse(text(`${folder}/boards/${name}`));
-    t.equal(`${board.uid}.json`, name);
-    return board;
+  const dashboards = readdirSync(join(root, folder, 'boards')).map((name): GrafanaDashboard => {
+    const dashboard: GrafanaDashboard = JSON.parse(readText(`${folder}/boards/${name}`));
+    t.equal(`${dashboard.uid}.json`, name);
+    return dashboard;
   });
-  t.equal(boards.length, 5);
-  for (const { title, panels } of boards) {
+  t.equal(dashboards.length, 5);
+  for (const { title, panels } of dashboards) {
     t.ok(
       panels.every(({ targets }) =>
         targets.every(

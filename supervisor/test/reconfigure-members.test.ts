@@ -6,9 +6,9 @@ import { SimulatedStore } from './reconfigure-store.js';
 const add: Change = { action: 'add', kind: 'etcd-raft', own: {} };
 const remove = (number: number): Change => ({ action: 'remove', name: `etcd-raft-${number}`, force: false });
 const replace = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
-const named = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
+const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
 
-async function started(seed: number): Promise<SimulatedStore> {
+async function startStore(seed: number): Promise<SimulatedStore> {
   const store = new SimulatedStore(seed);
   store.up();
   await store.pass(3_000);
@@ -46,7 +46,7 @@ t.test(
   'membership changes finish even if the supervisor, or everything, is killed at any time',
   async (t) => {
     for (let seed = 1; seed <= seeds; seed += 1) {
-      const store = await started(seed);
+      const store = await startStore(seed);
       const finishWriting = keepWriting(store);
       const { random } = store.simulation.world('killer');
       for (const change of [add, add, remove(0), replace(1), remove(2), replace(4)]) {
@@ -62,7 +62,11 @@ t.test(
         await store.untilSettled();
         await store.pass(3_000);
       }
-      t.same([store.names, await store.members()], [named(1, 3, 4), named(1, 3, 4)], `seed ${seed}`);
+      t.same(
+        [store.names, await store.members()],
+        [memberNames(1, 3, 4), memberNames(1, 3, 4)],
+        `seed ${seed}`,
+      );
       const { written, lost } = await finishWriting();
       t.ok(written > 50, `${written} writes`);
       t.same(lost, []);
@@ -71,7 +75,7 @@ t.test(
 );
 
 t.test('a removal that would lose the quorum is refused, but the dead member can be removed', async (t) => {
-  const store = await started(1);
+  const store = await startStore(1);
   store.kill('etcd-raft-2');
   await store.pass(3_000);
   const before = store.stored;
@@ -85,41 +89,41 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
     await store.run(store.reconfigurer.accept(change));
     await store.untilSettled();
   }
-  t.same(await store.members(), named(1));
+  t.same(await store.members(), memberNames(1));
   await t.rejects(store.run(store.reconfigurer.accept(remove(1))), /etcd-raft-1 is the last member/);
   await store.run(store.reconfigurer.accept(add));
   await store.untilSettled();
-  t.same(await store.members(), named(0, 1));
+  t.same(await store.members(), memberNames(0, 1));
 });
 
 t.test('a removal waits if a member fails after it was accepted', async (t) => {
-  const store = await started(2);
+  const store = await startStore(2);
   await store.run(store.reconfigurer.accept(remove(0)));
   store.kill('etcd-raft-1');
   await store.pass(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
-  t.same(await store.members(), named(0, 1, 2));
+  t.same(await store.members(), memberNames(0, 1, 2));
   await store.run(store.reconfigurer.accept(replace(1)));
   await store.untilSettled();
-  t.same(await store.members(), named(1, 2));
+  t.same(await store.members(), memberNames(1, 2));
 });
 
 t.test('without a quorum, nothing changes', async (t) => {
-  const store = await started(3);
-  for (const name of named(1, 2)) store.kill(name);
+  const store = await startStore(3);
+  for (const name of memberNames(1, 2)) store.kill(name);
   await store.pass(5_000);
   for (const change of [add, remove(1), replace(1)])
     await t.rejects(store.run(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
-  const store = await started(4);
+  const store = await startStore(4);
   store.broken.add('etcd-raft-3');
   await store.run(store.reconfigurer.accept(add));
   await store.pass(10_000);
-  t.same(await store.members(), [...named(0, 1, 2), 'etcd-raft-3?']);
+  t.same(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.run(store.reconfigurer.accept(add)), /etcd-raft-3 is still joining/);
   await store.run(store.reconfigurer.accept(remove(3)));
   await store.untilSettled();
-  t.same(await store.members(), named(0, 1, 2));
+  t.same(await store.members(), memberNames(0, 1, 2));
 });

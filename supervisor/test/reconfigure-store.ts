@@ -5,7 +5,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
 import type { ClusterOptions } from '../src/cluster/cluster-options.js';
-import type { Machinery } from '../src/control/reconfigure-contract.js';
+import type { InstanceDriver } from '../src/control/reconfigure-contract.js';
 import { connectMembers } from '../src/reconfigure/members.js';
 import { type Reconfigurer, startReconfigurer } from '../src/reconfigure/reconfigurer.js';
 import { namesIn } from '../src/reconfigure/topology.js';
@@ -16,7 +16,7 @@ function tlsOf(commonName: string, group: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [group] } };
 }
 
-const operator = tlsOf('kubernetes-admin', 'kubelab:operators');
+const operatorTls = tlsOf('kubernetes-admin', 'kubelab:operators');
 
 /**
  * Real members and a real Reconfigurer in simulated time. Its instance driver mimics a cluster of processes.
@@ -35,7 +35,7 @@ export class SimulatedStore {
   /** Members that cannot start. */
   readonly broken = new Set<string>();
   readonly #running = new Map<string, { ready(): boolean } | undefined>();
-  readonly #disks = new Map<string, number>();
+  readonly #diskGenerations = new Map<string, number>();
   readonly #haveStarted = new Set<string>();
 
   constructor(seed: number) {
@@ -75,7 +75,7 @@ export class SimulatedStore {
 
   /** Starts the supervisor, and the members that do not run. */
   up(): void {
-    const machinery: Machinery = {
+    const machinery: InstanceDriver = {
       apply: async (cluster) => {
         this.stored = cluster;
       },
@@ -83,13 +83,13 @@ export class SimulatedStore {
       start: async (name) => this.start(name),
       stop: async (name) => this.kill(name),
       erase: async (name) => {
-        this.#disks.set(name, (this.#disks.get(name) ?? 0) + 1);
+        this.#diskGenerations.set(name, (this.#diskGenerations.get(name) ?? 0) + 1);
         this.#haveStarted.delete(name);
       },
     };
     this.reconfigurer = startReconfigurer({
       context: this.#contextOf('supervisor'),
-      tls: operator,
+      tls: operatorTls,
       cluster: this.stored,
       machinery,
     });
@@ -115,7 +115,7 @@ export class SimulatedStore {
       ...context,
       name,
       debug,
-      dataDirectory: `/data-${this.#disks.get(name) ?? 0}`,
+      dataDirectory: `/data-${this.#diskGenerations.get(name) ?? 0}`,
       listen: addressOf(name),
       tls: tlsOf(name, 'kubelab:etcd-members'),
       initialCluster: Object.fromEntries(peers.map((peer) => [peer, addressOf(peer)])),
@@ -139,14 +139,14 @@ export class SimulatedStore {
   /** Returns etcd's member list, with `?` after learners. */
   async members(): Promise<string[]> {
     const known = this.names.map((name) => ({ name, listen: addressOf(name) }));
-    const client = connectMembers(this.#contextOf('reader'), operator, known);
+    const client = connectMembers(this.#contextOf('reader'), operatorTls, known);
     const members = await this.run(client.list().finally(() => client.close()));
     return members.map(({ name, isLearner }) => `${name}${isLearner ? '?' : ''}`).sort();
   }
 
   client() {
     const addresses = [0, 1, 2, 3, 4].map((number) => addressOf(`etcd-raft-${number}`));
-    return connectStore(this.#contextOf('writer'), { addresses, tls: operator });
+    return connectStore(this.#contextOf('writer'), { addresses, tls: operatorTls });
   }
 
   #contextOf(name: string) {

@@ -10,9 +10,9 @@ import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 import { keyOf } from '../src/rootless/contract.js';
-import { serveEgress, targetOf } from '../src/rootless/egress.adapter.js';
+import { parseAuthority, serveEgress } from '../src/rootless/egress.adapter.js';
 import { serveOutside } from '../src/rootless/gateway.adapter.js';
-import { freeRange, mappingsOf, sameIds } from '../src/rootless/id-ranges.js';
+import { freeRange, identityMappings, mappingsOf } from '../src/rootless/id-ranges.js';
 import { join as joinSockets } from '../src/rootless/join.adapter.js';
 import { publishedAddresses } from '../src/rootless/published-services.js';
 
@@ -37,8 +37,10 @@ t.test('in the user namespace, the user is root and has their ranges from /etc/s
 });
 
 t.test('in its user namespace root keeps its ids, except the last of a complete map', async (t) => {
-  t.same(sameIds('         0          0 4294967295\n'), [{ inside: 0, outside: 0, count: 4_294_967_294 }]);
-  t.same(sameIds('   0   1000   1\n   1 100000 65536\n'), [
+  t.same(identityMappings('         0          0 4294967295\n'), [
+    { inside: 0, outside: 0, count: 4_294_967_294 },
+  ]);
+  t.same(identityMappings('   0   1000   1\n   1 100000 65536\n'), [
     { inside: 0, outside: 0, count: 1 },
     { inside: 1, outside: 1, count: 65_536 },
   ]);
@@ -58,7 +60,7 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
     ...(spec === undefined ? {} : { spec }),
     status: { loadBalancer: { ingress } },
   });
-  const addressKeys = (of: Service) => publishedAddresses(of).map(keyOf);
+  const addressKeys = (object: Service) => publishedAddresses(object).map(keyOf);
   const port = { port: 80, nodePort: 30_080 };
   t.same(addressKeys(service({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
   t.same(addressKeys(service({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])), []);
@@ -77,7 +79,7 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
   ]);
 });
 
-const listening = (server: Server): Promise<number> =>
+const listenOnFreePort = (server: Server): Promise<number> =>
   new Promise((resolve) => {
     server.listen(0, '127.0.0.1', () => {
       const address = server.address();
@@ -85,7 +87,7 @@ const listening = (server: Server): Promise<number> =>
     });
   });
 
-const ending = (socket: Socket): Promise<string> =>
+const readUntilClose = (socket: Socket): Promise<string> =>
   new Promise((resolve) => {
     let received = '';
     socket.on('data', (chunk: Buffer) => {
@@ -104,16 +106,16 @@ t.test('a client that closes its sending side first receives the whole response'
     });
     socket.on('end', () => void socket.end(`${bytes}`));
   });
-  const port = await listening(target);
+  const port = await listenOnFreePort(target);
   // A received socket does not allow half-open connections by itself.
   const outside = createServer();
   const close = serveOutside(world, outside, { host: '127.0.0.1', port });
-  const client = connect({ port: await listening(outside), host: '127.0.0.1', allowHalfOpen: true });
+  const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1', allowHalfOpen: true });
   client.end(Buffer.alloc(3_000_000));
-  t.equal(await ending(client), '3000000');
+  t.equal(await readUntilClose(client), '3000000');
   target.close();
   const refused = connect({ port: listeningPort(outside), host: '127.0.0.1' });
-  t.equal(await ending(refused), 'ECONNRESET', 'nothing listens inside');
+  t.equal(await readUntilClose(refused), 'ECONNRESET', 'nothing listens inside');
   close();
 });
 
@@ -121,24 +123,24 @@ t.test('a connection outlives its published port', async (t) => {
   const target = createServer((socket) => socket.pipe(socket));
   t.teardown(() => target.close());
   const outside = createServer();
-  const close = serveOutside(world, outside, { host: '127.0.0.1', port: await listening(target) });
-  const client = connect({ port: await listening(outside), host: '127.0.0.1' });
+  const close = serveOutside(world, outside, { host: '127.0.0.1', port: await listenOnFreePort(target) });
+  const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1' });
   await once(target, 'connection');
   close();
-  t.equal(await ending(client.end('still open')), 'still open');
+  t.equal(await readUntilClose(client.end('still open')), 'still open');
 });
 
 t.test('datagrams are forwarded, and each client gets its own responses', async (t) => {
-  const bound = async () => {
+  const bindUdp = async () => {
     const socket = createSocket('udp4');
     await new Promise<void>((resolve) => void socket.bind(0, '127.0.0.1', resolve));
     return socket;
   };
-  const [target, outside] = [await bound(), await bound()];
+  const [target, outside] = [await bindUdp(), await bindUdp()];
   target.on('message', (data, { port }) => target.send(`${data}!`, port, '127.0.0.1'));
   const { port } = outside.address();
   const close = serveOutside(world, outside, { host: '127.0.0.1', port: target.address().port });
-  const clients = await Promise.all(['a', 'b'].map(bound));
+  const clients = await Promise.all(['a', 'b'].map(bindUdp));
   const responses = clients.map(async (client, at) => {
     const response = once(client, 'message');
     client.send(`client ${at}`, port, '127.0.0.1');
@@ -159,11 +161,11 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   const egress = await serveEgress(path, ['127.96.0.0/16']);
   t.equal(statSync(path).mode & 0o777, 0o600, 'for this user only');
   const target = createServer({ allowHalfOpen: true }, (socket) => void socket.pipe(socket));
-  const port = await listening(target);
+  const port = await listenOnFreePort(target);
   const request = (text: string) => {
     const client = connect({ path, allowHalfOpen: true });
     client.end(text);
-    return ending(client);
+    return readUntilClose(client);
   };
   const connected = await request(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
   t.match(connected, /^HTTP\/1.1 200 .*\r\n\r\nhello$/);
@@ -186,8 +188,9 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   );
   await egress.close();
   t.notOk(existsSync(path));
-  t.same(targetOf('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
-  for (const bad of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', '']) t.equal(targetOf(bad), undefined, bad);
+  t.same(parseAuthority('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
+  for (const bad of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', ''])
+    t.equal(parseAuthority(bad), undefined, bad);
 });
 
 t.test('the egress socket carries datagrams, and disconnects when the target refuses them', async (t) => {
@@ -229,7 +232,7 @@ t.test('the egress proxy and published ports survive running out of file descrip
   });
   const egress = await serveEgress(join(directory, 'egress'));
   const published = createServer();
-  const port = await listening(published);
+  const port = await listenOnFreePort(published);
   const close = serveOutside(world, published, { host: '127.0.0.1', port });
   t.equal(servers.length, 2);
   // As Node.js reports a failed accept(2), once for each client that tries.
@@ -241,13 +244,15 @@ t.test('the egress proxy and published ports survive running out of file descrip
 });
 
 t.test('a client that fails during a half-close leaks no socket', async (t) => {
-  const far = createServer({ allowHalfOpen: true }, (socket) => socket.on('error', () => undefined).pause());
-  const near = createServer({ allowHalfOpen: true });
-  const [farPort, nearPort] = [await listening(far), await listening(near)];
-  t.teardown(() => [far, near].map((server) => server.close()));
-  const server = connect({ port: farPort, host: '127.0.0.1', allowHalfOpen: true });
-  const caller = connect({ port: nearPort, host: '127.0.0.1', allowHalfOpen: true });
-  const [client] = (await once(near, 'connection')) as [Socket];
+  const backend = createServer({ allowHalfOpen: true }, (socket) =>
+    socket.on('error', () => undefined).pause(),
+  );
+  const frontend = createServer({ allowHalfOpen: true });
+  const [backendPort, frontendPort] = [await listenOnFreePort(backend), await listenOnFreePort(frontend)];
+  t.teardown(() => [backend, frontend].map((server) => server.close()));
+  const server = connect({ port: backendPort, host: '127.0.0.1', allowHalfOpen: true });
+  const caller = connect({ port: frontendPort, host: '127.0.0.1', allowHalfOpen: true });
+  const [client] = (await once(frontend, 'connection')) as [Socket];
   joinSockets(client, server);
   const closed = once(server, 'close');
   server.end(); // A shutdown is pending, so the system refuses to reset the connection.

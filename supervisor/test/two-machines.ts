@@ -32,12 +32,12 @@ export async function twoMachines(t: Test) {
     run(`ip link set lo up; ip link set eth0 up; ip addr add 192.0.2.${at + 1}/24 dev eth0
       ip route add default via 192.0.2.254`);
   }
-  const counted = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
+  const packetCount = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
   /** Sends a datagram to each address, and returns how many leaked to the router's external interface. */
   const leavingFrom = ({ run }: typeof first, addresses: readonly string[]) => {
-    const before = counted();
+    const before = packetCount();
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
-    return counted() - before;
+    return packetCount() - before;
   };
   // The bridge's ports need a moment until they forward. A refusal shows that both ways work.
   for (const [{ run }, to] of [
@@ -56,11 +56,11 @@ export function countIcmpErrors(router: { run(commands: string): string }): void
     type filter hook postrouting priority 0; oifname "out" ip daddr 10.0.0.0/8 counter drop; }; }'`);
 }
 
-export const projectFile = (path: string) =>
+export const readProjectFile = (path: string) =>
   readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 /** Returns commands that apply the sysctls of a compose file. */
 export function sysctlsOf(path: string): string {
-  const settings = [...projectFile(path).matchAll(/net\.ipv4\.(\w+): "(\d+)"/g)];
+  const settings = [...readProjectFile(path).matchAll(/net\.ipv4\.(\w+): "(\d+)"/g)];
   return settings.map(([, name, value]) => `echo ${value} >/proc/sys/net/ipv4/${name}`).join('\n');
 }

@@ -1,7 +1,7 @@
 import type { ToWorker } from '@kubelab/dashboard/tab';
 import { decodeMoment, momentBefore } from './run/moment.js';
-import { Replica } from './run/replica.js';
-import { PageServer, type Post, textOf } from './view/page-server.js';
+import { Replayer } from './run/replica.js';
+import { DashboardServer, errorText, type Post } from './view/page-server.js';
 
 interface Port {
   onmessage: (event: { readonly data: ToWorker }) => void;
@@ -15,20 +15,20 @@ declare const self: Port & {
   close(): void;
 };
 
-const replica = new Replica();
-let server: PageServer | undefined;
+const replayer = new Replayer();
+let server: DashboardServer | undefined;
 
 async function receive(message: ToWorker, post: Post): Promise<void> {
   switch (message.type) {
     case 'trail':
-      await replica.reach(
+      await replayer.reach(
         message.site,
         momentBefore(decodeMoment(message.moment), Math.round(message.atMs * 1_000)),
       );
       return;
     case 'begin':
       if (server !== undefined) return server.attach(post);
-      server = new PageServer(message.site, message.beginning, post, replica);
+      server = new DashboardServer(message.site, message.beginning, post, replayer);
       return;
     case 'end':
       return self.close();
@@ -39,7 +39,8 @@ async function receive(message: ToWorker, post: Post): Promise<void> {
 
 function listen(port: Port): void {
   const post: Post = (message) => port.postMessage(message);
-  const fail = (error: unknown) => post({ type: 'phase', phase: { type: 'failed', message: textOf(error) } });
+  const fail = (error: unknown) =>
+    post({ type: 'phase', phase: { type: 'failed', message: errorText(error) } });
   port.onmessage = ({ data }) => void receive(data, post).catch(fail);
   self.onerror = fail;
 }

@@ -3,14 +3,14 @@ import { pass, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
-const on = (nodeName: string) =>
+const onNode = (nodeName: string) =>
   `--overrides='${JSON.stringify({ spec: { nodeName, tolerations: [{ operator: 'Exists' }] } })}'`;
 
 await sh(
-  `kubectl run web --image=nginx --labels=role=primary ${on('node-1')}; kubectl expose pod web --port=80`,
+  `kubectl run web --image=nginx --labels=role=primary ${onNode('node-1')}; kubectl expose pod web --port=80`,
 );
 await sh(
-  `kubectl run client --image=busybox ${on('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
+  `kubectl run client --image=busybox ${onNode('node-2')} -- sh -c 'while true; do echo tick; sleep 1; done'`,
 );
 await pass(run, 4_000);
 const podIp = (await sh('kubectl get pod web -o jsonpath={.status.podIP}')).trim();

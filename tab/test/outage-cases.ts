@@ -14,8 +14,8 @@ export interface OutageCase {
 export const apply = (apiVersion: string, kind: string, name: string, rest: object) =>
   `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...rest })}' | K apply -f -`;
 export const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
-const pod = (spec: object) => patch('deployment web', { template: { spec } });
-const container = (fields: object) => pod({ containers: [{ name: 'web', ...fields }] });
+const patchPodSpec = (spec: object) => patch('deployment web', { template: { spec } });
+const patchContainer = (fields: object) => patchPodSpec({ containers: [{ name: 'web', ...fields }] });
 const policy = (spec: object) => apply('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
 const deletePods = 'sleep 2; K delete pods -l app=web --wait=false';
 const labels = { app: 'web' };
@@ -72,7 +72,7 @@ const workload = (kind: string, name: string, spec: object = {}) =>
       ...spec,
     },
   });
-const claim = {
+const pvcSpec = {
   accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage: '1Gi' } },
   storageClassName: 'fast',
@@ -83,9 +83,9 @@ export const otherKinds = [
   workload('StatefulSet', 'undone'),
   workload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),
   workload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),
-  workload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] }),
+  workload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: pvcSpec }] }),
   workload('DaemonSet', 'agent'),
-  apply('v1', 'PersistentVolumeClaim', 'own', { spec: claim }),
+  apply('v1', 'PersistentVolumeClaim', 'own', { spec: pvcSpec }),
   `K create cronjob report --image=busybox --schedule='0 3 * * *' -- true`,
   'sleep 2',
   'K set image sts/undone sts/canary sts/manual ds/agent cronjob/report "*=missing:2"',
@@ -112,7 +112,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     needsClient: true,
   },
   image: {
-    change: `${wrongImage}; ${container({ env: [{ name: 'HARMLESS', value: '1' }] })}`,
+    change: `${wrongImage}; ${patchContainer({ env: [{ name: 'HARMLESS', value: '1' }] })}`,
     tells: [imageChange],
   },
   rolling: {
@@ -121,27 +121,31 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     tells: [imageChange, 'rollout'],
   },
   command: {
-    change: container({ command: ['no-such-program'] }),
+    change: patchContainer({ command: ['no-such-program'] }),
     tells: ['command: (not set) -> ["no-such-program"]'],
   },
   crash: {
-    change: container({ image: 'busybox', imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', 'exit 3'] }),
+    change: patchContainer({
+      image: 'busybox',
+      imagePullPolicy: 'IfNotPresent',
+      command: ['sh', '-c', 'exit 3'],
+    }),
     tells: ['exit code 3', '"exit 3"]'],
   },
   probe: {
-    change: container({ readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 2 } }),
+    change: patchContainer({ readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 2 } }),
     tells: ['Readiness probe failed', 'port: (not set) -> 81'],
   },
   liveness: {
-    change: container({ livenessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } }),
+    change: patchContainer({ livenessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } }),
     tells: ['Liveness probe failed', 'port: (not set) -> 81'],
   },
   resources: {
-    change: container({ resources: { requests: { cpu: '500' } } }),
+    change: patchContainer({ resources: { requests: { cpu: '500' } } }),
     tells: ['Insufficient cpu', 'cpu: (not set) -> "500"'],
   },
   placement: {
-    change: pod({ nodeSelector: { disk: 'ssd' } }),
+    change: patchPodSpec({ nodeSelector: { disk: 'ssd' } }),
     tells: ['nodeSelector: (not set) -> {"disk":"ssd"}'],
   },
   config: {
@@ -153,11 +157,11 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     tells: ['has no key word', 'data.word: (not kept) -> (not set)'],
   },
   'secret-name': {
-    change: container({ envFrom: [{ secretRef: { name: 'other' } }] }),
+    change: patchContainer({ envFrom: [{ secretRef: { name: 'other' } }] }),
     tells: ['other does not exist', 'secretRef.name: (not set) -> "other"'],
   },
   claim: {
-    change: pod({ volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
+    change: patchPodSpec({ volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
     tells: ['claim/data does not exist', 'claimName: (not set) -> "data"'],
   },
   quota: {
@@ -184,7 +188,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   two: { change: `${wrongSelector}; ${wrongImage}`, tells: [selectorChange, imageChange] },
   good: {
-    change: container({
+    change: patchContainer({
       readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 5, periodSeconds: 1 },
     }),
     tells: [],

@@ -43,7 +43,7 @@ t.test(
       const report = await reportsIn(name);
       if (name !== 'two')
         t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
-      for (const text of tells) for (const told of [why, report]) t.match(told, text, `${name}: ${text}`);
+      for (const text of tells) for (const output of [why, report]) t.match(output, text, `${name}: ${text}`);
       t.notMatch(
         why + report,
         /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
@@ -101,7 +101,7 @@ t.test('`kubelab logs` looks for a pod in the namespace of the context', async (
 
 t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PVCs', async (t) => {
   await sh(otherKinds);
-  for (const [object, answer] of Object.entries({
+  for (const [object, expected] of Object.entries({
     'sts/undone': /-> "missing:2".*has changed since.*kubectl delete pod\/undone-0/s,
     'sts/canary': /0 of 1 updated: its partition/,
     'sts/manual': /0 of 1 updated: with the strategy OnDelete/,
@@ -110,7 +110,7 @@ t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PV
     'cronjob/report': /cannot pull the image.*changed CronJob/s,
     'pvc/own': /fast does not exist.*kubernetes-admin created PersistentVolumeClaim/s,
   }))
-    t.match(await sh(`kubelab why ${object} -n default`), answer, object);
+    t.match(await sh(`kubelab why ${object} -n default`), expected, object);
 });
 
 t.test('the incident of a real exercise shows the symptom but hides the cause', async (t) => {

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
 import { testSite } from './support.js';
-import { eventually, TestPage } from './test-page.js';
+import { eventually, FakeDashboard } from './test-page.js';
 
 const site = await testSite();
-const stream = (method: string) => `/dashboard/stream?component=chaos-0&method=${method}`;
+const streamUrl = (method: string) => `/dashboard/stream?component=chaos-0&method=${method}`;
 const wireCall = (component: string, method: string, head = {}) =>
   ['/dashboard/call', { component, method, head }] as const;
 const pod = {
@@ -15,8 +15,11 @@ const pod = {
   spec: { containers: [{ name: 'web', image: 'nginx' }] },
 };
 
-function open(t: Test, moment?: string): TestPage {
-  const page = new TestPage(site, moment === undefined ? { seed: 5 } : { moment, paused: true, speed: 1 });
+function openDashboard(t: Test, moment?: string): FakeDashboard {
+  const page = new FakeDashboard(
+    site,
+    moment === undefined ? { seed: 5 } : { moment, paused: true, speed: 1 },
+  );
   t.teardown(() => page.server.stop());
   return page;
 }
@@ -39,7 +42,7 @@ const reads: readonly (readonly [string, object?])[] = [
 ];
 
 /** Returns the reads that have failed. */
-async function readEverything(page: TestPage): Promise<string[]> {
+async function readEverything(page: FakeDashboard): Promise<string[]> {
   const queries = ['scheduler-0', 'scheduler-1'].flatMap((name) => [
     wireCall(name, 'debug.whatIf', { pod }),
     wireCall(name, 'debug.decisions', { pod: 'default/solo' }),
@@ -53,19 +56,20 @@ async function readEverything(page: TestPage): Promise<string[]> {
 }
 
 t.test('reads, watches and speed changes do not affect the run', async (t) => {
-  const page = open(t);
+  const page = openDashboard(t);
   await page.call('setSpeed', 5);
   const live = page.socket('/dashboard/live', { contents: true });
   const watch = page.socket('/api/v1/pods?watch=true');
-  for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow']) page.socket(stream(method), {});
-  const lookFor = async (durationMs: number) => {
+  for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow'])
+    page.socket(streamUrl(method), {});
+  const keepReading = async (durationMs: number) => {
     for (let passedMs = 0; passedMs < durationMs; passedMs += 1_000) {
       const nextMs = page.elapsedMs + 1_000;
       await Promise.all([readEverything(page), eventually(() => page.elapsedMs >= nextMs)]);
     }
   };
   t.equal((await page.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
-  await lookFor(5_000);
+  await keepReading(5_000);
   const followed = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
   const lines = [
     'kubectl create deployment web --image=nginx --replicas=4',
@@ -78,10 +82,10 @@ t.test('reads, watches and speed changes do not affect the run', async (t) => {
   ];
   for (const line of lines) {
     await page.call('run', line);
-    await lookFor(2_000);
+    await keepReading(2_000);
   }
   await page.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
-  await lookFor(2_000);
+  await keepReading(2_000);
   await page.call('pause');
   t.same(await readEverything(page), [], 'all reads work during a pause');
   t.equal((await followed).status, 200);
@@ -91,7 +95,7 @@ t.test('reads, watches and speed changes do not affect the run', async (t) => {
 
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
-  const other = open(t, moment);
+  const other = openDashboard(t, moment);
   t.equal(await other.call('moment'), moment, 'a replay without any view has the same hash');
   t.equal(other.output, page.output);
   t.match(other.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
@@ -99,7 +103,7 @@ t.test('reads, watches and speed changes do not affect the run', async (t) => {
 });
 
 t.test('time is paused in a hidden tab, and the dashboard can be read without a store', async (t) => {
-  const page = open(t);
+  const page = openDashboard(t);
   await page.call('setHidden', true);
   const before = await page.call('moment');
   await sleep(300);
@@ -114,26 +118,26 @@ t.test('time is paused in a hidden tab, and the dashboard can be read without a 
 });
 
 t.test('a lab that waits for the user continues after a reload', async (t) => {
-  const page = open(t);
+  const page = openDashboard(t);
   const head = { lab: 'leader-failover', step: true };
-  const events = page.socket(stream('scenario.run'), head);
+  const events = page.socket(streamUrl('scenario.run'), head);
   await eventually(() => events() !== '');
   await page.call('pause');
-  const other = open(t, await page.call('moment'));
+  const other = openDashboard(t, await page.call('moment'));
   t.same(await other.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
-  const again = other.socket(stream('scenario.run'), head);
-  await eventually(() => again() !== '');
-  t.equal(again(), events());
+  const replayedEvents = other.socket(streamUrl('scenario.run'), head);
+  await eventually(() => replayedEvents() !== '');
+  t.equal(replayedEvents(), events());
   t.equal(other.labels.length, 1, 'the lab is not started twice');
   await page.reload();
-  const attached = page.socket(stream('scenario.run'), head);
+  const attached = page.socket(streamUrl('scenario.run'), head);
   await eventually(() => attached() !== '');
   t.equal(attached(), events(), 'a worker that outlives the reload repeats the events');
   t.same(page.labels, other.labels, 'the reload has not stopped the lab');
 });
 
 t.test('a link of another version says so, and its replay can be stopped', async (t) => {
-  const page = open(
+  const page = openDashboard(
     t,
     encodeMoment({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),
   );
@@ -155,7 +159,10 @@ t.test('invalid inputs are refused by the cluster, and a wrong hash is reported'
     { type: 'command', line: 'kubectl get nodes' },
   ] as const;
   const timed = inputs.map((input) => ({ atUs: 0, input }));
-  const page = open(t, encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timed }));
+  const page = openDashboard(
+    t,
+    encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timed }),
+  );
   await page.call('pause');
   t.match(page.phases.at(-1), { type: 'ready', notice: /produced different messages/ });
   t.match(page.output, /node-1 +Ready/);

@@ -1,13 +1,13 @@
 import { wireAddressOf } from '@kubelab/sim/control-plane';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { settle, shell, startRun } from './support.js';
+import { runUntilSettled, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
 const apply = (object: object) => sh(`kubectl apply -f - <<'END'\n${JSON.stringify(object)}\nEND`);
 
-function pod(name: string, container: object, spec: object = {}): Promise<string> {
+function createPod(name: string, container: object, spec: object = {}): Promise<string> {
   const containers = [{ name: 'main', image: 'kubelab/app', ...container }];
   return apply({
     apiVersion: 'v1',
@@ -22,19 +22,21 @@ const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text
 const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
 
 t.test('pods fail for the same reasons as real pods', async (t) => {
-  await pod('tag', { image: 'nginx:1.161' });
-  await pod('crash', env('REQUIRED_ENV', 'TOKEN'));
-  await pod('hungry', { ...env('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });
-  await pod('path', { readinessProbe: { httpGet: { path: '/nope', port: 8080 } } });
-  await pod('port', { readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } });
-  await pod('sick', { livenessProbe: { exec: { command: ['cat', '/tmp/healthy'] }, periodSeconds: 1 } });
-  await pod('secret', { envFrom: [{ secretRef: { name: 'keys' } }] });
-  await pod(
+  await createPod('tag', { image: 'nginx:1.161' });
+  await createPod('crash', env('REQUIRED_ENV', 'TOKEN'));
+  await createPod('hungry', { ...env('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });
+  await createPod('path', { readinessProbe: { httpGet: { path: '/nope', port: 8080 } } });
+  await createPod('port', { readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } });
+  await createPod('sick', {
+    livenessProbe: { exec: { command: ['cat', '/tmp/healthy'] }, periodSeconds: 1 },
+  });
+  await createPod('secret', { envFrom: [{ secretRef: { name: 'keys' } }] });
+  await createPod(
     'volume',
     { image: 'kubelab/web', args: ['/data'], ...mount },
     { volumes: [{ name: 'data', configMap: { name: 'site' } }] },
   );
-  await pod('command', { command: ['nope'] });
+  await createPod('command', { command: ['nope'] });
   await sh('sleep 6');
   const expected = {
     tag: /Reason: +ImagePullBackOff/,
@@ -62,7 +64,7 @@ t.test('pods fail for the same reasons as real pods', async (t) => {
 });
 
 t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) => {
-  await pod('client', script('trap "exit 0" TERM; sleep 3600 & wait'), { nodeName: 'node-1' });
+  await createPod('client', script('trap "exit 0" TERM; sleep 3600 & wait'), { nodeName: 'node-1' });
   await sh(
     'kubectl create deploy web --image=kubelab/echo -r 2; kubectl expose deploy web --port=80 --target-port=8080; sleep 2',
   );
@@ -70,22 +72,22 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
   const direct = `${await sh('kubectl get pods -l app=web -o jsonpath={.items[0].status.podIP}')}:8080`;
   const service = await sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
   /** Returns curl's exit codes for the name, the Service's address and the pod's address. */
-  const codes = (before: string) =>
+  const exitCodesAfter = (before: string) =>
     sh(
       `{ ${before}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${service} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
     );
-  t.equal(await codes(':'), '0 0 0 ');
-  t.equal(await codes('kubelab stop dns'), '6 0 0 ');
-  t.equal(await codes('kubelab start dns; kubelab pause kube-proxy-1'), '28 28 0 ');
-  t.equal(await codes('kubelab resume kube-proxy-1; kubelab stop kube-proxy-1'), '6 7 0 ');
-  t.equal(await codes('kubelab start kube-proxy-1'), '0 0 0 ');
+  t.equal(await exitCodesAfter(':'), '0 0 0 ');
+  t.equal(await exitCodesAfter('kubelab stop dns'), '6 0 0 ');
+  t.equal(await exitCodesAfter('kubelab start dns; kubelab pause kube-proxy-1'), '28 28 0 ');
+  t.equal(await exitCodesAfter('kubelab resume kube-proxy-1; kubelab stop kube-proxy-1'), '6 7 0 ');
+  t.equal(await exitCodesAfter('kubelab start kube-proxy-1'), '0 0 0 ');
   const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'web' } };
   const from = [{ podSelector: { matchLabels: { may: 'enter' } } }];
   await apply({ ...policy, spec: { podSelector: { matchLabels: { app: 'web' } }, ingress: [{ from }] } });
-  t.equal(await codes(':'), '56 56 28 ');
-  t.equal(await codes('kubectl label pod client may=enter'), '0 0 0 ');
-  t.equal(await codes('kubelab chaos inject pod-partition app=client app=web'), '28 28 28 ');
-  t.equal(await codes('kubelab chaos heal'), '0 0 0 ');
+  t.equal(await exitCodesAfter(':'), '56 56 28 ');
+  t.equal(await exitCodesAfter('kubectl label pod client may=enter'), '0 0 0 ');
+  t.equal(await exitCodesAfter('kubelab chaos inject pod-partition app=client app=web'), '28 28 28 ');
+  t.equal(await exitCodesAfter('kubelab chaos heal'), '0 0 0 ');
   await sh('kubectl delete netpol/web deploy/web service/web');
   t.notMatch(await sh('kubectl delete pod client --timeout=2s'), /timed out/, 'the trap ends the pod');
 });
@@ -94,7 +96,7 @@ t.test('pods survive a kubelet failure, and PVCs survive a machine failure', asy
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   await apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec });
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
-  await pod(
+  await createPod(
     'diary',
     { ...script('echo start >> /data/index.html; httpd -f -h /data'), ...mount },
     { volumes, tolerations: [{ operator: 'Exists' }] },
@@ -103,16 +105,16 @@ t.test('pods survive a kubelet failure, and PVCs survive a machine failure', asy
   await sh(
     'node=$(k get pod diary -o jsonpath={.spec.nodeName}); ip=$(k get pod diary -o jsonpath={.status.podIP})',
   );
-  const after = (command: string) => sh(`kubelab ${command} &>/dev/null; sleep 2; curl $ip`);
-  t.equal(await after('stop $node'), 'start\n');
-  t.equal(await after('start $node'), 'start\n');
-  t.match(await after('kill $node --whole-node'), /Failed to connect/);
-  t.equal(await after('start $node --whole-node'), 'start\nstart\n');
+  const curlAfter = (command: string) => sh(`kubelab ${command} &>/dev/null; sleep 2; curl $ip`);
+  t.equal(await curlAfter('stop $node'), 'start\n');
+  t.equal(await curlAfter('start $node'), 'start\n');
+  t.match(await curlAfter('kill $node --whole-node'), /Failed to connect/);
+  t.equal(await curlAfter('start $node --whole-node'), 'start\nstart\n');
 });
 
 t.test('a pod reads an image as a volume, and a variable from a file', async (t) => {
   const valueFrom = { fileKeyRef: { volumeName: 'data', path: 'env', key: 'WHO' } };
-  await pod(
+  await createPod(
     'reader',
     {
       ...script('echo $WHO; cat /site/index.html; touch /site/new'),
@@ -132,7 +134,7 @@ t.test('a pod reads an image as a volume, and a variable from a file', async (t)
 });
 
 t.test('the images of tutorials respond, and report their usage', async (t) => {
-  await pod('busy', {
+  await createPod('busy', {
     image: 'polinux/stress',
     command: ['stress', '-c', '1', '-m', '1', '--vm-bytes', '99M'],
     resources: { limits: { cpu: '300m' } },
@@ -145,7 +147,7 @@ t.test('the images of tutorials respond, and report their usage', async (t) => {
   const { wire, tls } = run.cluster.user;
   const history = dialWire(wire, { addresses: [wireAddressOf('history-0')], tls, to: 'history-0' });
   const query = { head: { scope: 'pods', name: 'busy' }, payload: noBytes };
-  const { payload } = await settle(run, history.request('history.usage', query));
+  const { payload } = await runUntilSettled(run, history.request('history.usage', query));
   t.match(Buffer.from(payload).toString(), /"memory":\[[^\]]*10[45]\d{6}/);
   t.match(await sh('k top nodes --sort-by=cpu --no-headers'), /^node-\d +30\dm +7%/);
   t.equal(await sh("k exec redis -- sh -c 'redis-cli set n 4; redis-cli incr n'"), 'OK\n5\n');
@@ -158,10 +160,10 @@ t.test(
   '`kubelab trace` shows a connection from a pod on one line, with its DNS query and the verdict of a policy',
   async (t) => {
     await sh('kubectl run target --image=nginx --port=80; kubectl expose pod target');
-    await pod('caller', script('while true; do wget -qO- target; sleep 1; done'));
-    const next = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
+    await createPod('caller', script('while true; do wget -qO- target; sleep 1; done'));
+    const nextTrace = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
     t.match(
-      await next(),
+      await nextTrace(),
       /caller > kube-proxy-\d > target {2}tcp service\/target {2}ok .*dns-\d resolved target\.default/,
     );
     const spec = { podSelector: { matchLabels: { run: 'target' } } };
@@ -171,6 +173,6 @@ t.test(
       metadata: { name: 'shut' },
       spec,
     });
-    t.match(await next(), /denied .*no ingress rule of NetworkPolicy .*default\/shut/);
+    t.match(await nextTrace(), /denied .*no ingress rule of NetworkPolicy .*default\/shut/);
   },
 );

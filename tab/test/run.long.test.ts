@@ -39,10 +39,10 @@ t.test('an election advances message by message, and a dropped vote costs a term
   const rewound = await startRun(3);
   await rewound.replay(decodeMoment(encodeMoment(run.momentAt(before.atUs))));
   t.same(rewound.moment(), before, 'a rewind reaches the moment before the drop');
-  t.ok(rewound.leadsTo(run.moment()));
-  t.notOk(rewound.leadsTo({ ...run.moment(), seed: before.seed + 1 }));
-  t.notOk(rewound.leadsTo(run.momentAt(before.atUs - 1)), 'a run cannot go back');
-  t.notOk(run.leadsTo({ ...run.moment(), inputs: before.inputs }), 'a run cannot forget an input');
+  t.ok(rewound.isPrefixOf(run.moment()));
+  t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: before.seed + 1 }));
+  t.notOk(rewound.isPrefixOf(run.momentAt(before.atUs - 1)), 'a run cannot go back');
+  t.notOk(run.isPrefixOf({ ...run.moment(), inputs: before.inputs }), 'a run cannot forget an input');
   await rewound.replay(run.moment());
   t.same(rewound.moment(), run.moment(), 'the same inputs lead to the same hash, without steps');
 });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { pass, settle, shell, startRun } from './support.js';
+import { pass, runUntilSettled, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
@@ -11,7 +11,7 @@ function start(line: string, edits: ((text: string) => string)[] = []) {
   const write = (text: string) => void pieces.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
   const code = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
-  return { interrupt, output: () => pieces.join(''), ended: () => settle(run, code) };
+  return { interrupt, output: () => pieces.join(''), ended: () => runUntilSettled(run, code) };
 }
 
 t.test('a Deployment responds through its Service', async (t) => {
@@ -83,7 +83,7 @@ t.test('completion offers commands, flags, objects and files', async (t) => {
     'kubelab kill sch': ['scheduler-0', 'scheduler-1'],
   };
   for (const [line, words] of Object.entries(expected))
-    t.same(await settle(run, run.shell.complete(line, run.cluster.user.api)), words, line);
+    t.same(await runUntilSettled(run, run.shell.complete(line, run.cluster.user.api)), words, line);
 });
 
 t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {

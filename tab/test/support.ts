@@ -39,7 +39,7 @@ export async function until(run: Run, condition: () => boolean): Promise<void> {
 /**
  * Lets time pass until work within the simulation has finished, such as a request of `run.cluster.user.api`.
  */
-export async function settle<T>(run: Run, work: Promise<T>): Promise<T> {
+export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T> {
   let isSettled = false;
   void Promise.allSettled([work]).then(() => {
     isSettled = true;
@@ -52,13 +52,13 @@ export async function settle<T>(run: Run, work: Promise<T>): Promise<T> {
 export async function perform(run: Run, input: Input): Promise<string[]> {
   const texts: string[] = [];
   let status = 200;
-  let isOver = false;
+  let hasEnded = false;
   await run.apply(input, (reply) => {
     if (reply.type === 'head') status = reply.status;
     else if (reply.type === 'data') texts.push(reply.text);
-    else isOver = true;
+    else hasEnded = true;
   });
-  await until(run, () => isOver);
+  await until(run, () => hasEnded);
   if (status >= 300) throw new Error(`${status}: ${texts.join('')}`);
   return texts;
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type {
-  Beginning,
   FromWorker,
+  InitialState,
   PageRequest,
   Phase,
   Reply,
@@ -9,19 +9,19 @@ import type {
   WorkerCalls,
 } from '@kubelab/dashboard/tab';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { PageServer } from '../src/view/page-server.js';
+import { DashboardServer } from '../src/view/page-server.js';
 
 /** Speaks to the worker's server as the dashboard does. */
-export class TestPage {
-  readonly server: PageServer;
+export class FakeDashboard {
+  readonly server: DashboardServer;
   readonly phases: Phase[] = [];
   readonly labels: string[] = [];
   elapsedMs = 0;
   output = '';
   readonly #replies: Reply[][] = [];
 
-  constructor(site: Site, beginning: Beginning) {
-    this.server = new PageServer(site, beginning, (message) => this.#receive(message));
+  constructor(site: Site, beginning: InitialState) {
+    this.server = new DashboardServer(site, beginning, (message) => this.#receive(message));
   }
 
   /** Acts as the next load of a page whose worker is still there. */

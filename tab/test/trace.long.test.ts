@@ -1,9 +1,9 @@
-import { createCalls } from '@kubelab/dashboard';
+import { createComponentClients } from '@kubelab/dashboard';
 import type { TraceList } from '@kubelab/history/changes';
 import type { OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { pass, settle, shell, startRun } from './support.js';
+import { pass, runUntilSettled, shell, startRun } from './support.js';
 
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
@@ -23,11 +23,11 @@ async function traced(flags: string, work: () => Promise<unknown>): Promise<stri
   await work();
   await pass(run, 2_000);
   interrupt.abort();
-  await settle(run, finished);
+  await runUntilSettled(run, finished);
   return pieces.join('');
 }
 
-const parsed = (output: string): OpenedMessage[] =>
+const parseMessages = (output: string): OpenedMessage[] =>
   output
     .trim()
     .split('\n')
@@ -52,7 +52,7 @@ t.test("the scheduler's binding shows its purpose, content, response and differe
 });
 
 t.test('a write can be read in the API, the store, Raft and the watches', async (t) => {
-  const all = parsed(
+  const all = parseMessages(
     await traced('--bodies --all -o json', () => sh('kubectl scale deploy/web --replicas=2')),
   );
   const first = (kind: string) =>
@@ -112,7 +112,7 @@ t.test('no message shows a planted secret, in any encoding', async (t) => {
   const output = await traced('--bodies --all -o json', async () => {
     for (const [line, expected] of steps) t.match(await sh(line), expected, line.slice(0, 40));
   });
-  const forms = [
+  const encodings = [
     word,
     btoa(planted).slice(0, 4),
     btoa(btoa(planted)).slice(0, 8),
@@ -120,16 +120,16 @@ t.test('no message shows a planted secret, in any encoding', async (t) => {
     Buffer.from(word).join(),
   ];
   t.same(
-    output.split('\n').filter((line) => forms.some((form) => line.includes(form))),
+    output.split('\n').filter((line) => encodings.some((form) => line.includes(form))),
     [],
   );
   t.notMatch(output, /skipped: there were|could not be decoded/);
   t.ok(output.includes('data.pin (hidden) -> (hidden, new value)'));
-  const carriers = parsed(output)
+  const redactedKinds = parseMessages(output)
     .filter(({ body }) => JSON.stringify(body).includes('"pin":"(hidden)"'))
     .map(({ kind }) => kind);
   for (const kind of ['POST', 'PATCH', 'store.txn', 'AppendEntries', 'store.watch'])
-    t.ok(carriers.includes(kind), kind);
+    t.ok(redactedKinds.includes(kind), kind);
 });
 
 t.test('an apply and the history of an object are traced', async (t) => {
@@ -146,11 +146,11 @@ t.test('traces are named after their requests, and can be searched', async (t) =
     'kubectl create deployment web --image=nginx; kubectl --as jane delete pod user; k run bad --image=nope; sleep 3',
   );
   const { wire, tls, components } = run.cluster.user;
-  const calls = createCalls(wire, tls, components);
+  const calls = createComponentClients(wire, tls, components);
   const names = async (head: object) => {
     const pending = calls.client('history-0')?.request('history.traces', { head, payload: noBytes });
     const { traces }: TraceList = JSON.parse(
-      new TextDecoder().decode(pending && (await settle(run, pending)).payload),
+      new TextDecoder().decode(pending && (await runUntilSettled(run, pending)).payload),
     );
     return traces.map(
       ({ request }) => `${request?.action} ${request?.object} ${request?.user} ${request?.code}`,

@@ -15,10 +15,10 @@ async function sh(line: string): Promise<string> {
 }
 
 /** Opens a shell in a pod, types the lines, and returns all that appears. Ctrl+C interrupts `sleep`. */
-async function visit(line: string, typed: readonly string[]): Promise<string> {
+async function runInteractive(line: string, typed: readonly string[]): Promise<string> {
   const start = screen.length;
   const of = await run.apply({ type: 'command', line });
-  for (const text of [...typed.map((given) => `${given}\n`), '\x04']) {
+  for (const text of [...typed.map((entry) => `${entry}\n`), '\x04']) {
     await until(run, () => /[#>] $/.test(screen.slice(start)));
     await run.apply({ type: 'typed', of, text });
     await pass(run, 50);
@@ -31,21 +31,21 @@ async function visit(line: string, typed: readonly string[]): Promise<string> {
 t.test('a shell in a pod keeps its state, survives Ctrl+C, and is replayed exactly', async (t) => {
   const typed = ['cd /tmp', 'for a in 1', 'do jq -n $a+1; done', 'sleep 999', 'echo $? $a'];
   t.match(
-    await visit('kubectl run box -it --rm --image=busybox --restart=Never -- sh', typed),
+    await runInteractive('kubectl run box -it --rm --image=busybox --restart=Never -- sh', typed),
     '> do jq -n $a+1; done\n2\nroot@box:/tmp# sleep 999\n^C\nroot@box:/tmp# echo $? $a\n130 1\nroot@box:/tmp# \npod "box" deleted',
   );
-  const again = await startRun();
-  await again.replay(run.moment());
-  t.equal(again.messages.hash, run.messages.hash);
+  const replayed = await startRun();
+  await replayed.replay(run.moment());
+  t.equal(replayed.messages.hash, run.messages.hash);
 });
 
 t.test("the steps of Kubernetes' basic tutorial work", async (t) => {
   const app = 'deployments/kubernetes-bootcamp';
   const image = 'gcr.io/google-samples/kubernetes-bootcamp';
-  const rolledOut = `kubectl rollout status ${app} && sleep 1`;
-  const page = 'curl http://"$(minikube ip):$NODE_PORT"';
+  const waitForRollout = `kubectl rollout status ${app} && sleep 1`;
+  const curlApp = 'curl http://"$(minikube ip):$NODE_PORT"';
   await sh(
-    `kubectl create deployment kubernetes-bootcamp --image=${image}:v1 && ${rolledOut} && kubectl proxy`,
+    `kubectl create deployment kubernetes-bootcamp --image=${image}:v1 && ${waitForRollout} && kubectl proxy`,
   );
   t.match(await sh('curl http://localhost:8001/version'), /gitVersion/);
   await sh(
@@ -53,22 +53,25 @@ t.test("the steps of Kubernetes' basic tutorial work", async (t) => {
   );
   t.match(await sh('curl http://localhost:8001/api/v1/namespaces/default/pods/$POD:8080/proxy/'), /v=1/);
   t.match(await sh('curl localhost:8001/api/v1/namespaces/default/pods/$POD/log'), /listens on port 8080/);
-  t.match(await visit('kubectl exec -ti $POD -- bash', ['cat server.js && curl localhost:8080']), /v=1/);
+  t.match(
+    await runInteractive('kubectl exec -ti $POD -- bash', ['cat server.js && curl localhost:8080']),
+    /v=1/,
+  );
   await sh(
-    `kubectl expose ${app} --type=NodePort --port 8080 && kubectl scale ${app} --replicas=2 && ${rolledOut}`,
+    `kubectl expose ${app} --type=NodePort --port 8080 && kubectl scale ${app} --replicas=2 && ${waitForRollout}`,
   );
   await sh(
     `export NODE_PORT=$(kubectl get svc/kubernetes-bootcamp -o go-template='{{(index .spec.ports 0).nodePort}}')`,
   );
-  t.match(await sh(page), /v=1/);
+  t.match(await sh(curlApp), /v=1/);
   await sh(
-    `kubectl set image ${app} kubernetes-bootcamp=docker.io/jocatalin/kubernetes-bootcamp:v2 && ${rolledOut}`,
+    `kubectl set image ${app} kubernetes-bootcamp=docker.io/jocatalin/kubernetes-bootcamp:v2 && ${waitForRollout}`,
   );
   t.match(
     await sh(`kubectl set image ${app} kubernetes-bootcamp=${image}:v10; sleep 2; kubectl get pods`),
     /ImagePull/,
   );
-  t.match(await sh(`kubectl rollout undo ${app} && ${rolledOut} && ${page}`), /v=2/);
+  t.match(await sh(`kubectl rollout undo ${app} && ${waitForRollout} && ${curlApp}`), /v=2/);
   t.match(await shell(run, 'kill %1; curl localhost:8001'), { code: 7 });
 });
 
@@ -82,7 +85,10 @@ t.test(
     await sh('k cp conf/conf.d web:/etc/nginx && k exec web -- nginx -s reload');
     await sh('k port-forward svc/web 8080:80 & sleep 0.1');
     t.equal(await sh('curl localhost:8080/a'), 'web');
-    t.match(await visit('k debug web -it --image=busybox', ['wget -qO- localhost']), /Welcome to nginx/);
+    t.match(
+      await runInteractive('k debug web -it --image=busybox', ['wget -qO- localhost']),
+      /Welcome to nginx/,
+    );
   },
 );
 

@@ -72,7 +72,9 @@ const job = (backoffLimit: number, restartPolicy: string) =>
       },
     },
   });
-const onlyClient = policy({ ingress: [{ from: [{ podSelector: { matchLabels: { run: 'client' } } }] }] });
+const allowOnlyClient = policy({
+  ingress: [{ from: [{ podSelector: { matchLabels: { run: 'client' } } }] }],
+});
 const headless = [
   deployment('web'),
   service('web', { clusterIP: 'None', ports: [] }),
@@ -89,9 +91,9 @@ const twoTiers = [
   }),
   service('web'),
 ];
-const alias = (externalName: string) =>
+const setExternalName = (externalName: string) =>
   patch('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
-const publish = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
+const setIngressAddress = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
 const quota = (hard: object) => `${apply('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
 const workload = (kind: string, spec: object, podSpec: object = {}) =>
   apply(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, 'web', {
@@ -208,13 +210,13 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'dangling-alias': {
     setUp: [...server, client()],
-    change: [alias('web.gone.svc.cluster.local')],
+    change: [setExternalName('web.gone.svc.cluster.local')],
     shows: /cannot be resolved.*Service gone\/web does not exist.*"ExternalName"/s,
     incident: /gone\/web does not exist/,
   },
   alias: {
     setUp: [...server, service('real', { selector: { app: 'web' } }), client()],
-    change: [alias('real.alias.svc.cluster.local')],
+    change: [setExternalName('real.alias.svc.cluster.local')],
     shows: /is a DNS alias/,
     isHealthy: true,
   },
@@ -271,7 +273,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     hides: /reached\n|port 80\//,
   },
   'ingress-good-port': {
-    setUp: [...oneBadPort, ingress('other'), publish],
+    setUp: [...oneBadPort, ingress('other'), setIngressAddress],
     ask: 'ingress/web',
     shows: /can connect/,
     hides: /problem|81/,
@@ -340,7 +342,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'client-cut-off': {
     setUp: [...server, client(), client('other')],
-    change: [onlyClient],
+    change: [allowOnlyClient],
     shows: /fails for some connections.*such as client-cut-off\/other/s,
     hides: /cannot be reached/,
     incident: /NetworkPolicy/,
@@ -373,14 +375,14 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /first has failed.*exit code 2/s,
   },
   'ingress-port': {
-    setUp: [...server, ingress('other'), publish],
+    setUp: [...server, ingress('other'), setIngressAddress],
     change: [patch('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
     ask: 'ingress/web',
     shows: /has no port 81/,
     incident: /80 -> 81/,
   },
   'other-controller': {
-    setUp: [...server, ingress('other'), publish],
+    setUp: [...server, ingress('other'), setIngressAddress],
     ask: 'ingress/web',
     shows: /can connect/,
     hides: /no controller/,
@@ -394,7 +396,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     isHealthy: true,
   },
   'intended-denials': {
-    setUp: [onlyClient, ...server, client(), client('other')],
+    setUp: [allowOnlyClient, ...server, client(), client('other')],
     shows: /NetworkPolicies denied/,
     isHealthy: true,
   },

@@ -8,33 +8,37 @@ const run = await startRun();
 const sh = (line: string, namespace = 'default') =>
   shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
 
-async function must(line: string, namespace?: string): Promise<string> {
+async function mustSucceed(line: string, namespace?: string): Promise<string> {
   const { code, output } = await sh(line, namespace);
   if (code !== 0) throw new Error(`${line}: ${output}`);
   return output;
 }
 
 async function incidentsIn(namespace: string): Promise<IncidentSummary[]> {
-  const all: IncidentSummary[] = JSON.parse(await must('kubelab incidents -o json'));
+  const all: IncidentSummary[] = JSON.parse(await mustSucceed('kubelab incidents -o json'));
   return all.filter(({ subjects }) => subjects.some((subject) => subject.includes(`/${namespace}/`)));
 }
 
 async function reportsIn(namespace: string): Promise<string> {
   let text = '';
-  for (const { id } of await incidentsIn(namespace)) text += await must(`kubelab incidents ${id} -o json`);
+  for (const { id } of await incidentsIn(namespace))
+    text += await mustSucceed(`kubelab incidents ${id} -o json`);
   return text;
 }
 
 // These tests come first, because simulated time is cheaper while the cluster has few pods.
 t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
-  await must(['kubectl create namespace chain', 'sleep 0.1', ...callChain, 'sleep 8'].join(' && '), 'chain');
-  const db = await must('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
+  await mustSucceed(
+    ['kubectl create namespace chain', 'sleep 0.1', ...callChain, 'sleep 8'].join(' && '),
+    'chain',
+  );
+  const db = await mustSucceed('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
   for (const fault of ['pause', 'isolate']) {
-    await must(`kubelab chaos inject ${fault} pod/chain/${db}`);
+    await mustSucceed(`kubelab chaos inject ${fault} pod/chain/${db}`);
     const output =
       /but a dependency is failing.*connects to Service chain\/db.*because Fault f\d+ is active/s;
     t.match(await sh('kubelab why service/web -n chain'), { code: 1, output }, fault);
-    await must('kubelab chaos heal; sleep 6');
+    await mustSucceed('kubelab chaos heal; sleep 6');
     t.match(await sh('kubelab why service/web -n chain'), { code: 0 }, 'after healing');
   }
 });
@@ -49,26 +53,26 @@ async function whyWithinSecond(t: Test, question: string): Promise<{ code: numbe
 
 t.test('a paused component is named, and causes only a short delay', async (t) => {
   for (const name of ['history-0', 'chaos-0', 'kube-proxy']) {
-    await must(`sleep 2; kubelab pause ${name}`);
+    await mustSucceed(`sleep 2; kubelab pause ${name}`);
     t.match(await whyWithinSecond(t, 'deployment/db'), { code: 0, output: name });
-    await must(`kubelab resume ${name}`);
+    await mustSucceed(`kubelab resume ${name}`);
   }
   for (const name of ['apiserver-0', 'scheduler-0', 'scheduler-1']) {
-    await must(`kubelab pause ${name}`);
+    await mustSucceed(`kubelab pause ${name}`);
     t.match(await whyWithinSecond(t, 'client'), { code: 0, output: 'was scheduled' }, name);
-    await must(`kubelab resume ${name}`);
+    await mustSucceed(`kubelab resume ${name}`);
   }
 });
 
 t.test(
   'without the API, every form of `kubelab why` uses the last known objects, and none reports health',
   async (t) => {
-    await must('K get deployment db -o yaml > db.yaml', 'chain');
+    await mustSucceed('K get deployment db -o yaml > db.yaml', 'chain');
     for (const [action, undo, targets, header] of [
       ['stop', 'start', 'etcd-raft-0 etcd-raft-1', /etcd has no quorum.*from apiserver-\d, as of .* ago/s],
       ['pause', 'resume', 'apiserver', /no apiserver responds.*from history-0, as of .* ago/s],
     ] as const) {
-      await must(`kubelab ${action} ${targets}; sleep 15`);
+      await mustSucceed(`kubelab ${action} ${targets}; sleep 15`);
       for (const [question, code, output] of [
         ['service/web', 1, /unknown state \(last known: it has 1 ready endpoint/],
         ['deployment/web -o json', 1, /"works": false.*"ageMs": [12]\d{4}\b.*"state": "doubtful"/s],
@@ -80,19 +84,19 @@ t.test(
         t.match(result, { code, output }, `${action} ${targets}: ${question}`);
         t.match(result.output, header);
       }
-      await must(`kubelab ${undo} ${targets}; sleep 20`);
+      await mustSucceed(`kubelab ${undo} ${targets}; sleep 20`);
     }
     t.match(await sh('kubelab why deployment/db -n chain'), { code: 0 }, 'after the outage');
-    await must('kubectl delete namespace chain --wait=false');
+    await mustSucceed('kubectl delete namespace chain --wait=false');
   },
 );
 
 t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async (t) => {
   const cases = Object.entries(whyCases);
   for (const [name, { setUp }] of cases)
-    await must([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
+    await mustSucceed([`kubectl create namespace ${name}`, 'sleep 0.1', ...setUp].join(' && '), name);
   await pass(run, 13_000);
-  for (const [name, { change = ['true'] }] of cases) await must(change.join(' && '), name);
+  for (const [name, { change = ['true'] }] of cases) await mustSucceed(change.join(' && '), name);
   await pass(run, 20_000);
   for (const [name, { ask = 'service/web', shows, hides, incident, isHealthy }] of cases) {
     const { code, output } = await sh(`kubelab why ${ask} -n ${name}`);
@@ -112,23 +116,23 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
 async function checkNoTraffic(t: Test): Promise<void> {
   const states = async () => (await incidentsIn('refusing')).map(({ state }) => state);
   const others = Object.keys(whyCases).filter((name) => name !== 'refusing');
-  await must(
+  await mustSucceed(
     `kubectl delete namespace --wait=false ${others.join(' ')}; K delete pod client --now`,
     'refusing',
   );
   await pass(run, 35_000);
   t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
-  await must('K set env deployment/web PORT-; sleep 10', 'refusing');
+  await mustSucceed('K set env deployment/web PORT-; sleep 10', 'refusing');
   t.strictSame(await states(), ['ongoing']);
   t.match(await reportsIn('refusing'), 'cannot confirm');
-  await must('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
+  await mustSucceed('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
   t.strictSame(await states(), ['resolved']);
 }
 
 if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', checkNoTraffic);
 
 t.test('`kubelab why` reports faults and failed components', async (t) => {
-  await must(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
+  await mustSucceed(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
   for (const [fault, question, expected] of [
     ["pod-partition app=web '*'", 'client --to service/web:80', /cannot connect.*blocked by fault f\d/s],
     ["pod-partition app=web '*'", 'deployment/web', /because Fault f\d is active: partition/],
@@ -136,20 +140,20 @@ t.test('`kubelab why` reports faults and failed components', async (t) => {
     ['dns dns --answer none --names web', 'service/web', /cannot be resolved by name/],
     ['dns dns --answer none --names web', 'client --to service/web:80', /cannot connect.*Fault f\d/s],
   ] as const) {
-    await must(`kubelab chaos inject ${fault}`);
+    await mustSucceed(`kubelab chaos inject ${fault}`);
     t.match(await sh(`kubelab why ${question}`), { code: 1, output: expected }, fault);
-    await must('kubelab chaos heal');
+    await mustSucceed('kubelab chaos heal');
     t.equal((await sh(`kubelab why ${question}`)).code, 0, 'after healing');
   }
-  await must('kubelab stop scheduler; K run pending --image=nginx; sleep 2');
+  await mustSucceed('kubelab stop scheduler; K run pending --image=nginx; sleep 2');
   t.match(await sh('kubelab why pod/pending'), { code: 1, output: /because Component scheduler-0 is down/ });
 });
 
 t.test("a primary's dead node is named, also behind a Service without a selector", async (t) => {
-  const field = (path: string) => must(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
+  const field = (path: string) => mustSucceed(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
   const subsets = [{ addresses: [{ ip: await field('status.podIP') }], ports: [{ port: 8_080 }] }];
   const node = await field('spec.nodeName');
-  await must(
+  await mustSucceed(
     [
       'K label pods -l app=web role=primary',
       apply('v1', 'Service', 'primary', {

@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition, Schema } from '@kubelab/api';
 
 /** One CustomResourceDefinition of a bundle. */
-interface DefinitionSize {
+interface CrdSize {
   readonly name: string;
   /** Number of schema nodes in each version. */
   readonly nodes: number;
@@ -12,7 +12,7 @@ interface DefinitionSize {
 
 export interface Bundle {
   readonly name: string;
-  readonly definitions: readonly DefinitionSize[];
+  readonly definitions: readonly CrdSize[];
   /** Number of other objects: ConfigMaps, ClusterRoles, Services and Deployments, a quarter each. */
   readonly others: number;
   /** Size of the data in each ConfigMap. Dashboards are large. */
@@ -74,12 +74,12 @@ export const bundles: readonly Bundle[] = [
 export function bundleObjects(bundle: Bundle, group: string): object[] {
   const [first, second] = group.split('.');
   const others = Array.from({ length: bundle.others }, (_, at) =>
-    other(`${first}-${second}-${at}`, at, bundle.configMapBytes),
+    generateNonCrdObject(`${first}-${second}-${at}`, at, bundle.configMapBytes),
   );
-  return [...bundle.definitions.map((size) => definition(size, group)), ...others];
+  return [...bundle.definitions.map((size) => generateCrd(size, group)), ...others];
 }
 
-function definition(size: DefinitionSize, group: string): CustomResourceDefinition {
+function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
   const { name, nodes, versions = ['v1'], isDescribed = true } = size;
   const plural = `${name}s`;
   return {
@@ -104,7 +104,7 @@ function definition(size: DefinitionSize, group: string): CustomResourceDefiniti
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
-              spec: isDescribed ? object(nodes) : withoutDescriptions(object(nodes)),
+              spec: isDescribed ? objectSchema(nodes) : withoutDescriptions(objectSchema(nodes)),
               status: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
             },
           },
@@ -115,19 +115,21 @@ function definition(size: DefinitionSize, group: string): CustomResourceDefiniti
 }
 
 /** An object with about `nodes` nodes below it, as deep as those of operators that embed pod templates. */
-function object(nodes: number): Schema {
+function objectSchema(nodes: number): Schema {
   const properties: Record<string, Schema> = {};
-  let left = nodes;
-  for (let at = 0; left > 0; at += 1) {
-    const part = parts[at % parts.length];
+  let remainingNodes = nodes;
+  for (let at = 0; remainingNodes > 0; at += 1) {
+    const part = fieldTemplates[at % fieldTemplates.length];
     if (part === undefined) break;
     properties[`${part.name}${at}`] = part.schema;
-    left -= part.nodes;
-    if (at % parts.length !== parts.length - 1 || left < 60) continue;
-    const inside = Math.ceil(left / 3);
+    remainingNodes -= part.nodes;
+    if (at % fieldTemplates.length !== fieldTemplates.length - 1 || remainingNodes < 60) continue;
+    const nestedNodes = Math.ceil(remainingNodes / 3);
     properties[`section${at}`] =
-      at % 2 === 0 ? object(inside) : { type: 'array', maxItems: 16, items: object(inside) };
-    left -= inside;
+      at % 2 === 0
+        ? objectSchema(nestedNodes)
+        : { type: 'array', maxItems: 16, items: objectSchema(nestedNodes) };
+    remainingNodes -= nestedNodes;
   }
   return {
     type: 'object',
@@ -139,7 +141,7 @@ function object(nodes: number): Schema {
   };
 }
 
-const text = (description: string): Schema => ({ type: 'string', description });
+const stringSchema = (description: string): Schema => ({ type: 'string', description });
 const duration = '^(0|(([0-9]+)h)?(([0-9]+)m)?(([0-9]+)s)?(([0-9]+)ms)?)$';
 
 const keySelector: Schema = {
@@ -147,9 +149,9 @@ const keySelector: Schema = {
   description: 'Selects a key of a Secret in the namespace of this object.',
   required: ['key'],
   properties: {
-    key: text('The key to select. It must be a valid key of the Secret.'),
+    key: stringSchema('The key to select. It must be a valid key of the Secret.'),
     name: {
-      ...text('Name of the Secret. It may be empty in objects that older versions wrote.'),
+      ...stringSchema('Name of the Secret. It may be empty in objects that older versions wrote.'),
       default: '',
     },
     optional: { type: 'boolean', description: 'Whether the Secret or its key may be missing.' },
@@ -168,8 +170,8 @@ const labelSelector: Schema = {
         type: 'object',
         required: ['key', 'operator'],
         properties: {
-          key: text('The label to which the requirement applies.'),
-          operator: text('The relation of the key to the values: In, NotIn, Exists or DoesNotExist.'),
+          key: stringSchema('The label to which the requirement applies.'),
+          operator: stringSchema('The relation of the key to the values: In, NotIn, Exists or DoesNotExist.'),
           values: { type: 'array', items: { type: 'string' }, 'x-kubernetes-list-type': 'atomic' },
         },
       },
@@ -185,11 +187,11 @@ const endpoint: Schema = {
   description: 'A server that is called with the given credentials, and the time limit of each call.',
   required: ['url'],
   properties: {
-    url: { ...text('Address of the server.'), pattern: '^https?://.+$', maxLength: 2_048 },
+    url: { ...stringSchema('Address of the server.'), pattern: '^https?://.+$', maxLength: 2_048 },
     port: { anyOf: [{ type: 'integer' }, { type: 'string' }], 'x-kubernetes-int-or-string': true },
-    timeout: { ...text('Time limit of each call, such as 30s.'), pattern: duration },
+    timeout: { ...stringSchema('Time limit of each call, such as 30s.'), pattern: duration },
     minVersion: {
-      ...text('The lowest accepted version of TLS.'),
+      ...stringSchema('The lowest accepted version of TLS.'),
       enum: ['TLS10', 'TLS11', 'TLS12', 'TLS13'],
     },
     certificate: keySelector,
@@ -203,26 +205,31 @@ const environment: Schema = {
   items: {
     type: 'object',
     required: ['name'],
-    properties: { name: text('Name of the variable.'), value: text('Its value.'), valueFrom: keySelector },
+    properties: {
+      name: stringSchema('Name of the variable.'),
+      value: stringSchema('Its value.'),
+      valueFrom: keySelector,
+    },
   },
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['name'],
 };
 
-const parts = [
+const fieldTemplates = [
   { name: 'replicas', schema: { type: 'integer', format: 'int32', minimum: 0, default: 1 } },
   { name: 'paused', schema: { type: 'boolean', description: 'Whether changes are applied later.' } },
   { name: 'selector', schema: labelSelector },
-  { name: 'interval', schema: { ...text('Time between two checks.'), pattern: duration } },
+  { name: 'interval', schema: { ...stringSchema('Time between two checks.'), pattern: duration } },
   { name: 'endpoint', schema: endpoint },
   { name: 'arguments', schema: { type: 'array', items: { type: 'string' } } },
   { name: 'env', schema: environment },
-].map(({ name, schema }) => ({ name, schema, nodes: nodesIn(schema) }));
+].map(({ name, schema }) => ({ name, schema, nodes: countSchemaNodes(schema) }));
 
-function nodesIn({ properties = {}, items, additionalProperties }: Schema): number {
-  const below = [...Object.values(properties), items, additionalProperties];
+function countSchemaNodes({ properties = {}, items, additionalProperties }: Schema): number {
+  const children = [...Object.values(properties), items, additionalProperties];
   let count = 1;
-  for (const child of below) if (typeof child === 'object' && child !== null) count += nodesIn(child);
+  for (const child of children)
+    if (typeof child === 'object' && child !== null) count += countSchemaNodes(child);
   return count;
 }
 
@@ -230,7 +237,7 @@ function withoutDescriptions(schema: Schema): Schema {
   return JSON.parse(JSON.stringify(schema, (key, value) => (key === 'description' ? undefined : value)));
 }
 
-function other(name: string, at: number, configMapBytes: number): object {
+function generateNonCrdObject(name: string, at: number, configMapBytes: number): object {
   const metadata = { name, namespace: 'default' };
   const labels = { app: name };
   const container = { name: 'main', image: 'example.com/bundle:v1', ports: [{ containerPort: 8_080 }] };

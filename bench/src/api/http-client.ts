@@ -12,7 +12,7 @@ export interface HttpResult {
   readonly body: Buffer;
 }
 
-interface Waiting {
+interface ResponseHandler {
   /** Called with the parts of a body, if they are wanted as they arrive. */
   readonly piece: ((piece: Buffer) => void) | undefined;
   /** Called when the response headers have arrived. */
@@ -32,7 +32,7 @@ export class HttpClient {
   readonly #port: number;
   readonly #tls: SecureContext;
   #idle: Connection[] = [];
-  readonly #all = new Set<Connection>();
+  readonly #connections = new Set<Connection>();
   /** A TLS session to resume, which makes the next connection cheaper for both sides. */
   #session: Buffer | undefined;
 
@@ -68,7 +68,7 @@ export class HttpClient {
   }
 
   close(): void {
-    for (const connection of this.#all) connection.close();
+    for (const connection of this.#connections) connection.close();
   }
 
   #connect(): Promise<Connection> {
@@ -78,9 +78,9 @@ export class HttpClient {
         { host: '127.0.0.1', port: this.#port, secureContext: this.#tls, ...resumed },
         () => {
           const connection = new Connection(socket);
-          this.#all.add(connection);
+          this.#connections.add(connection);
           socket.on('close', () => {
-            this.#all.delete(connection);
+            this.#connections.delete(connection);
             this.#idle = this.#idle.filter((other) => other !== connection);
           });
           resolve(connection);
@@ -98,48 +98,48 @@ export class HttpClient {
 /** Reads responses with a Content-Length or in chunks. Servers of this benchmark send no others. */
 class Connection {
   readonly #socket: TLSSocket;
-  #waiting: Waiting | undefined;
+  #handler: ResponseHandler | undefined;
   /** Bytes that arrived and are not read yet. */
-  #rest: Buffer[] = [];
-  #restBytes = 0;
+  #unread: Buffer[] = [];
+  #unreadBytes = 0;
   /** Bytes that the next step needs. */
-  #needed = 0;
+  #neededBytes = 0;
   #code = 0;
   /** The body's Content-Length, or undefined if the body comes in chunks. */
   #length: number | undefined;
   #inBody = false;
-  #pieces: Buffer[] = [];
+  #bodyChunks: Buffer[] = [];
 
   constructor(socket: TLSSocket) {
     this.#socket = socket;
     socket.on('data', (data: Buffer) => this.#receive(data));
-    socket.on('error', (error) => this.#waiting?.failed(error));
-    socket.on('close', () => this.#waiting?.failed(new Error('the server closed the connection')));
+    socket.on('error', (error) => this.#handler?.failed(error));
+    socket.on('close', () => this.#handler?.failed(new Error('the server closed the connection')));
   }
 
-  send(request: string, waiting: Waiting): void {
-    this.#waiting = waiting;
+  send(request: string, handler: ResponseHandler): void {
+    this.#handler = handler;
     this.#socket.write(request);
   }
 
   close(): void {
-    this.#waiting = undefined;
+    this.#handler = undefined;
     this.#socket.destroy();
   }
 
   #receive(data: Buffer): void {
-    this.#rest.push(data);
-    this.#restBytes += data.byteLength;
-    if (this.#restBytes < this.#needed) return;
-    let bytes = this.#rest.length === 1 ? data : Buffer.concat(this.#rest);
+    this.#unread.push(data);
+    this.#unreadBytes += data.byteLength;
+    if (this.#unreadBytes < this.#neededBytes) return;
+    let bytes = this.#unread.length === 1 ? data : Buffer.concat(this.#unread);
     for (;;) {
-      this.#needed = 0;
+      this.#neededBytes = 0;
       const used = this.#inBody ? this.#readBody(bytes) : this.#readHead(bytes);
       if (used === 0) break;
       bytes = bytes.subarray(used);
     }
-    this.#rest = bytes.byteLength === 0 ? [] : [bytes];
-    this.#restBytes = bytes.byteLength;
+    this.#unread = bytes.byteLength === 0 ? [] : [bytes];
+    this.#unreadBytes = bytes.byteLength;
   }
 
   /** Like #readBody(), returns the number of bytes that it has read, or 0 if it needs more. */
@@ -151,18 +151,18 @@ class Connection {
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
     this.#length = length === undefined ? undefined : Number(length);
     this.#inBody = true;
-    this.#pieces = [];
-    this.#waiting?.begun();
-    if (this.#length === 0) this.#end();
+    this.#bodyChunks = [];
+    this.#handler?.begun();
+    if (this.#length === 0) this.#finishResponse();
     return end + headEnd.byteLength;
   }
 
   #readBody(bytes: Buffer): number {
     if (this.#length !== undefined) {
-      this.#needed = this.#length;
+      this.#neededBytes = this.#length;
       if (bytes.byteLength < this.#length) return 0;
-      this.#take(bytes.subarray(0, this.#length));
-      this.#end();
+      this.#addBodyChunk(bytes.subarray(0, this.#length));
+      this.#finishResponse();
       return this.#length;
     }
     const line = bytes.indexOf(lineEnd);
@@ -170,25 +170,25 @@ class Connection {
     const size = Number.parseInt(bytes.toString('latin1', 0, line), 16);
     const start = line + lineEnd.byteLength;
     const end = start + size + lineEnd.byteLength;
-    this.#needed = end;
+    this.#neededBytes = end;
     if (bytes.byteLength < end) return 0;
-    if (size === 0) this.#end();
-    else this.#take(bytes.subarray(start, start + size));
+    if (size === 0) this.#finishResponse();
+    else this.#addBodyChunk(bytes.subarray(start, start + size));
     return end;
   }
 
-  #take(piece: Buffer): void {
-    if (this.#waiting?.piece !== undefined) this.#waiting.piece(piece);
-    else this.#pieces.push(piece);
+  #addBodyChunk(piece: Buffer): void {
+    if (this.#handler?.piece !== undefined) this.#handler.piece(piece);
+    else this.#bodyChunks.push(piece);
   }
 
-  #end(): void {
-    const [first = Buffer.alloc(0)] = this.#pieces;
-    const body = this.#pieces.length > 1 ? Buffer.concat(this.#pieces) : first;
-    this.#pieces = [];
+  #finishResponse(): void {
+    const [first = Buffer.alloc(0)] = this.#bodyChunks;
+    const body = this.#bodyChunks.length > 1 ? Buffer.concat(this.#bodyChunks) : first;
+    this.#bodyChunks = [];
     this.#inBody = false;
-    const waiting = this.#waiting;
-    this.#waiting = undefined;
-    waiting?.done({ code: this.#code, bytes: body.byteLength, body });
+    const handler = this.#handler;
+    this.#handler = undefined;
+    handler?.done({ code: this.#code, bytes: body.byteLength, body });
   }
 }

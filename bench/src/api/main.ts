@@ -59,7 +59,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
       if (!wanted && !isSetUp) continue;
       const result = await measureRow(row, cluster, options.seconds);
       if (wanted) results.push(result);
-      process.stderr.write(`${line(result)}\n`);
+      process.stderr.write(`${formatResult(result)}\n`);
     }
     report(options, started, results);
   } finally {
@@ -70,10 +70,10 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
 
 async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<Result> {
   await cluster.vitals();
-  let over = false;
+  let isFinished = false;
   let othersWaitedMs = 0;
   const pings = (async () => {
-    while (!over) {
+    while (!isFinished) {
       const startedMs = performance.now();
       await cluster.call('GET', '/livez');
       othersWaitedMs = Math.max(othersWaitedMs, performance.now() - startedMs);
@@ -81,19 +81,19 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
     }
   })();
   const before = cpuTimes(cluster);
-  const found = await row.measure(cluster, seconds);
+  const measurement = await row.measure(cluster, seconds);
   const after = cpuTimes(cluster);
-  over = true;
+  isFinished = true;
   await pings;
   const { lagMs, residentMiB } = await cluster.vitals();
   const usPerOperation = (process: keyof CpuMetrics) =>
-    ((after[process] - before[process]) * 1_000) / found.count;
+    ((after[process] - before[process]) * 1_000) / measurement.count;
   const cpuUs = {
     store: usPerOperation('store'),
     apiserver: usPerOperation('apiserver'),
     client: usPerOperation('client'),
   };
-  return { name: row.name, ...found, othersWaitedMs, eventLoopLagMs: lagMs, residentMiB, cpuUs };
+  return { name: row.name, ...measurement, othersWaitedMs, eventLoopLagMs: lagMs, residentMiB, cpuUs };
 }
 
 function cpuTimes({ pids: [store = 0, apiserver = 0] }: ApiCluster): CpuMetrics {
@@ -104,7 +104,7 @@ function cpuTimes({ pids: [store = 0, apiserver = 0] }: ApiCluster): CpuMetrics 
   };
 }
 
-function line(result: Result): string {
+function formatResult(result: Result): string {
   const { name, perSecond, p50Ms, p99Ms, othersWaitedMs, eventLoopLagMs, residentMiB, note } = result;
   const rate = perSecond >= 10 ? Math.round(perSecond).toLocaleString('en-US') : perSecond.toFixed(2);
   const lag = eventLoopLagMs === undefined ? '?' : eventLoopLagMs.toFixed(0);
@@ -116,24 +116,24 @@ function line(result: Result): string {
   return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpu.padEnd(24)} ${others}${more}`;
 }
 
-interface Started {
+interface StartupTimes {
   readonly readyMs: number;
   readonly cpuMs: number;
 }
 
-function startText({ readyMs, cpuMs }: Started): string {
+function startText({ readyMs, cpuMs }: StartupTimes): string {
   return `apiserver ready after ${readyMs.toFixed(0)} ms, ${cpuMs} ms of them its own work`;
 }
 
-export function serversOf({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeApiserver'>): string {
+export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeApiserver'>): string {
   if (kubeApiserver === undefined) return 'one apiserver, one member of the store';
   const version = (program: string) =>
     /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[0] ?? '?';
   return `kube-apiserver ${version(kubeApiserver)}, one member of etcd ${version('etcd')}`;
 }
 
-function report(options: ApiBenchOptions, started: Started, results: readonly Result[]): void {
-  const about = { ...machine(options.root), servers: serversOf(options), seconds: options.seconds };
+function report(options: ApiBenchOptions, started: StartupTimes, results: readonly Result[]): void {
+  const about = { ...machine(options.root), servers: describeServers(options), seconds: options.seconds };
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'api', ...about, ...started, results }, undefined, 2)}\n`);
     return;
@@ -143,7 +143,7 @@ function report(options: ApiBenchOptions, started: Started, results: readonly Re
     `${about.machine}, commit ${about.commit}, ${options.seconds} s a rate; ${startText(started)}`,
     '  a + b + c: processor time of apiserver, store and client for each request or event, in microseconds',
     '  loop: longest delay of the event loop; others: longest answer to /livez meanwhile, the client’s own delay included',
-    ...results.map(line),
+    ...results.map(formatResult),
   ];
   process.stdout.write(`${table.join('\n')}\n`);
 }

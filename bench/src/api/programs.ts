@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { allocatorSettings, memoryFlags, ownAllocatorSettings } from '@kubelab/supervisor/processes';
+import { allocatorOverrides, allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import { flagArgs } from '../flags.js';
 
 export const storePort = 19_510;
@@ -56,7 +56,7 @@ export function kubelabPrograms(options: {
       }),
       ...flags,
     ],
-    env: { ...allocatorSettings, ...ownAllocatorSettings(kind), ...process.env },
+    env: { ...allocatorSettings, ...allocatorOverrides(kind), ...process.env },
   });
   const controller = (kind: ControllerKind, more: Record<string, string> = {}) => {
     const flags = { '--listen': address(controllerPorts[kind]), '--apiserver': address(sparePort), ...more };

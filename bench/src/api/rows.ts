@@ -30,7 +30,7 @@ const watchersMax = 1_000;
 const fanOutWrites = 20;
 /** The first writes take about a second, in which V8 still compiles and collects the handshakes' garbage. */
 const laterFanOutWrites = 200;
-const merge = 'application/merge-patch+json';
+const mergePatchType = 'application/merge-patch+json';
 
 function pod(name: string): object {
   const resources = { requests: { cpu: '100m', memory: '64Mi' }, limits: { cpu: '1', memory: '128Mi' } };
@@ -54,7 +54,7 @@ async function timed(work: Promise<HttpResult>, latencies: number[], expected = 
   return response;
 }
 
-function measurement(latencies: readonly number[], elapsedMs: number, note?: string): ApiMeasurement {
+function summarizeLatencies(latencies: readonly number[], elapsedMs: number, note?: string): ApiMeasurement {
   const sorted = [...latencies].sort((a, b) => a - b);
   const at = (share: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
   const perSecond = (latencies.length * 1000) / elapsedMs;
@@ -79,13 +79,13 @@ export async function load(
   let next = 0;
   const client = async () => {
     while (performance.now() < endMs && next < (limit.count ?? Number.POSITIVE_INFINITY)) {
-      const mine = next;
+      const callIndex = next;
       next += 1;
-      await call(mine, latencies);
+      await call(callIndex, latencies);
     }
   };
   await Promise.all(Array.from({ length: clients }, client));
-  return measurement(latencies, performance.now() - startedMs);
+  return summarizeLatencies(latencies, performance.now() - startedMs);
 }
 
 const existingPodName = (n: number) => `p-${(n * 7919) % podsMax}`;
@@ -185,7 +185,7 @@ export const apiRows: readonly ApiRow[] = [
         if (next === undefined) break;
         token = next;
       }
-      return measurement(all, performance.now() - startedMs, 'a page each');
+      return summarizeLatencies(all, performance.now() - startedMs, 'a page each');
     },
   },
   {
@@ -197,7 +197,7 @@ export const apiRows: readonly ApiRow[] = [
             'PATCH',
             `${pods}/${existingPodName(n)}`,
             { metadata: { annotations: { n: String(n) } } },
-            { 'content-type': merge },
+            { 'content-type': mergePatchType },
           ),
           latencies,
         ),
@@ -220,8 +220,8 @@ export const apiRows: readonly ApiRow[] = [
     measure: (cluster) => withWebhook(cluster, () => createLabelledPods(cluster)),
   },
   ...bundles.flatMap((bundle) => [
-    installation(bundle, 'create', ['create']),
-    installation(bundle, 'apply', ['apply', '--server-side']),
+    bundleInstallRow(bundle, 'create', ['create']),
+    bundleInstallRow(bundle, 'apply', ['apply', '--server-side']),
   ]),
 ];
 
@@ -239,7 +239,7 @@ async function createLabelledPods(cluster: ApiCluster): Promise<ApiMeasurement> 
 }
 
 /** Installs a bundle with kubectl. The row's CPU time is that of the whole installation. */
-function installation(bundle: Bundle, id: string, command: readonly string[]): ApiRow {
+function bundleInstallRow(bundle: Bundle, id: string, command: readonly string[]): ApiRow {
   return {
     name: `${bundle.name}: kubectl ${command.join(' ')}`,
     measure: async (cluster) => {
@@ -252,7 +252,7 @@ function installation(bundle: Bundle, id: string, command: readonly string[]): A
       // The apiserver loads the CRDs' caches after kubectl exits. Waits, to count that CPU time.
       await sleep(1_000);
       const size = (JSON.stringify(objects).length / 2 ** 20).toFixed(1);
-      return measurement([elapsedMs], elapsedMs, `${objects.length} objects, ${size} MiB`);
+      return summarizeLatencies([elapsedMs], elapsedMs, `${objects.length} objects, ${size} MiB`);
     },
   };
 }
@@ -269,13 +269,13 @@ async function fanOut(
   let arrived = () => {};
   const path = `${configMaps}?watch=1&resourceVersion=0&labelSelector=fan=${name}`;
   const stops: (() => void)[] = [];
-  for (let made = 0; made < watchers; made += 50) {
-    const some = Array.from({ length: Math.min(50, watchers - made) }, () =>
+  for (let opened = 0; opened < watchers; opened += 50) {
+    const batch = Array.from({ length: Math.min(50, watchers - opened) }, () =>
       cluster.watch(path, () => {
         if (latencies.push(performance.now() - sentMs) % watchers === 0) arrived();
       }),
     );
-    stops.push(...(await Promise.all(some)));
+    stops.push(...(await Promise.all(batch)));
   }
   await sleep(500);
   const startedMs = performance.now();
@@ -296,5 +296,5 @@ async function fanOut(
   const elapsedMs = performance.now() - startedMs;
   for (const stop of stops) stop();
   await sleep(200);
-  return measurement(latencies, elapsedMs, 'events');
+  return summarizeLatencies(latencies, elapsedMs, 'events');
 }

@@ -126,10 +126,10 @@ export class ApiCluster {
     method: string,
     path: string,
     body?: object,
-    given: Readonly<Record<string, string>> = {},
+    extraHeaders: Readonly<Record<string, string>> = {},
   ): Promise<HttpResult> {
     const type = body === undefined ? {} : { 'content-type': 'application/json' };
-    const headers = Object.entries({ accept: 'application/json', ...type, ...given });
+    const headers = Object.entries({ accept: 'application/json', ...type, ...extraHeaders });
     const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
     return this.#client.call(method, path, lines, body === undefined ? '' : JSON.stringify(body));
   }

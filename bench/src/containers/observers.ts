@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { machine } from '../machine.js';
 import { median } from '../median.js';
-import { BenchProject, secondsOf } from './project.js';
+import { BenchProject, measureSeconds } from './project.js';
 
 const commands = [
   'trace --kind RequestVote',
@@ -55,11 +55,11 @@ export async function benchObservers({
     await untilReady(project);
     project.run('./kubelab', 'kubectl', 'apply', '-f', 'examples/echo.yaml');
     // The healthy row needs an incident to print.
-    inject(project, 'kill leader')();
+    injectFault(project, 'kill leader')();
     await untilReady(project);
     rows.healthy = measure(project, rounds);
     for (const fault of faults.filter((name) => name.includes(only))) {
-      const heal = inject(project, fault);
+      const heal = injectFault(project, fault);
       rows[fault] = measure(project, rounds);
       heal();
       await untilReady(project);
@@ -70,7 +70,7 @@ export async function benchObservers({
   const about = machine(directory);
   const lines = json
     ? [JSON.stringify({ ...about, rows })]
-    : [`${about.machine}, ${about.commit}`, ...table(rows)];
+    : [`${about.machine}, ${about.commit}`, ...formatTable(rows)];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
@@ -79,7 +79,7 @@ function measure(project: BenchProject, rounds: number): Times {
   for (let round = 0; round < rounds; round += 1) {
     for (const command of commands) {
       // During a fault, exit code 1 is a valid result.
-      const seconds = secondsOf(() => project.attempt('./kubelab', ...command.split(' ')));
+      const seconds = measureSeconds(() => project.attempt('./kubelab', ...command.split(' ')));
       times[command] = [...(times[command] ?? []), seconds];
     }
   }
@@ -87,7 +87,7 @@ function measure(project: BenchProject, rounds: number): Times {
 }
 
 /** Returns the function that heals the fault. */
-function inject(project: BenchProject, fault: string): () => unknown {
+function injectFault(project: BenchProject, fault: string): () => unknown {
   const [verb = '', target = ''] = fault.split(' ');
   const leader = project.run('./kubelab', 'which', 'leader');
   const follower = leader === 'etcd-raft-0' ? 'etcd-raft-1' : 'etcd-raft-0';
@@ -112,7 +112,7 @@ async function untilReady(project: BenchProject): Promise<void> {
   throw new Error(`the cluster did not become ready:\n${project.attempt('./kubelab', 'status').stdout}`);
 }
 
-function table(rows: Record<string, Times>): string[] {
+function formatTable(rows: Record<string, Times>): string[] {
   const line = (cells: readonly string[]) =>
     cells
       .map((cell) => cell.padEnd(19))

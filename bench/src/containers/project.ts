@@ -1,7 +1,7 @@
 import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { secondsUntilLink } from './start-times.js';
+import { secondsUntilDashboardLink } from './start-times.js';
 
 const dataFolder = './.kubelab-bench';
 
@@ -29,7 +29,7 @@ export class BenchProject {
 
   /** Builds the image with nothing cached but the base image, and returns the time in seconds. */
   build(): number {
-    return secondsOf(() => this.compose('build', '--no-cache', 'set-up'));
+    return measureSeconds(() => this.compose('build', '--no-cache', 'set-up'));
   }
 
   imageBytes(): number {
@@ -39,7 +39,7 @@ export class BenchProject {
   /** Returns the seconds until the cluster is ready. */
   up(): Promise<number> {
     const [program, ...args] = composeCommand();
-    return secondsUntilLink({ program, args: [...args, 'up'], cwd: this.#checkout, env: this.#env });
+    return secondsUntilDashboardLink({ program, args: [...args, 'up'], cwd: this.#checkout, env: this.#env });
   }
 
   down(): void {
@@ -77,7 +77,7 @@ function composeCommand(): [program: string, ...args: string[]] {
     : ['docker-compose'];
 }
 
-export function secondsOf(work: () => unknown): number {
+export function measureSeconds(work: () => unknown): number {
   const startedMs = performance.now();
   work();
   return (performance.now() - startedMs) / 1000;

@@ -13,7 +13,7 @@ export interface Command {
  * Returns the time until a command prints the link to the dashboard. `docker compose up`
  * does that when all components are ready. Then the command is killed, which leaves the cluster running.
  */
-export function secondsUntilLink({ program, args, cwd, env }: Command): Promise<number> {
+export function secondsUntilDashboardLink({ program, args, cwd, env }: Command): Promise<number> {
   const startedMs = performance.now();
   const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
@@ -22,19 +22,19 @@ export function secondsUntilLink({ program, args, cwd, env }: Command): Promise<
     output += chunk;
     if (seconds !== undefined || !output.includes('/login?token=')) return;
     seconds = (performance.now() - startedMs) / 1000;
-    end();
+    killGroup();
   };
   // Kills the whole process group, because `docker` runs Compose as a child.
-  const end = () => {
+  const killGroup = () => {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
   };
-  const limit = setTimeout(end, timeoutMs);
+  const timeout = setTimeout(killGroup, timeoutMs);
   child.stdout.on('data', read);
   child.stderr.on('data', read);
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('close', () => {
-      clearTimeout(limit);
+      clearTimeout(timeout);
       if (seconds !== undefined) resolve(seconds);
       else reject(new Error(`'${program} ${args.join(' ')}' printed no link:\n${output.slice(-2_000)}`));
     });

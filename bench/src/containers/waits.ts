@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { median } from '../median.js';
-import { type BenchProject, secondsOf } from './project.js';
+import { type BenchProject, measureSeconds } from './project.js';
 
 const everydayCommands = [
   'kubectl get nodes',
@@ -16,7 +16,7 @@ const settleMs = 10_000;
 /** Times what a user of Compose waits for: the image build, the start, and commands of `./kubelab`. */
 export async function measureComposeWaits(project: BenchProject): Promise<[title: string, value: number][]> {
   const commandMs = (command: string) =>
-    1_000 * secondsOf(() => project.run('./kubelab', ...command.split(' ')));
+    1_000 * measureSeconds(() => project.run('./kubelab', ...command.split(' ')));
   try {
     project.down();
     const buildSeconds = project.build();

@@ -18,9 +18,9 @@ interface Result {
   readonly listsPerSecond: number;
 }
 
-const objects = 2_000;
+const objectCount = 2_000;
 const parallelLists = 200;
-const maps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const flowSchemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
 
 /**
@@ -37,7 +37,7 @@ export async function benchFairness(options: FairnessOptions): Promise<void> {
     await prepare(cluster);
     const results = [await measure(cluster, 'alone', 0, options.seconds)];
     results.push(await measure(cluster, 'with priority and fairness', parallelLists, options.seconds));
-    await exempt(cluster);
+    await exemptUsers(cluster);
     results.push(await measure(cluster, 'without it', parallelLists, options.seconds));
     report(options, results);
   } finally {
@@ -46,29 +46,29 @@ export async function benchFairness(options: FairnessOptions): Promise<void> {
   }
 }
 
-async function created(cluster: ApiCluster, path: string, body: object): Promise<void> {
+async function createObject(cluster: ApiCluster, path: string, body: object): Promise<void> {
   const { code, body: response } = await cluster.call('POST', path, body);
   if (code !== 201) throw new Error(response.toString());
 }
 
 async function prepare(cluster: ApiCluster): Promise<void> {
   const rbac = 'rbac.authorization.k8s.io';
-  await created(cluster, `/apis/${rbac}/v1/clusterrolebindings`, {
+  await createObject(cluster, `/apis/${rbac}/v1/clusterrolebindings`, {
     metadata: { name: 'bench' },
     subjects: ['busy', 'quiet'].map((name) => ({ kind: 'User', apiGroup: rbac, name })),
     roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'cluster-admin' },
   });
   const data = { text: 'x'.repeat(1_000) };
-  for (let at = 0; at < objects; at += 50)
+  for (let at = 0; at < objectCount; at += 50)
     await Promise.all(
       Array.from({ length: 50 }, (_, index) =>
-        created(cluster, maps, { metadata: { name: `map-${at + index}` }, data }),
+        createObject(cluster, configMapsPath, { metadata: { name: `map-${at + index}` }, data }),
       ),
     );
 }
 
-/** Assigns both users to the `exempt` priority level. */
-async function exempt(cluster: ApiCluster): Promise<void> {
+/** Assigns both users to the `exemptUsers` priority level. */
+async function exemptUsers(cluster: ApiCluster): Promise<void> {
   const everything = {
     verbs: ['*'],
     apiGroups: ['*'],
@@ -77,7 +77,7 @@ async function exempt(cluster: ApiCluster): Promise<void> {
     namespaces: ['*'],
   };
   const subjects = ['busy', 'quiet'].map((name) => ({ kind: 'User', user: { name } }));
-  await created(cluster, flowSchemas, {
+  await createObject(cluster, flowSchemas, {
     metadata: { name: 'bench' },
     spec: {
       priorityLevelConfiguration: { name: 'exempt' },
@@ -93,17 +93,19 @@ async function measure(
   parallel: number,
   seconds: number,
 ): Promise<Result> {
-  let over = false;
+  let isFinished = false;
   let lists = 0;
   const list = async () => {
-    while (!over) {
-      const { code } = await cluster.call('GET', maps, undefined, { 'impersonate-user': 'busy' });
+    while (!isFinished) {
+      const { code } = await cluster.call('GET', configMapsPath, undefined, { 'impersonate-user': 'busy' });
       if (code === 200) lists += 1;
     }
   };
   const busy = Array.from({ length: parallel }, list);
   const get = async () => {
-    const { code } = await cluster.call('GET', `${maps}/map-1`, undefined, { 'impersonate-user': 'quiet' });
+    const { code } = await cluster.call('GET', `${configMapsPath}/map-1`, undefined, {
+      'impersonate-user': 'quiet',
+    });
     if (code !== 200) throw new Error(`a request of the quiet client got ${code}`);
   };
   // All clients connect before the measurement.
@@ -117,7 +119,7 @@ async function measure(
     times.push(performance.now() - beganMs);
   }
   const tookSeconds = (performance.now() - startedMs) / 1_000;
-  over = true;
+  isFinished = true;
   await Promise.all(busy);
   times.sort((a, b) => a - b);
   const quantile = (share: number) => times[Math.floor(times.length * share)] ?? 0;
@@ -140,6 +142,6 @@ function report({ json, root, seconds }: FairnessOptions, results: readonly Resu
     ({ name, p50Ms, p99Ms, requests, listsPerSecond }) =>
       `${name.padEnd(28)} p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms (${requests} requests; ${listsPerSecond.toFixed(1)} lists/s)`,
   );
-  const what = `one client gets single objects while another runs ${parallelLists} lists of ${objects} objects at a time`;
+  const what = `one client gets single objects while another runs ${parallelLists} lists of ${objectCount} objects at a time`;
   process.stdout.write(`${[what, `${about.machine}, commit ${about.commit}`, ...lines].join('\n')}\n`);
 }

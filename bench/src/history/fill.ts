@@ -15,7 +15,7 @@ const batchMs = 200;
 export const msPerLine = batchMs / (podCount * batchLines);
 
 /** About 100 bytes. One line in 100,003 is an error. */
-function textOf(number: number): string {
+function logLineText(number: number): string {
   const path = `/api/items/${(number * 7_919) % 100_000}`;
   const outcome =
     number % 100_003 === 0 ? 'status=503 error="Connection refused"' : 'status=200 agent="curl/8.5"';
@@ -31,7 +31,7 @@ function batchOf(
   const fromMs = startMs + Math.floor(batch / podCount) * batchMs;
   let lines = '';
   for (let line = 0; line < batchLines; line++)
-    lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${textOf(first + line)}\n`;
+    lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${logLineText(first + line)}\n`;
   const origin = {
     namespace: 'bench',
     pod,
@@ -68,8 +68,8 @@ export async function fill(
     connected = resolve;
   });
   const serve = (stream: WireStream) =>
-    new Promise<void>((over) => {
-      stream.signal.addEventListener('abort', () => over());
+    new Promise<void>((resolve) => {
+      stream.signal.addEventListener('abort', () => resolve());
       connected(stream);
     });
   const { address } = await cluster.component('node-1');

@@ -3,7 +3,7 @@ import { type Pod, podKind } from '@kubelab/api';
 import { median } from '../median.js';
 import type { BenchCluster } from '../workloads/bench-cluster.js';
 import { processMetrics } from '../workloads/process-metrics.js';
-import type { History } from './history.js';
+import type { HistoryClient } from './history.js';
 
 const linesPerSecond = 5_000;
 const pollMs = 50;
@@ -42,7 +42,7 @@ function podOf(name: string, source: string): Pod {
 /** Runs a pod that writes 5,000 lines a second alongside a quiet one, and reads all lines back. */
 export async function measureFlood(
   cluster: BenchCluster,
-  history: History,
+  history: HistoryClient,
   seconds: number,
 ): Promise<FloodMetrics> {
   const pods = (await cluster.connect()).for<Pod>(podKind);
@@ -70,7 +70,7 @@ export async function measureFlood(
   return { written, ...(await readBack(history, position, written)), quietDelayMs, cpuPercent };
 }
 
-async function quietDelaysMs(history: History, seconds: number): Promise<number[]> {
+async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<number[]> {
   const delaysMs: number[] = [];
   let { position } = await history.logs({ limit: 0 });
   for (const untilMs = performance.now() + seconds * 1000; performance.now() < untilMs; await sleep(pollMs)) {
@@ -81,7 +81,7 @@ async function quietDelaysMs(history: History, seconds: number): Promise<number[
   return delaysMs;
 }
 
-async function readBack(history: History, start: string, written: number) {
+async function readBack(history: HistoryClient, start: string, written: number) {
   let [position, stored, outOfOrder, last] = [start, 0, 0, -1];
   for (let idleMs = 0; last < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });

@@ -5,18 +5,18 @@ import type { BenchCluster } from '../workloads/bench-cluster.js';
 const responseDeadlineMs = 300_000;
 
 /** Queries history-0 as the administrator. */
-export class History {
+export class HistoryClient {
   readonly #client: WireClient;
 
   private constructor(client: WireClient) {
     this.#client = client;
   }
 
-  static async use<T>(cluster: BenchCluster, work: (history: History) => Promise<T>): Promise<T> {
+  static async use<T>(cluster: BenchCluster, work: (history: HistoryClient) => Promise<T>): Promise<T> {
     const { context, tls } = await cluster.wire('admin');
     const { address } = await cluster.component('history-0');
     const client = dialWire(context, { addresses: [address], tls, to: 'history-0' });
-    return work(new History(client)).finally(() => client.close());
+    return work(new HistoryClient(client)).finally(() => client.close());
   }
 
   async logs(query: LogQuery): Promise<LogResponse> {

@@ -6,7 +6,7 @@ import { BenchCluster } from '../workloads/bench-cluster.js';
 import { processMetrics } from '../workloads/process-metrics.js';
 import { fill, msPerLine } from './fill.js';
 import { type FloodMetrics, measureFlood } from './flood.js';
-import { History } from './history.js';
+import { HistoryClient } from './history.js';
 
 export interface HistoryBenchOptions {
   readonly root: string;
@@ -52,7 +52,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   try {
     await cluster.up(1, 0, ['--runtime', 'process', '--history-mib', String(historyMiB)]);
     if (only !== 'search')
-      flood = await History.use(cluster, (history) => measureFlood(cluster, history, seconds));
+      flood = await HistoryClient.use(cluster, (history) => measureFlood(cluster, history, seconds));
     await cluster.processes.kubelab('stop', 'node-1');
     const startMs = Math.floor(Date.now() - (sizes.at(-1) ?? 0) * msPerLine);
     for (const [index, lines] of sizes.entries()) {
@@ -60,8 +60,8 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
       await cluster.processes.kubelab('stop', 'history-0');
       await cluster.processes.kubelab('start', 'history-0');
       const { pid } = await cluster.component('history-0');
-      const measure = (history: History) => measureSearches(history, { pid, rounds, sinceMs: startMs });
-      results.push({ lines, ...(await History.use(cluster, measure)) });
+      const measure = (history: HistoryClient) => measureSearches(history, { pid, rounds, sinceMs: startMs });
+      results.push({ lines, ...(await HistoryClient.use(cluster, measure)) });
     }
   } finally {
     await cluster.remove();
@@ -74,7 +74,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
 }
 
 async function measureSearches(
-  history: History,
+  history: HistoryClient,
   { pid, rounds, sinceMs }: Record<'pid' | 'rounds' | 'sinceMs', number>,
 ) {
   const filter = { namespace: 'bench', sinceMs };

@@ -48,12 +48,12 @@ export async function withBenchImage<T>(
 }
 
 async function publish(folder: string, registry: MockRegistry, options: ImageOptions): Promise<BenchImage> {
-  const work = join(folder, 'work');
-  await mkdir(work);
+  const workDirectory = join(folder, 'work');
+  await mkdir(workDirectory);
   const layers = await (options.archive === undefined
-    ? generateLayers(work, options.megabytes)
-    : extractLayers(work, options.archive));
-  const read = (layer: string) => createReadStream(join(work, layer), { highWaterMark: 2 ** 20 });
+    ? generateLayers(workDirectory, options.megabytes)
+    : extractLayers(workDirectory, options.archive));
+  const read = (layer: string) => createReadStream(join(workDirectory, layer), { highWaterMark: 2 ** 20 });
   const diffIds = layers.map(async (layer) => {
     const hash = createHash('sha256');
     for await (const chunk of read(layer)) hash.update(chunk);
@@ -71,22 +71,22 @@ async function publish(folder: string, registry: MockRegistry, options: ImageOpt
     registry: `${registry.host}/kubelab-bench:1`,
   };
   const manifest = [{ Config: 'config.json', RepoTags: [names.archive], Layers: layers }];
-  await writeFile(join(work, 'config.json'), JSON.stringify(config));
-  await writeFile(join(work, 'manifest.json'), JSON.stringify(manifest));
+  await writeFile(join(workDirectory, 'config.json'), JSON.stringify(config));
+  await writeFile(join(workDirectory, 'manifest.json'), JSON.stringify(manifest));
   const archive = join(folder, 'image.tar');
-  await run('tar', ['-cf', archive, '-C', work, ...layers, 'config.json', 'manifest.json']);
+  await run('tar', ['-cf', archive, '-C', workDirectory, ...layers, 'config.json', 'manifest.json']);
   if (options.sources.includes('registry')) {
     const blobs = layers.map((layer) => buffer(read(layer).pipe(createGzip({ level: 3 }))));
     registry.addImage('kubelab-bench', '1', await Promise.all(blobs), config);
   }
-  await run('rm', ['-rf', work]);
+  await run('rm', ['-rf', workDirectory]);
   await run('sync', [archive]);
   return { folder, archive, names, sources: options.sources };
 }
 
-async function extractLayers(work: string, path: string): Promise<string[]> {
+async function extractLayers(workDirectory: string, path: string): Promise<string[]> {
   const world = createRealWorld({ host: 'bench' });
-  const store = new ImageStore(world, join(work, 'store'));
+  const store = new ImageStore(world, join(workDirectory, 'store'));
   const [image] = await loadImages({ world, store, architecture: machineArchitecture, path, name: 'bench' });
   if (image === undefined) throw new Error(`${path} contains no image`);
   const [, ...layers] = await blobsOf(store, image.name, image.manifest);
@@ -95,7 +95,7 @@ async function extractLayers(work: string, path: string): Promise<string[]> {
     await pipeline(
       createReadStream(store.blobPath(digest)),
       decompressed,
-      createWriteStream(join(work, name)),
+      createWriteStream(join(workDirectory, name)),
     );
     return name;
   });
@@ -103,24 +103,24 @@ async function extractLayers(work: string, path: string): Promise<string[]> {
 }
 
 /** The upper layer has pieces of the Node.js binary, which compress like the programs in real images. */
-async function generateLayers(work: string, megabytes: number): Promise<string[]> {
+async function generateLayers(workDirectory: string, megabytes: number): Promise<string[]> {
   const libraries = (await run('ldd', ['/bin/sleep'])).match(/\/\S+/g) ?? [];
-  await run('tar', ['-chf', join(work, '0.tar'), '/bin/sleep', ...libraries]);
+  await run('tar', ['-chf', join(workDirectory, '0.tar'), '/bin/sleep', ...libraries]);
   const content = await readFile(process.execPath);
   for (let index = 0; index * fileBytes < megabytes * 1e6; index += 1) {
-    const folder = join(work, 'data', String(Math.floor(index / filesPerFolder)));
+    const folder = join(workDirectory, 'data', String(Math.floor(index / filesPerFolder)));
     if (index % filesPerFolder === 0) await mkdir(folder, { recursive: true });
     const start = (index * fileBytes) % (content.length - fileBytes);
     await writeFile(join(folder, String(index)), content.subarray(start, start + fileBytes));
   }
   await run('tar', [
     '-cf',
-    join(work, '1.tar'),
+    join(workDirectory, '1.tar'),
     '--owner=0',
     '--group=0',
     '--remove-files',
     '-C',
-    work,
+    workDirectory,
     'data',
   ]);
   return ['0.tar', '1.tar'];

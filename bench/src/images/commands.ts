@@ -20,7 +20,7 @@ export function kubelab(checkout: string, args: readonly string[], env?: NodeJS.
   return run(process.execPath, [join(checkout, 'dist/kubelab.mjs'), ...args], env);
 }
 
-export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+export async function measureSeconds(work: () => Promise<unknown>): Promise<number> {
   const startedMs = performance.now();
   await work();
   return (performance.now() - startedMs) / 1_000;

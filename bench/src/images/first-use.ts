@@ -4,12 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { withApiClient } from '@kubelab/supervisor/api-client';
-import { knownCluster } from '@kubelab/supervisor/cluster';
+import { loadKnownCluster } from '@kubelab/supervisor/cluster';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import type { BenchImage } from './bench-image.js';
-import { kubelab, type Metrics, run, secondsOf } from './commands.js';
+import { kubelab, type Metrics, measureSeconds, run } from './commands.js';
 
 export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
@@ -29,7 +29,7 @@ export async function measureFirstUse(checkout: string, image: BenchImage): Prom
   try {
     await command('up', '--detach', '--config', config, '--until-exit-of', String(process.pid));
     const world = createRealWorld({ host: 'bench' });
-    const known = await knownCluster(world, data);
+    const known = await loadKnownCluster(world, data);
     if (known === undefined) throw new Error(`expected a cluster in ${data}`);
     const context = { world, telemetry: silentTelemetry(world, 'bench', 'bench'), links: createLinks() };
     return await withApiClient(context, known, (api) => measureSources(api, image, { checkout, data }));
@@ -48,7 +48,7 @@ async function measureSources(
   const readySince = await readyTransition(api);
   const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await kubeletPeakMiB(data)]]);
   for (const source of image.sources) {
-    const seconds = await secondsOf(async () => {
+    const seconds = await measureSeconds(async () => {
       if (source === 'archive') {
         const output = await kubelab(checkout, ['--data', data, 'image', 'load', image.archive], {
           NODE_OPTIONS: printStatus,

@@ -20,7 +20,7 @@ interface Options extends Omit<ImageOptions, 'sources'> {
   readonly json: boolean;
 }
 
-interface Side {
+interface Candidate {
   readonly name: string;
   readonly measure: () => Promise<Metrics>;
 }
@@ -32,27 +32,31 @@ interface Row {
 }
 
 export async function benchImages(options: Options): Promise<void> {
-  const words = options.only?.split(',') ?? [];
+  const filters = options.only?.split(',') ?? [];
   const known: readonly string[] = [...parts, ...sources];
-  if (!words.every((word) => known.includes(word))) throw new Error(`--only takes ${known.join(', ')}`);
+  if (!filters.every((word) => known.includes(word))) throw new Error(`--only takes ${known.join(', ')}`);
   const chosen = <T extends string>(all: readonly T[], defaults = all): readonly T[] =>
-    all.some((word) => words.includes(word)) ? all.filter((word) => words.includes(word)) : defaults;
+    all.some((word) => filters.includes(word)) ? all.filter((word) => filters.includes(word)) : defaults;
   const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {
     try {
-      const sides: Side[] = [];
+      const candidates: Candidate[] = [];
       for (const part of chosen(parts, ['first-use', 'rerun']))
-        sides.push(...(await sidesOf(part, image, options)));
-      return await alternate(sides, options.rounds);
+        candidates.push(...(await candidatesOf(part, image, options)));
+      return await measureAlternately(candidates, options.rounds);
     } finally {
       await kubelab(options.root, ['image', 'rm', '--cache'], cacheEnvironment(image));
     }
   });
   const about = { ...machine(options.root), uid: process.getuid?.() };
-  const lines = [...table(rows), `${about.machine}, commit ${about.commit}, user ${about.uid}`];
+  const lines = [...formatTable(rows), `${about.machine}, commit ${about.commit}, user ${about.uid}`];
   process.stdout.write(`${options.json ? JSON.stringify({ ...about, rows }) : lines.join('\n')}\n`);
 }
 
-async function sidesOf(part: Part, image: BenchImage, { root, directory }: Options): Promise<Side[]> {
+async function candidatesOf(
+  part: Part,
+  image: BenchImage,
+  { root, directory }: Options,
+): Promise<Candidate[]> {
   if (part === 'docker' || part === 'containerd') {
     const args = part === 'docker' ? ['version', '--format={{.Server.Version}}'] : ['--version'];
     const version = /\d+\.\d+\.\d+/.exec(await run(part, args));
@@ -68,10 +72,10 @@ async function sidesOf(part: Part, image: BenchImage, { root, directory }: Optio
   }));
 }
 
-async function alternate(sides: readonly Side[], rounds: number): Promise<Row[]> {
+async function measureAlternately(candidates: readonly Candidate[], rounds: number): Promise<Row[]> {
   const rows = new Map<string, Row>();
   for (let round = 0; round < rounds; round += 1) {
-    for (const { name: side, measure } of round % 2 === 0 ? sides : sides.toReversed()) {
+    for (const { name: side, measure } of round % 2 === 0 ? candidates : candidates.toReversed()) {
       for (const [title, value] of await measure()) {
         const key = `${title} ${side}`;
         rows.set(key, { title, side, values: [...(rows.get(key)?.values ?? []), value] });
@@ -81,7 +85,7 @@ async function alternate(sides: readonly Side[], rounds: number): Promise<Row[]>
   return [...rows.values()].sort((a, b) => a.title.localeCompare(b.title));
 }
 
-function table(rows: readonly Row[]): string[] {
+function formatTable(rows: readonly Row[]): string[] {
   const lines = rows.map(({ title, side, values }) => {
     const first = rows.find((row) => row.title === title)?.values ?? values;
     const figures = [

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BenchImage } from './bench-image.js';
-import { type Metrics, run, secondsOf } from './commands.js';
+import { type Metrics, measureSeconds, run } from './commands.js';
 
 const container = 'kubelab-bench';
 
@@ -12,7 +12,7 @@ export async function measureDocker({ archive, names, sources }: BenchImage): Pr
   const docker = (...args: string[]) => run('docker', args);
   const metrics: Metrics = new Map();
   for (const source of sources) {
-    const seconds = await secondsOf(async () => {
+    const seconds = await measureSeconds(async () => {
       if (source === 'archive') await docker('load', '--input', archive);
       await docker('run', '--detach', '--name', container, names[source]);
     });
@@ -38,7 +38,7 @@ export async function measureContainerd({ folder, archive, names, sources }: Ben
     await ctr('version');
     for (const source of sources) {
       const fetch = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', names.registry];
-      const seconds = await secondsOf(async () => {
+      const seconds = await measureSeconds(async () => {
         await ctr('images', ...fetch);
         await ctr('run', '--detach', '--null-io', names[source], container);
       });

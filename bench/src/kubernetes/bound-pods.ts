@@ -10,11 +10,11 @@ export async function watchBoundPods(
 ): Promise<{ count(): Promise<number>; stop(): void }> {
   let bound = 0;
   let resourceVersion = '0';
-  let rest = '';
+  let partialLine = '';
   let isFinished = false;
   const read = (piece: Buffer) => {
-    const lines = (rest + piece.toString('latin1')).split('\n');
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + piece.toString('latin1')).split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) {
       if (line.startsWith('{"type":"ADDED"')) bound += 1;
       // The error "too old" has no version. The next watch then begins with all bound pods.

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { kubernetesProgram } from '@kubelab/e2e';
-import { serversOf } from '../api/main.js';
+import { describeServers } from '../api/main.js';
 import { ApiCluster } from '../api/server.js';
 import { machine } from '../machine.js';
 import { median } from '../median.js';
@@ -34,9 +34,9 @@ export async function benchKubernetes(options: Options): Promise<void> {
       theirs.push(...(await measure(suite, { ...options, kubeApiserver })));
     }
   const results = [...new Map(ours.map(({ name, unit }) => [name, unit]))].map(([name, unit]) => {
-    const middle = (measurements: Measurement[]) =>
+    const medianOf = (measurements: Measurement[]) =>
       median(measurements.filter((measurement) => measurement.name === name).map(({ value }) => value));
-    const [kubelab, kubernetes] = [middle(ours), middle(theirs)];
+    const [kubelab, kubernetes] = [medianOf(ours), medianOf(theirs)];
     return {
       name,
       unit,
@@ -45,7 +45,11 @@ export async function benchKubernetes(options: Options): Promise<void> {
       ratio: unit === '/s' ? kubelab / kubernetes : kubernetes / kubelab,
     };
   });
-  const about = { ...machine(options.root), peer: serversOf({ kubeApiserver }), rounds: options.rounds };
+  const about = {
+    ...machine(options.root),
+    peer: describeServers({ kubeApiserver }),
+    rounds: options.rounds,
+  };
   const table = [
     `${about.machine}, commit ${about.commit}; ${about.peer}; medians of ${about.rounds}`,
     '| work | kubelab | Kubernetes | ratio |',
@@ -72,8 +76,8 @@ async function measure(suite: Suite, { root, seconds, kubeApiserver }: Options):
     main: join(root, 'dist/apiserver.mjs'),
     kubeApiserver,
   });
-  const end = () => cluster.stop().then(() => rmSync(directory, { recursive: true, force: true }));
-  const interrupt = () => end().finally(() => process.exit(130));
+  const cleanUp = () => cluster.stop().then(() => rmSync(directory, { recursive: true, force: true }));
+  const interrupt = () => cleanUp().finally(() => process.exit(130));
   process.once('SIGINT', interrupt);
   const measurements: Measurement[] = [];
   try {
@@ -86,6 +90,6 @@ async function measure(suite: Suite, { root, seconds, kubeApiserver }: Options):
     return measurements;
   } finally {
     process.off('SIGINT', interrupt);
-    await end();
+    await cleanUp();
   }
 }

@@ -4,12 +4,12 @@ import type { Cluster } from 'kubelab';
 import type { LibraryMetrics } from './metrics.js';
 
 const warmRounds = 10;
-const sideBySide = 10;
+const concurrentClusters = 10;
 const idleMs = 5_000;
 
-const importedFromMs = performance.now();
+const importStartedMs = performance.now();
 const { startCluster } = await import('kubelab');
-const importMs = performance.now() - importedFromMs;
+const importMs = performance.now() - importStartedMs;
 
 /** Sends one request on a new connection, like a client that has just received the kubeconfig. */
 function awaitResponse(cluster: Cluster): Promise<void> {
@@ -37,7 +37,7 @@ async function timeToFirstResponse(): Promise<{ readonly cluster: Cluster; reado
   return { cluster, ms: performance.now() - startedMs };
 }
 
-async function warm() {
+async function measureWarmStarts() {
   const warmMs: number[] = [];
   const stopMs: number[] = [];
   for (let round = 0; round < warmRounds; round += 1) {
@@ -51,22 +51,22 @@ async function warm() {
 }
 
 /** Resident memory would be misleading, because new clusters reuse memory that earlier ones have freed. */
-function heldBytes(): number {
+function retainedBytes(): number {
   globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
 
 async function measureSideBySide() {
-  const before = heldBytes();
+  const before = retainedBytes();
   const startedMs = performance.now();
-  const all = await Promise.all(Array.from({ length: sideBySide }, () => timeToFirstResponse()));
+  const all = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
   const sideBySideMs = performance.now() - startedMs;
-  const memoryBytes = (heldBytes() - before) / sideBySide;
+  const memoryBytes = (retainedBytes() - before) / concurrentClusters;
   const cpu = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));
   const { user, system } = process.cpuUsage(cpu);
-  const idleCpuPercent = (user + system) / 1_000 / idleMs / sideBySide;
+  const idleCpuPercent = (user + system) / 1_000 / idleMs / concurrentClusters;
   await Promise.all(all.map(({ cluster }) => cluster.stop()));
   return { sideBySideMs, memoryBytes, idleCpuPercent: idleCpuPercent * 100 };
 }
@@ -75,7 +75,7 @@ const { cluster, ms: coldMs } = await timeToFirstResponse();
 await cluster.stop();
 const rest =
   process.argv[2] === 'all'
-    ? { ...(await warm()), ...(await measureSideBySide()) }
+    ? { ...(await measureWarmStarts()), ...(await measureSideBySide()) }
     : { warmMs: [], stopMs: [], sideBySideMs: 0, memoryBytes: 0, idleCpuPercent: 0 };
 const metrics: LibraryMetrics = { importMs, coldMs, ...rest };
 process.stdout.write(JSON.stringify(metrics));

@@ -25,7 +25,7 @@ export async function benchLibrary({ root, json }: { root: string; json: boolean
     idleCpuPercent: last.idleCpuPercent,
   };
   if (json) process.stdout.write(`${JSON.stringify(metrics)}\n`);
-  else process.stdout.write(text(metrics));
+  else process.stdout.write(formatReport(metrics));
 }
 
 export function measureLibrary(root: string, what: 'cold' | 'all'): LibraryMetrics {
@@ -39,7 +39,7 @@ export function measureLibrary(root: string, what: 'cold' | 'all'): LibraryMetri
   return metrics;
 }
 
-function text(
+function formatReport(
   metrics: Omit<LibraryMetrics, 'warmMs' | 'stopMs'> &
     ReturnType<typeof machine> & {
       readonly warmMs: number;

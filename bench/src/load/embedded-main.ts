@@ -1,11 +1,11 @@
 // Starts an embedded cluster with two nodes, prints its URL and credentials, and stops when stdin ends.
 import { startCluster } from 'kubelab';
-import type { Access } from './requests.js';
+import type { AdminCredentials } from './requests.js';
 
 const cluster = await startCluster({ nodes: 2, readyTimeoutMs: 120_000 });
 const [user] = cluster.kubeconfig.object.users;
 const decode = (data: string | undefined) => Buffer.from(data ?? '', 'base64').toString();
-const access: Access = {
+const access: AdminCredentials = {
   url: cluster.url,
   ca: cluster.caPem,
   cert: decode(user?.certData),

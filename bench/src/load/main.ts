@@ -8,12 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event, Pod, Service } from '@kubelab/api';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { type Access, Api, isAccess, visit } from './requests.js';
+import { type AdminCredentials, Api, isAdminCredentials, visit } from './requests.js';
 
 const replicas = 6;
 const pauseMs = 100;
 const podsTimeoutMs = 180_000;
-const pods = '/api/v1/namespaces/default/pods?labelSelector=app%3Dweb';
+const podsPath = '/api/v1/namespaces/default/pods?labelSelector=app%3Dweb';
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
 export interface LoadOptions {
@@ -42,8 +42,8 @@ interface Metrics {
 /** Counts false alarms on an overloaded machine. Nothing is broken, so each count should be 0. */
 export async function benchLoad(options: LoadOptions): Promise<void> {
   const kinds = [
-    { name: 'processes', run: processes },
-    { name: 'embedded', run: embedded },
+    { name: 'processes', run: measureProcessCluster },
+    { name: 'embedded', run: measureEmbeddedCluster },
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
   for (const { name, run } of kinds) {
     const metrics = await run(options);
@@ -69,7 +69,7 @@ function reportText(
   return `${lines.join('\n')}\n`;
 }
 
-async function processes(options: LoadOptions): Promise<Metrics> {
+async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
   const cluster = new BenchCluster(options.root);
   try {
     await cluster.up(2, 0);
@@ -81,14 +81,14 @@ async function processes(options: LoadOptions): Promise<Metrics> {
   }
 }
 
-async function embedded(options: LoadOptions): Promise<Metrics> {
+async function measureEmbeddedCluster(options: LoadOptions): Promise<Metrics> {
   const script = join(options.root, 'bench/dist/src/load/embedded-main.js');
   const child = spawn(process.execPath, [script], { stdio: ['pipe', 'pipe', 'inherit'] });
   const exited = once(child, 'exit');
   try {
     const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), exited]);
     const access: unknown = typeof line === 'string' ? JSON.parse(line) : undefined;
-    if (!isAccess(access)) throw new Error('the embedded cluster did not start');
+    if (!isAdminCredentials(access)) throw new Error('the embedded cluster did not start');
     return await measure(access, options);
   } finally {
     child.stdin.end();
@@ -96,7 +96,7 @@ async function embedded(options: LoadOptions): Promise<Metrics> {
   }
 }
 
-async function measure(access: Access, options: LoadOptions): Promise<Metrics> {
+async function measure(access: AdminCredentials, options: LoadOptions): Promise<Metrics> {
   const api = new Api(access);
   const busy: ChildProcess[] = [];
   try {
@@ -105,30 +105,30 @@ async function measure(access: Access, options: LoadOptions): Promise<Metrics> {
     for (let count = 0; count < options.busy; count += 1)
       busy.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
     const endMs = performance.now() + options.seconds * 1000;
-    const took: number[] = [];
+    const latenciesMs: number[] = [];
     const failures: string[] = [];
-    const work = async (request: (round: number) => Promise<unknown>) => {
+    const repeatRequest = async (request: (round: number) => Promise<unknown>) => {
       for (let round = 0; performance.now() < endMs; round += 1) {
         const startedMs = performance.now();
         await request(round).catch((error: unknown) => failures.push(String(error)));
-        took.push(performance.now() - startedMs);
+        latenciesMs.push(performance.now() - startedMs);
         await sleep(pauseMs);
       }
     };
     const metadata = (round: number) => ({ name: `load-${round}` });
     await Promise.all([
-      work(() => visit(url)),
-      work(() => api.call('GET', pods)),
-      work((round) => api.call('POST', configMaps, { metadata: metadata(round) })),
+      repeatRequest(() => visit(url)),
+      repeatRequest(() => api.call('GET', podsPath)),
+      repeatRequest((round) => api.call('POST', configMaps, { metadata: metadata(round) })),
     ]);
     const [loadAverage = 0] = loadavg();
     for (const child of busy) child.kill('SIGKILL');
     return {
       loadAverage,
-      requests: took.length,
+      requests: latenciesMs.length,
       failed: failures.length,
-      slowestMs: Math.max(...took),
-      ...(await alarms(api, before)),
+      slowestMs: Math.max(...latenciesMs),
+      ...(await countFalseAlarms(api, before)),
       failures: failures.slice(0, 5),
     };
   } finally {
@@ -178,25 +178,27 @@ async function deploy(api: Api): Promise<string> {
 }
 
 async function readyPods(api: Api): Promise<Pod[]> {
-  const { items } = (await api.call('GET', pods)) as { items: Pod[] };
+  const { items } = (await api.call('GET', podsPath)) as { items: Pod[] };
   return items.filter(({ status }) =>
-    status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
+    status?.conditions?.some(
+      ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True',
+    ),
   );
 }
 
-async function alarms(api: Api, before: readonly Pod[]) {
+async function countFalseAlarms(api: Api, before: readonly Pod[]) {
   const { items: events } = (await api.call('GET', '/api/v1/events')) as { items: Event[] };
-  const { items: after } = (await api.call('GET', pods)) as { items: Pod[] };
+  const { items: after } = (await api.call('GET', podsPath)) as { items: Pod[] };
   const count = (reason: string, kind: string) =>
     events
       .filter((event) => event.reason === reason && event.involvedObject?.kind === kind)
       .reduce((sum, event) => sum + (event.count ?? 1), 0);
-  const left = new Set(after.map(({ metadata }) => metadata.uid));
+  const remainingUids = new Set(after.map(({ metadata }) => metadata.uid));
   const containerStatuses = after.flatMap(({ status }) => status?.containerStatuses ?? []);
   return {
     nodesNotReady: count('NodeNotReady', 'Node'),
     evictions: count('TaintManagerEviction', 'Pod'),
-    podsReplaced: before.filter(({ metadata }) => !left.has(metadata.uid)).length,
+    podsReplaced: before.filter(({ metadata }) => !remainingUids.has(metadata.uid)).length,
     restarts: containerStatuses.reduce((sum, { restartCount }) => sum + (restartCount ?? 0), 0),
   };
 }

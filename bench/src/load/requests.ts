@@ -6,14 +6,14 @@ import { propertiesOf } from '@kubelab/world/helpers';
 const responseTimeoutMs = 60_000;
 
 /** URL and credentials of an administrator, as in a kubeconfig. */
-export interface Access {
+export interface AdminCredentials {
   readonly url: string;
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
 }
 
-export function isAccess(value: unknown): value is Access {
+export function isAdminCredentials(value: unknown): value is AdminCredentials {
   return (
     typeof value === 'object' &&
     value !== null &&
@@ -23,10 +23,10 @@ export function isAccess(value: unknown): value is Access {
 
 /** A JSON client. `call` rejects if the status is not 2xx or no response arrives in time. */
 export class Api {
-  readonly #access: Access;
+  readonly #access: AdminCredentials;
   readonly #agent: SecureAgent;
 
-  constructor(access: Access) {
+  constructor(access: AdminCredentials) {
     this.#access = access;
     const { ca, cert, key } = access;
     this.#agent = new SecureAgent({ keepAlive: true, ca, cert, key });

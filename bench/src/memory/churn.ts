@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CustomResourceDefinition } from '@kubelab/api';
 import type { ApiCluster } from '../api/server.js';
-import { largeDefinitions } from './definitions.js';
+import { largeCrds } from './definitions.js';
 
 const definitionCount = 60;
 const definitionsBytes = 5_800_000;
@@ -13,9 +13,9 @@ export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${defin
 type Api = Pick<ApiCluster, 'call'>;
 
 /** Creates and deletes large CRDs repeatedly, and calls `measure` after each round. */
-export async function churnDefinitions(cluster: Api, measure: (when: string) => void): Promise<void> {
+export async function churnCrds(cluster: Api, measure: (when: string) => void): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
-    await createAndDelete(cluster, largeDefinitions(definitionCount, definitionsBytes));
+    await createAndDelete(cluster, largeCrds(definitionCount, definitionsBytes));
     measure(`round ${round}`);
   }
 }
@@ -28,25 +28,25 @@ async function createAndDelete(
     const { code, body } = await cluster.call('POST', path, definition);
     if (code !== 201) throw new Error(`a definition was refused: ${body.toString().slice(0, 500)}`);
   }
-  await untilEach(cluster, definitions.length, ({ status }) =>
+  await waitForCrds(cluster, definitions.length, ({ status }) =>
     (status?.conditions ?? []).some(
       (condition) => condition.type === 'Established' && condition.status === 'True',
     ),
   );
   for (const { metadata } of definitions) await cluster.call('DELETE', `${path}/${metadata.name}`);
-  await untilEach(cluster, 0, () => true);
+  await waitForCrds(cluster, 0, () => true);
 }
 
-/** Waits until there are `count` definitions and `holds` is true for each of them. */
-async function untilEach(
+/** Waits until there are `count` definitions and `predicate` is true for each of them. */
+async function waitForCrds(
   cluster: Api,
   count: number,
-  holds: (definition: CustomResourceDefinition) => boolean,
+  predicate: (definition: CustomResourceDefinition) => boolean,
 ): Promise<void> {
   for (;;) {
     const { body } = await cluster.call('GET', path);
     const { items }: { items: CustomResourceDefinition[] } = JSON.parse(body.toString());
-    if (items.length === count && items.every(holds)) return;
+    if (items.length === count && items.every(predicate)) return;
     await sleep(500);
   }
 }

@@ -2,7 +2,7 @@ import type { CustomResourceDefinition, Schema } from '@kubelab/api';
 
 const group = 'memory.bench.kubelab.dev';
 /** Number of fields in a section. A CRD's `spec` has as many sections as its size requires. */
-const fieldsOfSection = 12;
+const fieldsPerSection = 12;
 const description =
   'A field of a generated definition; operators of databases and meshes describe each of theirs at about this length.';
 
@@ -10,11 +10,11 @@ const description =
  * Creates CRDs like those of large operators: nested objects with descriptions, patterns, defaults and
  * a CEL rule. The same arguments always give the same CRDs.
  */
-export function largeDefinitions(count: number, totalBytes: number): CustomResourceDefinition[] {
-  return Array.from({ length: count }, (_, index) => definition(index, totalBytes / count));
+export function largeCrds(count: number, totalBytes: number): CustomResourceDefinition[] {
+  return Array.from({ length: count }, (_, index) => generateCrd(index, totalBytes / count));
 }
 
-function definition(index: number, bytes: number): CustomResourceDefinition {
+function generateCrd(index: number, bytes: number): CustomResourceDefinition {
   const names = { kind: `Large${index}`, plural: `large${index}s` };
   const sectionBytes = JSON.stringify(section(index, 0)).length;
   const sections = Math.max(1, Math.round(bytes / sectionBytes));
@@ -48,7 +48,7 @@ function definition(index: number, bytes: number): CustomResourceDefinition {
 }
 
 function section(definitionIndex: number, sectionIndex: number): Schema {
-  const fields = Array.from({ length: fieldsOfSection }, (_, index): [string, Schema] => {
+  const fields = Array.from({ length: fieldsPerSection }, (_, index): [string, Schema] => {
     const name = `field${index}`;
     const documented = { description: `${description} (${definitionIndex}.${sectionIndex}.${index})` };
     if (index % 3 === 0) return [name, { ...documented, type: 'integer', minimum: 0, default: index }];

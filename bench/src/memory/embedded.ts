@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { HttpClient } from '../api/http-client.js';
 import { machine } from '../machine.js';
-import { churnDefinitions, churnTitle } from './churn.js';
+import { churnCrds, churnTitle } from './churn.js';
 
 /**
  * Long enough for old revisions to be compacted. An embedded cluster keeps them for up to two compaction
@@ -41,7 +41,7 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
   try {
     await sleep(settleMs);
     measure('start');
-    await churnDefinitions({ call }, measure);
+    await churnCrds({ call }, measure);
     for (let minute = 1; minute <= minutesAfter; minute += 1) {
       await sleep(60_000);
       measure(`${minute} min later`);

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiCluster } from '../api/server.js';
 import { machine } from '../machine.js';
 import { processMetrics } from '../workloads/process-metrics.js';
-import { churnDefinitions, churnTitle } from './churn.js';
+import { churnCrds, churnTitle } from './churn.js';
 
 /** Time for the startup garbage to be collected. */
 const settleMs = 50_000;
@@ -31,7 +31,7 @@ interface Row {
  * created and deleted eight times. History and caches may grow in between. After compaction, both processes
  * should use as much as at the start.
  */
-export async function benchDefinitions({ root, json }: { root: string; json: boolean }): Promise<void> {
+export async function benchCrdMemory({ root, json }: { root: string; json: boolean }): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
   const cluster = await ApiCluster.create({
     root,
@@ -52,7 +52,7 @@ export async function benchDefinitions({ root, json }: { root: string; json: boo
     await cluster.start();
     await sleep(settleMs);
     measure('start');
-    await churnDefinitions(cluster, measure);
+    await churnCrds(cluster, measure);
     await sleep(compactedAfterMs);
     measure('compacted');
   } finally {

@@ -5,7 +5,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { HeapProbe } from './heap-probe.js';
 import type { SnapshotPair, SnapshotRun } from './snapshot-cluster.js';
-import { roundMs, SteadyWork } from './steady-work.js';
+import { roundMs, SteadyWorkload } from './steady-work.js';
 import { processesOf } from './usage.js';
 
 const port = 27_443;
@@ -18,7 +18,7 @@ const pathOf = (component: string, phase: string) => join(directory, `${componen
 const warn = (what: string, error: unknown) =>
   process.stderr.write(`${what} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
 
-async function runHalf(work: SteadyWork, firstRound: number): Promise<void> {
+async function runHalf(work: SteadyWorkload, firstRound: number): Promise<void> {
   for (let round = firstRound; round < firstRound + roundsPerHalf; round += 1) {
     await Promise.all([work.round(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
   }
@@ -41,7 +41,7 @@ async function writeSnapshots(phase: string): Promise<ReadonlyMap<string, number
 
 try {
   await probe.up(cluster.processes);
-  const work = new SteadyWork(await cluster.connect(), cluster.processes);
+  const work = new SteadyWorkload(await cluster.connect(), cluster.processes);
   await work.begin();
   await runHalf(work, 1);
   const middle = await writeSnapshots('middle');

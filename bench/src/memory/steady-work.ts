@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { type TestCluster, until } from '@kubelab/e2e';
-import { podTimes } from '../workloads/pod-times.js';
+import { measurePodTimes } from '../workloads/pod-times.js';
 
 export const roundMs = 9_000;
 
@@ -18,13 +18,13 @@ const web = { namespace: 'default', name: 'web' };
 const logger = { namespace: 'default', name: 'logger' };
 const replicas = 3;
 const roundsPerKill = 10;
-const waiting = { timeoutMs: 60_000, everyMs: 500 };
+const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
 /** Writes 50 lines a second. */
 const loggerProgram = `let line = 0;
   setInterval(() => { for (let at = 0; at < 5; at++) console.log(String(line++).padEnd(99, ' x')); }, 100);`;
 
 /** A small workload that replaces its objects all the time, while their number stays the same. */
-export class SteadyWork {
+export class SteadyWorkload {
   readonly #client: Client;
   readonly #cluster: TestCluster;
 
@@ -37,7 +37,7 @@ export class SteadyWork {
     const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
     const spec = { containers, terminationGracePeriodSeconds: 1 };
     await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: logger, spec });
-    await podTimes(this.#client, { name: web.name, pods: replicas, probed: false });
+    await measurePodTimes(this.#client, { name: web.name, pods: replicas, probed: false });
   }
 
   /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the etcd leader. */
@@ -66,7 +66,7 @@ export class SteadyWork {
         status?.observedGeneration === metadata.generation && counts.every((count) => count === replicas)
       );
     };
-    await until('the Deployment is restarted', isRolledOut, waiting);
+    await until('the Deployment is restarted', isRolledOut, waitOptions);
   }
 
   async #runJob(namespace: string): Promise<void> {
@@ -82,7 +82,7 @@ export class SteadyWork {
         spec: { template: { spec: { containers, restartPolicy: 'Never' } } },
       });
       const hasSucceeded = async () => (await jobs.get(namespace, 'job')).status?.succeeded === 1;
-      await until('the Job has succeeded', hasSucceeded, waiting);
+      await until('the Job has succeeded', hasSucceeded, waitOptions);
     } finally {
       await namespaces.delete({ name: namespace });
     }

@@ -8,7 +8,7 @@ import { censusOf, heapGrowth } from './heap-census.js';
 import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
-import { roundMs, SteadyWork } from './steady-work.js';
+import { roundMs, SteadyWorkload } from './steady-work.js';
 import { diskBytes, meanOf, type Sample, usageSampler } from './usage.js';
 
 /** Time for the startup garbage to be collected. */
@@ -19,7 +19,7 @@ const reportEveryMs = 300_000;
  * Memory rises and falls with collections and compactions, so values are averaged over this fraction of the
  * run.
  */
-const meanShare = 1 / 12;
+const averagingFraction = 1 / 12;
 
 interface Options {
   readonly root: string;
@@ -66,7 +66,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
     const sample = usageSampler(processes, probe);
     await sleep(settleMs);
     const fresh = await show('new', [await sample()]);
-    const work = new SteadyWork(await cluster.connect(), processes);
+    const work = new SteadyWorkload(await cluster.connect(), processes);
     await work.begin();
     const phases = await runRounds({ work, sample, show }, seconds * 1000);
     await work.end();
@@ -80,7 +80,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
 }
 
 interface Dependencies {
-  readonly work: SteadyWork;
+  readonly work: SteadyWorkload;
   readonly sample: () => Promise<Sample>;
   readonly show: (when: string, samples: readonly Sample[]) => Promise<unknown>;
 }
@@ -88,13 +88,13 @@ interface Dependencies {
 /** Counts rounds that fail or take too long, and continues. Returns the usage at three times of the run. */
 async function runRounds({ work, sample, show }: Dependencies, durationMs: number) {
   const startMs = performance.now();
-  const passedMs = () => performance.now() - startMs;
+  const elapsedMs = () => performance.now() - startMs;
   const samples: { readonly atMs: number; readonly usage: Sample }[] = [];
   const between = (fromMs: number, toMs = Number.POSITIVE_INFINITY) =>
     samples.filter(({ atMs }) => atMs >= fromMs && atMs < toMs).map(({ usage }) => usage);
-  let [failed, late, shownMs] = [0, 0, 0];
-  for (let round = 1; shownMs < durationMs; round += 1) {
-    const atMs = passedMs();
+  let [failed, late, lastReportMs] = [0, 0, 0];
+  for (let round = 1; lastReportMs < durationMs; round += 1) {
+    const atMs = elapsedMs();
     try {
       samples.push({ atMs, usage: await sample() });
       await work.round(round);
@@ -102,18 +102,18 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
       failed += 1;
       process.stderr.write(`round ${round} failed: ${messageOf(error)}\n`);
     }
-    if (passedMs() - atMs > roundMs) late += 1;
+    if (elapsedMs() - atMs > roundMs) late += 1;
     // Later rounds compensate for the delay.
-    await sleep(Math.max(0, round * roundMs - passedMs()));
-    if (passedMs() < Math.min(shownMs + reportEveryMs, durationMs)) continue;
-    const recent = between(shownMs);
-    shownMs = passedMs();
+    await sleep(Math.max(0, round * roundMs - elapsedMs()));
+    if (elapsedMs() < Math.min(lastReportMs + reportEveryMs, durationMs)) continue;
+    const recent = between(lastReportMs);
+    lastReportMs = elapsedMs();
     await show(
-      `${Math.round(shownMs / 60_000)} min: ${round} rounds, ${failed} failed, ${late} late`,
+      `${Math.round(lastReportMs / 60_000)} min: ${round} rounds, ${failed} failed, ${late} late`,
       recent,
     );
   }
-  const spanMs = Math.max(durationMs * meanShare, 3 * roundMs);
+  const spanMs = Math.max(durationMs * averagingFraction, 3 * roundMs);
   return {
     middle: meanOf(between((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
     threeQuarters: meanOf(between(0.75 * durationMs - spanMs, 0.75 * durationMs)),

@@ -28,14 +28,14 @@ export async function processesOf(cluster: TestCluster): Promise<ClusterProcess[
 /** Returns a function that measures the supervisor and all components that run. */
 export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Promise<Sample> {
   let processes: readonly ClusterProcess[] = [];
-  const runs = (pid: number | null): pid is number => existsSync(`/proc/${pid}/exe`);
+  const isRunning = (pid: number | null): pid is number => existsSync(`/proc/${pid}/exe`);
   return async () => {
     // `kubelab status` costs more than all the rest, so it only runs when a process has changed.
-    if (processes.length === 0 || !processes.every(({ pid }) => runs(pid)))
+    if (processes.length === 0 || !processes.every(({ pid }) => isRunning(pid)))
       processes = await processesOf(cluster);
     const sample = new Map<string, Usage>();
     for (const { name, pid } of processes) {
-      if (runs(pid)) sample.set(name, usageOf(pid, await probe.usage(pid)));
+      if (isRunning(pid)) sample.set(name, usageOf(pid, await probe.usage(pid)));
     }
     return sample;
   };

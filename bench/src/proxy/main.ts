@@ -35,7 +35,7 @@ interface Sample {
 }
 
 /** The results of both proxies in consecutive runs. */
-interface Turn {
+interface SamplePair {
   readonly haproxy: Sample;
   readonly kubeProxy: Sample;
 }
@@ -56,39 +56,43 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
     const results = [];
     for (const row of rows) {
       if (options.only !== undefined && !row.name.includes(options.only)) continue;
-      const turns = await measureInTurns(servers.proxies, row, options.rounds * options.seconds);
-      const of = (value: (turn: Turn) => number) => median(turns.map(value));
+      const pairs = await measureAlternately(servers.proxies, row, options.rounds * options.seconds);
+      const medianOf = (value: (turn: SamplePair) => number) => median(pairs.map(value));
       results.push({
         name: row.name,
         unit: row.unit,
         goal: row.goal,
-        haproxy: of(({ haproxy }) => haproxy.rate),
-        kubeProxy: of(({ kubeProxy }) => kubeProxy.rate),
-        ratio: of(({ haproxy, kubeProxy }) => kubeProxy.rate / haproxy.rate),
-        cpuRatio: of(({ haproxy, kubeProxy }) => kubeProxy.perCpuSecond / haproxy.perCpuSecond),
+        haproxy: medianOf(({ haproxy }) => haproxy.rate),
+        kubeProxy: medianOf(({ kubeProxy }) => kubeProxy.rate),
+        ratio: medianOf(({ haproxy, kubeProxy }) => kubeProxy.rate / haproxy.rate),
+        cpuRatio: medianOf(({ haproxy, kubeProxy }) => kubeProxy.perCpuSecond / haproxy.perCpuSecond),
       });
     }
     const wanted = rows.filter(({ name }) => options.only === undefined || name.includes(options.only));
     const nftables = await benchNftables(wanted, options);
     const report = { ...machine(options.root), clients, results, nftables };
     if (options.json) process.stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
-    else process.stdout.write(`${text(report)}\n${nftablesText(nftables)}`);
+    else process.stdout.write(`${formatReport(report)}\n${nftablesText(nftables)}`);
   } finally {
     servers.stop();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function measureInTurns([haproxy, kubeProxy]: Proxies, row: Row, count: number): Promise<Turn[]> {
-  const turns: Turn[] = [];
+async function measureAlternately(
+  [haproxy, kubeProxy]: Proxies,
+  row: Row,
+  count: number,
+): Promise<SamplePair[]> {
+  const pairs: SamplePair[] = [];
   // During the first round, Node.js compiles the code. It does not count.
   for (let turn = 0; turn <= count; turn += 1) {
     const isReverse = turn % 2 === 1;
     const early = isReverse ? await measure(kubeProxy, row) : undefined;
     const sample = await measure(haproxy, row);
-    turns.push({ haproxy: sample, kubeProxy: early ?? (await measure(kubeProxy, row)) });
+    pairs.push({ haproxy: sample, kubeProxy: early ?? (await measure(kubeProxy, row)) });
   }
-  return turns.slice(1);
+  return pairs.slice(1);
 }
 
 async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
@@ -130,7 +134,7 @@ interface Report {
   }[];
 }
 
-function text({ machine, commit, results }: Report): string {
+function formatReport({ machine, commit, results }: Report): string {
   const lines = results.map(({ name, unit, haproxy, kubeProxy, ratio, cpuRatio, goal }) =>
     [
       name.padEnd(30),

@@ -61,10 +61,10 @@ export async function benchNftables(
   chmodSync(directory, 0o755); // nginx reads its files as another user.
   const children: ChildProcess[] = [];
   try {
-    const client = await startLab(directory, children);
+    const client = await startTestNetwork(directory, children);
     const measure = async (to: string, { path, headers }: RequestRow) => {
-      const more = headers.flatMap((header) => ['-H', header]);
-      const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...more, `http://${to}${path}`];
+      const headerArgs = headers.flatMap((header) => ['-H', header]);
+      const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...headerArgs, `http://${to}${path}`];
       const output = await run('nsenter', [`--net=/proc/${client}/ns/net`, 'wrk', ...args]);
       const rate = Number(/Requests\/sec:\s*([\d.]+)/.exec(output)?.[1]);
       if (!(rate > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
@@ -96,7 +96,7 @@ export async function benchNftables(
 }
 
 /** Starts a node with HAProxy, a Service and two pods: nginx, and a client, whose pid it returns. */
-async function startLab(directory: string, children: ChildProcess[]): Promise<number> {
+async function startTestNetwork(directory: string, children: ChildProcess[]): Promise<number> {
   const [node, client, server] = [
     await startNamespace(children),
     await startNamespace(children),
@@ -144,13 +144,13 @@ async function startNamespace(children: ChildProcess[]): Promise<number> {
 }
 
 /** Lets kube-proxy write its rules for one Service. */
-async function applyRules(enter: readonly string[]): Promise<void> {
+async function applyRules(nsenterArgs: readonly string[]): Promise<void> {
   const real = createRealWorld({ host: 'bench' });
   const runOnNode: World['processes']['run'] = (options) =>
     real.processes.run({
       ...options,
       command: 'nsenter',
-      args: [...enter, options.command, ...options.args],
+      args: [...nsenterArgs, options.command, ...options.args],
     });
   const world = { ...real, processes: { ...real.processes, run: runOnNode } };
   const telemetry = silentTelemetry(real, 'kube-proxy', 'bench');

@@ -16,7 +16,7 @@ export interface Cost {
 }
 
 /** Begins to measure a running process. The returned function reads its usage since then. */
-export function meter(pid: number): () => Usage {
+export function startUsageMeter(pid: number): () => Usage {
   const { cpuSeconds } = processMetrics(pid);
   // Resets VmHWM, see proc(5).
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
@@ -26,8 +26,12 @@ export function meter(pid: number): () => Usage {
   });
 }
 
-export async function costOf(name: string, work: () => Promise<Usage>, historyPid?: number): Promise<Cost> {
-  const history = historyPid === undefined ? undefined : meter(historyPid);
+export async function measureCost(
+  name: string,
+  work: () => Promise<Usage>,
+  historyPid?: number,
+): Promise<Cost> {
+  const history = historyPid === undefined ? undefined : startUsageMeter(historyPid);
   const startedMs = performance.now();
   const client = await work();
   return { name, ms: performance.now() - startedMs, client, ...(history && { history: history() }) };

@@ -4,9 +4,9 @@ import { run, type TestCluster } from '@kubelab/e2e';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { Application } from './application.js';
-import { type Cost, costOf, type Usage } from './cost.js';
-import { pageCosts } from './page.js';
-import { earlyPod, type Recording, writePast } from './past.js';
+import { type Cost, measureCost, type Usage } from './cost.js';
+import { measureDashboardCosts } from './page.js';
+import { earlyPod, type Recording, writeSyntheticHistory } from './past.js';
 
 const hollowNodes = 20;
 const hoursOfHistory = [1, 8];
@@ -41,7 +41,7 @@ export async function benchScale({ root, sizes, json }: ScaleOptions): Promise<v
   for (const pods of sizes)
     for await (const { hours, costs } of measure(root, pods)) {
       results.push({ pods, hours, costs });
-      if (!json) print([`${pods} pods, ${hours} h of history`, ...costs.map(lineOf)].join('\n'));
+      if (!json) print([`${pods} pods, ${hours} h of history`, ...costs.map(formatCost)].join('\n'));
     }
   if (json) print(JSON.stringify({ name: 'scale', ...about, results }, undefined, 2));
 }
@@ -50,21 +50,22 @@ async function* measure(root: string, pods: number): AsyncGenerator<{ hours: num
   const cluster = new BenchCluster(root);
   const { processes } = cluster;
   const { dataDirectory, kubelab } = processes;
-  const command = (words: string) => () => commandUsage(root, processes, words);
+  const command = (commandLine: string) => () => commandUsage(root, processes, commandLine);
   try {
     await cluster.up(2, hollowNodes);
     const application = new Application(processes, pods);
     const recording = await record(processes, application);
     for (const hours of hoursOfHistory) {
-      await writePast(recording, join(dataDirectory, 'history-0'), hours);
+      await writeSyntheticHistory(recording, join(dataDirectory, 'history-0'), hours);
       await kubelab('start', 'history-0');
       const { pid } = await cluster.component('history-0');
       const costs: Cost[] = [];
-      for (const words of queries)
-        for (const name of [words, `${words}, again`]) costs.push(await costOf(name, command(words), pid));
-      costs.push(...(await pageCosts(processes, application, pid)));
-      costs.push(await costOf('backup', command(`backup ${hours}.tar`)));
-      costs.push(await costOf('restore', command(`restore ${hours}.tar --yes`)));
+      for (const commandLine of queries)
+        for (const name of [commandLine, `${commandLine}, again`])
+          costs.push(await measureCost(name, command(commandLine), pid));
+      costs.push(...(await measureDashboardCosts(processes, application, pid)));
+      costs.push(await measureCost('backup', command(`backup ${hours}.tar`)));
+      costs.push(await measureCost('restore', command(`restore ${hours}.tar --yes`)));
       yield { hours, costs };
       await application.untilReady();
       await kubelab('stop', 'history-0');
@@ -88,23 +89,27 @@ async function record({ kubelab, dataDirectory }: TestCluster, application: Appl
   return { directory, episodeFromMs, pods: application.pods };
 }
 
-async function commandUsage(root: string, { dataDirectory }: TestCluster, words: string): Promise<Usage> {
+async function commandUsage(
+  root: string,
+  { dataDirectory }: TestCluster,
+  commandLine: string,
+): Promise<Usage> {
   const args = [
     '--import',
     printUsage,
     join(root, 'dist/kubelab.mjs'),
     '--data',
     dataDirectory,
-    ...words.split(' '),
+    ...commandLine.split(' '),
   ];
   const { code, stdout, stderr } = await run(process.execPath, args, { cwd: dataDirectory });
   // `why` exits with 1 if the object does not work.
-  if (code > Number(words.startsWith('why')) || stdout === '')
-    throw new Error(`'${words}' ended with ${code}: ${stdout}${stderr}`);
+  if (code > Number(commandLine.startsWith('why')) || stdout === '')
+    throw new Error(`'${commandLine}' ended with ${code}: ${stdout}${stderr}`);
   return JSON.parse(stderr.slice(stderr.lastIndexOf('{')));
 }
 
-function lineOf({ name, ms, client, history }: Cost): string {
+function formatCost({ name, ms, client, history }: Cost): string {
   const column = (value: number) => value.toFixed(0).padStart(5);
   const text = ({ cpuMs, peakMiB }: Usage) => `${column(cpuMs)} ms CPU ${column(peakMiB)} MiB`;
   return `  ${name.padEnd(39)}${column(ms)} ms | client ${text(client)}${history ? ` | history-0 ${text(history)}` : ''}`;

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TestCluster } from '@kubelab/e2e';
 import { type Application, podsPerService } from './application.js';
-import { type Cost, costOf, meter } from './cost.js';
+import { type Cost, measureCost, startUsageMeter } from './cost.js';
 
 const idleMs = 5_000;
 
 /** Opens each view until it shows its data, and then watches the topology. */
-export async function pageCosts(
+export async function measureDashboardCosts(
   cluster: TestCluster,
   application: Application,
   historyPid: number,
@@ -31,8 +31,8 @@ export async function pageCosts(
     if (renderer === undefined) throw new Error('Chromium has no renderer');
     const costs: Cost[] = [];
     const measure = async (name: string, work: () => Promise<unknown>) => {
-      const usage = meter(renderer.id);
-      costs.push(await costOf(`page: ${name}`, () => work().then(usage), historyPid));
+      const usage = startUsageMeter(renderer.id);
+      costs.push(await measureCost(`page: ${name}`, () => work().then(usage), historyPid));
     };
     // Signing in opens the topology, whose work must not count for the first view.
     await page.waitForSelector('[data-pod]');

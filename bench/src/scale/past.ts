@@ -26,43 +26,58 @@ export interface Recording {
 }
 
 /** Fills the folder of a stopped history-0 with hours in which the episode recurs every ten minutes. */
-export async function writePast(recording: Recording, directory: string, hours: number): Promise<void> {
+export async function writeSyntheticHistory(
+  recording: Recording,
+  directory: string,
+  hours: number,
+): Promise<void> {
   const pastMs = hours * 3_600_000;
-  const emptied = (part: string) => {
+  const resetDirectory = (part: string) => {
     rmSync(`${directory}/${part}`, { recursive: true });
     mkdirSync(`${directory}/${part}`);
     return `${directory}/${part}`;
   };
   for (const part of [...compressedParts, ...plainParts])
-    await repeat(recording, part, await SegmentLog.open(world, emptied(part), noLimits), pastMs);
-  writePodLogs(recording, emptied('logs-quiet'), pastMs);
+    await repeatEpisode(
+      recording,
+      part,
+      await SegmentLog.open(world, resetDirectory(part), noLimits),
+      pastMs,
+    );
+  writePodLogs(recording, resetDirectory('logs-quiet'), pastMs);
   // The first incident is still open, so history-0 assembles all later ones from the steps.
   const first = decodeBlocks(readFileSync(`${recording.directory}/incidents/1.incident`)).flatMap(
-    ({ head, body }) => encodeBlock(earlierHead(head, pastMs), Buffer.from(earlier(body.toString(), pastMs))),
+    ({ head, body }) =>
+      encodeBlock(backdateHead(head, pastMs), Buffer.from(backdateText(body.toString(), pastMs))),
   );
-  writeFileSync(`${emptied('incidents')}/1.incident`, Buffer.concat(first));
+  writeFileSync(`${resetDirectory('incidents')}/1.incident`, Buffer.concat(first));
 }
 
-async function repeat(recording: Recording, part: string, target: SegmentLog, pastMs: number): Promise<void> {
+async function repeatEpisode(
+  recording: Recording,
+  part: string,
+  target: SegmentLog,
+  pastMs: number,
+): Promise<void> {
   const isCompressed = compressedParts.includes(part);
   const source = await SegmentLog.open(world, `${recording.directory}/${part}`, noLimits);
   for (let agoMs = pastMs; agoMs >= 0; agoMs -= episodeEveryMs)
     for await (const { head, body } of source.blocks()) {
-      const isOfEpisode = head.toMs >= recording.episodeFromMs;
-      if (agoMs === pastMs ? isOfEpisode : !isOfEpisode) continue;
-      const text = earlier((isCompressed ? inflateRawSync(body) : body).toString(), agoMs);
-      await target.append(earlierHead(head, agoMs), isCompressed ? deflateRawSync(text) : Buffer.from(text));
+      const isInEpisode = head.toMs >= recording.episodeFromMs;
+      if (agoMs === pastMs ? isInEpisode : !isInEpisode) continue;
+      const text = backdateText((isCompressed ? inflateRawSync(body) : body).toString(), agoMs);
+      await target.append(backdateHead(head, agoMs), isCompressed ? deflateRawSync(text) : Buffer.from(text));
     }
   await Promise.all([source.close(), target.close()]);
 }
 
 /** Moves the times in fields such as `timeMs`, and those at the beginning of log lines. */
-function earlier(text: string, agoMs: number): string {
+function backdateText(text: string, agoMs: number): string {
   return text.replace(/(Ms":|\n)(\d{13})/g, (_, before, time) => `${before}${Number(time) - agoMs}`);
 }
 
-function earlierHead(head: BlockHead, agoMs: number): BlockHead {
-  return JSON.parse(earlier(JSON.stringify(head), agoMs));
+function backdateHead(head: BlockHead, agoMs: number): BlockHead {
+  return JSON.parse(backdateText(JSON.stringify(head), agoMs));
 }
 
 /** Hollow pods log nothing, so their lines are synthetic. Whole segments are faster to write than blocks. */

@@ -1,5 +1,5 @@
-import { meter } from './cost.js';
+import { startUsageMeter } from './cost.js';
 
 // Preloaded into a command. getrusage() would report the peak memory of the benchmark that has forked it.
-const usage = meter(process.pid);
+const usage = startUsageMeter(process.pid);
 process.on('exit', () => process.stderr.write(JSON.stringify(usage())));

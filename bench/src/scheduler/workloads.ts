@@ -66,9 +66,9 @@ function pod(name: string, labels: Record<string, string>, spec: Spec = {}, cpu 
   };
 }
 
-const many = (count: number, make: (index: number) => Pod) =>
+const generatePods = (count: number, make: (index: number) => Pod) =>
   Array.from({ length: count }, (_, at) => make(at));
-const plain = (count: number) => many(count, (at) => pod(`pod-${at}`, { app: 'bench' }));
+const plainPods = (count: number) => generatePods(count, (at) => pod(`pod-${at}`, { app: 'bench' }));
 const replicaSet = {
   resource: 'replicasets',
   object: {
@@ -78,23 +78,23 @@ const replicaSet = {
     spec: { selector: { matchLabels: { app: 'bench' } } },
   },
 };
-const term = (topologyKey: string, group: string) => ({
+const affinityTerm = (topologyKey: string, group: string) => ({
   topologyKey,
   labelSelector: { matchLabels: { group } },
 });
 
 export const workloads: readonly Workload[] = [
-  { name: 'basic', before: () => [], pods: plain, objects: [] },
+  { name: 'basic', before: () => [], pods: plainPods, objects: [] },
   // The most common case: pods of a ReplicaSet, spread by the scheduler's default constraints.
-  { name: 'replicaset', before: () => [], pods: plain, objects: [replicaSet] },
+  { name: 'replicaset', before: () => [], pods: plainPods, objects: [replicaSet] },
   {
     name: 'affinity',
     before: () => [],
     // Ten groups; all pods of a group must be in the same zone.
     pods: (count) =>
-      many(count, (at) => {
+      generatePods(count, (at) => {
         const group = `g${at % 10}`;
-        const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term(zone, group)] };
+        const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zone, group)] };
         return pod(`pod-${at}`, { group }, { affinity: { podAffinity } });
       }),
     objects: [],
@@ -104,9 +104,11 @@ export const workloads: readonly Workload[] = [
     before: () => [],
     // Four groups; a node can have only one pod of each group.
     pods: (count) =>
-      many(count, (at) => {
+      generatePods(count, (at) => {
         const group = `g${at % 4}`;
-        const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [term(host, group)] };
+        const podAntiAffinity = {
+          requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(host, group)],
+        };
         return pod(`pod-${at}`, { group }, { affinity: { podAntiAffinity } });
       }),
     objects: [],
@@ -115,7 +117,7 @@ export const workloads: readonly Workload[] = [
     name: 'spreading',
     before: () => [],
     pods: (count) =>
-      many(count, (at) =>
+      generatePods(count, (at) =>
         pod(
           `pod-${at}`,
           { app: 'bench' },
@@ -143,7 +145,7 @@ export const workloads: readonly Workload[] = [
     name: 'preemption',
     // All nodes are full of pods with low priority, so each new pod has to preempt one.
     before: (nodes) =>
-      many(nodes * 4, (at) => {
+      generatePods(nodes * 4, (at) => {
         const victim = pod(
           `low-${at}`,
           { app: 'low' },
@@ -152,7 +154,8 @@ export const workloads: readonly Workload[] = [
         );
         return { ...victim, status: { phase: 'Running', startTime: '2026-01-01T00:00:00Z' } };
       }),
-    pods: (count) => many(count, (at) => pod(`pod-${at}`, { app: 'high' }, { priority: 100 }, '900m')),
+    pods: (count) =>
+      generatePods(count, (at) => pod(`pod-${at}`, { app: 'high' }, { priority: 100 }, '900m')),
     objects: [],
   },
 ];

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { flagArgs } from '../flags.js';
-import type { Job, JobReport } from './job.js';
+import type { DriverReport, DriverTask } from './job.js';
 
 const run = promisify(execFile);
 const members = [0, 1, 2] as const;
@@ -35,17 +35,19 @@ export abstract class BenchCluster {
   /** Address of the member's etcd gRPC API. */
   abstract etcdEndpoint(member: number): string;
 
-  start(...which: readonly number[]): void {
+  start(...memberIndexes: readonly number[]): void {
     mkdirSync(this.directory, { recursive: true });
-    for (const member of which.length > 0 ? which : members) {
+    for (const member of memberIndexes.length > 0 ? memberIndexes : members) {
       const [program = '', ...args] = this.command(member);
       const log = openSync(join(this.directory, `${member}.log`), 'a');
       this.#processes.set(member, spawn(program, args, { stdio: ['ignore', log, log] }));
     }
   }
 
-  async stop(signal: NodeJS.Signals = 'SIGTERM', ...which: readonly number[]): Promise<void> {
-    const chosen = [...this.#processes].filter(([member]) => which.length === 0 || which.includes(member));
+  async stop(signal: NodeJS.Signals = 'SIGTERM', ...memberIndexes: readonly number[]): Promise<void> {
+    const chosen = [...this.#processes].filter(
+      ([member]) => memberIndexes.length === 0 || memberIndexes.includes(member),
+    );
     await Promise.all(
       chosen.map(async ([member, child]) => {
         this.#processes.delete(member);
@@ -62,11 +64,11 @@ export abstract class BenchCluster {
   }
 
   /** Runs the load driver with one task, and returns its report. */
-  async job(job: Omit<Job, 'endpoints' | keyof Tls>): Promise<JobReport> {
+  async job(job: Omit<DriverTask, 'endpoints' | keyof Tls>): Promise<DriverReport> {
     const [program = '', ...args] = this.driver();
     const endpoints = members.map((member) => this.endpoint(member));
-    const whole: Job = { ...job, endpoints, ...this.tlsOf('driver') };
-    const { stdout } = await run(program, [...args, JSON.stringify(whole)], {
+    const task: DriverTask = { ...job, endpoints, ...this.tlsOf('driver') };
+    const { stdout } = await run(program, [...args, JSON.stringify(task)], {
       timeout: jobTimeoutMs,
       maxBuffer: driverOutputBytesMax,
     });
@@ -173,10 +175,10 @@ export class KubelabCluster extends BenchCluster {
 
   leader(): number {
     const terms = members.map((member) => {
-      const led = this.log(member)
+      const leaderLogLines = this.log(member)
         .split('\n')
         .filter((line) => line.includes('"role":"leader"'));
-      return Number(/"term":(\d+)/.exec(led.at(-1) ?? '')?.[1] ?? 0);
+      return Number(/"term":(\d+)/.exec(leaderLogLines.at(-1) ?? '')?.[1] ?? 0);
     });
     return terms.indexOf(Math.max(...terms));
   }
@@ -247,8 +249,8 @@ export class EtcdCluster extends BenchCluster {
 
   leader(): number {
     const terms = members.map((member) => {
-      const led = [...this.log(member).matchAll(/became leader at term (\d+)/g)];
-      return Number(led.at(-1)?.[1] ?? 0);
+      const leaderLogLines = [...this.log(member).matchAll(/became leader at term (\d+)/g)];
+      return Number(leaderLogLines.at(-1)?.[1] ?? 0);
     });
     return terms.indexOf(Math.max(...terms));
   }
@@ -262,8 +264,8 @@ export function buildEtcdDriver(root: string, cache: string): string {
   const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode', GOFLAGS: '' };
   const built = spawnSync('go', ['build', '-o', program, source], { encoding: 'utf8', env });
   if (built.status === 0) return program;
-  const why = built.error?.message ?? built.stderr;
+  const reason = built.error?.message ?? built.stderr;
   throw new Error(
-    `etcd's driver was not built: ${why}\nIt needs: apt-get install golang-go golang-etcd-server-dev etcd-server`,
+    `etcd's driver was not built: ${reason}\nIt needs: apt-get install golang-go golang-etcd-server-dev etcd-server`,
   );
 }

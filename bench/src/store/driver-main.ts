@@ -3,7 +3,7 @@ import { connectStore, prefixEnd, type Store, StoreError, type TxnRequest } from
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, type World } from '@kubelab/world';
-import type { Job, JobReport } from './job.js';
+import type { DriverReport, DriverTask } from './job.js';
 
 /**
  * How many puts the writer may be ahead of the watchers, so that the result is the
@@ -11,28 +11,28 @@ import type { Job, JobReport } from './job.js';
  */
 const aheadMax = 100;
 const fillBatch = 100;
-const gapTryMs = 100;
-const probeTryMs = 500;
+const gapWriteTimeoutMs = 100;
+const probeTimeoutMs = 500;
 const leaseSeconds = 3_600;
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 
 class Driver {
   readonly #world: World;
-  readonly #job: Job;
+  readonly #task: DriverTask;
   readonly #stores: readonly Store[];
   readonly #value: Uint8Array;
   #next = 0;
 
-  constructor(world: World, job: Job, stores: readonly Store[]) {
+  constructor(world: World, task: DriverTask, stores: readonly Store[]) {
     this.#world = world;
-    this.#job = job;
+    this.#task = task;
     this.#stores = stores;
-    this.#value = new Uint8Array(job.valueBytes).fill(118);
+    this.#value = new Uint8Array(task.valueBytes).fill(118);
   }
 
-  run(): Promise<JobReport> {
-    switch (this.#job.operation) {
+  run(): Promise<DriverReport> {
+    switch (this.#task.operation) {
       case 'watch':
         return this.#watch();
       case 'fill':
@@ -42,7 +42,7 @@ class Driver {
       case 'untilWritten':
         return this.#untilWritten();
       default:
-        return this.#loops();
+        return this.#runClientLoops();
     }
   }
 
@@ -53,7 +53,7 @@ class Driver {
   }
 
   #key(n: number): Uint8Array {
-    return bytes(`bench/${String(n % this.#job.keys).padStart(8, '0')}`);
+    return bytes(`bench/${String(n % this.#task.keys).padStart(8, '0')}`);
   }
 
   #put(key: Uint8Array): TxnRequest {
@@ -63,7 +63,7 @@ class Driver {
   async #operate(store: Store, lease: bigint): Promise<void> {
     const key = this.#key(this.#next);
     this.#next += 1;
-    switch (this.#job.operation) {
+    switch (this.#task.operation) {
       case 'put':
         await store.txn(this.#put(key));
         return;
@@ -89,12 +89,12 @@ class Driver {
         await store.leaseKeepAlive(lease);
         return;
       default:
-        throw new Error(`no loop does ${this.#job.operation}`);
+        throw new Error(`no loop does ${this.#task.operation}`);
     }
   }
 
-  async #loops(): Promise<JobReport> {
-    const { operation, clients, warmUpSeconds, seconds } = this.#job;
+  async #runClientLoops(): Promise<DriverReport> {
+    const { operation, clients, warmUpSeconds, seconds } = this.#task;
     const now = () => this.#world.clock.monotonicMs();
     const leases = await Promise.all(
       Array.from({ length: clients }, async (_, n) => {
@@ -120,8 +120,8 @@ class Driver {
   }
 
   /** Each watcher receives every put with its prefix. */
-  async #watch(): Promise<JobReport> {
-    const { clients, warmUpSeconds, seconds } = this.#job;
+  async #watch(): Promise<DriverReport> {
+    const { clients, warmUpSeconds, seconds } = this.#task;
     const { clock, timers } = this.#world;
     let received = 0;
     const prefix = bytes('watched/');
@@ -150,8 +150,8 @@ class Driver {
     return { operations, seconds: (clock.monotonicMs() - fromMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 
-  async #fill(): Promise<JobReport> {
-    const { clients, keys } = this.#job;
+  async #fill(): Promise<DriverReport> {
+    const { clients, keys } = this.#task;
     const { clock } = this.#world;
     const startedMs = clock.monotonicMs();
     const loop = async (store: Store) => {
@@ -170,10 +170,10 @@ class Driver {
     return { operations: keys, seconds: (clock.monotonicMs() - startedMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 
-  async #untilWritten(): Promise<JobReport> {
+  async #untilWritten(): Promise<DriverReport> {
     for (;;) {
       try {
-        await this.#store(0).txn(this.#put(bytes('probe')), { deadlineMs: probeTryMs });
+        await this.#store(0).txn(this.#put(bytes('probe')), { deadlineMs: probeTimeoutMs });
         const nowMs = this.#world.clock.nowMs();
         return { operations: 1, seconds: 0, p50Ms: nowMs, p99Ms: nowMs };
       } catch (error) {
@@ -186,15 +186,15 @@ class Driver {
    * Writes continuously while members fail. Both quantiles are the longest time
    * without an acknowledged write.
    */
-  async #longestGap(): Promise<JobReport> {
+  async #longestGap(): Promise<DriverReport> {
     const { clock } = this.#world;
-    const untilMs = clock.monotonicMs() + this.#job.seconds * 1_000;
+    const untilMs = clock.monotonicMs() + this.#task.seconds * 1_000;
     let lastMs: number | undefined;
     let gapMs = 0;
     let done = 0;
     while (clock.monotonicMs() < untilMs) {
       const acknowledged = await this.#store(0)
-        .txn(this.#put(bytes('gap')), { deadlineMs: gapTryMs })
+        .txn(this.#put(bytes('gap')), { deadlineMs: gapWriteTimeoutMs })
         .then(
           () => true,
           () => false,
@@ -205,25 +205,25 @@ class Driver {
       lastMs = nowMs;
       done += 1;
     }
-    return { operations: done, seconds: this.#job.seconds, p50Ms: gapMs, p99Ms: gapMs };
+    return { operations: done, seconds: this.#task.seconds, p50Ms: gapMs, p99Ms: gapMs };
   }
 }
 
-function summary(latenciesMs: number[], seconds: number): JobReport {
+function summary(latenciesMs: number[], seconds: number): DriverReport {
   const sorted = Float64Array.from(latenciesMs).sort();
   const at = (quantile: number) => sorted[Math.floor(quantile * (sorted.length - 1))] ?? 0;
   return { operations: sorted.length, seconds, p50Ms: at(0.5), p99Ms: at(0.99) };
 }
 
-const job: Job = JSON.parse(process.argv[2] ?? '');
+const task: DriverTask = JSON.parse(process.argv[2] ?? '');
 const world = createRealWorld({ host: 'driver' });
-const tls = await loadTls(world, job);
+const tls = await loadTls(world, task);
 const context = { world, telemetry: silentTelemetry(world, 'bench', 'driver'), links: createLinks() };
-const addresses = job.endpoints.map((endpoint) => {
+const addresses = task.endpoints.map((endpoint) => {
   const [host = '', port = ''] = endpoint.split(':');
   return { host, port: Number(port) };
 });
-const stores = Array.from({ length: job.connections }, () => connectStore(context, { addresses, tls }));
-const report = await new Driver(world, job, stores).run();
+const stores = Array.from({ length: task.connections }, () => connectStore(context, { addresses, tls }));
+const report = await new Driver(world, task, stores).run();
 process.stdout.write(`${JSON.stringify(report)}\n`);
 process.exit(0);

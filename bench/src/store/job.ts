@@ -2,7 +2,7 @@
  * The work of a driver, as JSON in its first argument. Both drivers (TypeScript and Go) accept the same
  * tasks.
  */
-export interface Job {
+export interface DriverTask {
   /** `host:port` of every member. */
   readonly endpoints: readonly string[];
   readonly caFile: string;
@@ -35,7 +35,7 @@ export interface Job {
  * Output of a driver: one line of JSON. For `watch`, `operations` counts the
  * events that the watchers received.
  */
-export interface JobReport {
+export interface DriverReport {
   readonly operations: number;
   readonly seconds: number;
   readonly p50Ms: number;

@@ -40,7 +40,7 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-store-'));
   const cache = join(options.root, 'node_modules/.cache/kubelab-bench');
   mkdirSync(cache, { recursive: true });
-  const tlsOf = await certificates(directory);
+  const tlsOf = await createCertificates(directory);
   const etcd = new EtcdCluster(join(directory, 'etcd'), tlsOf, buildEtcdDriver(options.root, cache));
   const kubelab = new KubelabCluster(join(directory, 'kubelab'), tlsOf, options.root, options.backend);
   const clusters = [kubelab, etcd];
@@ -48,14 +48,14 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
   process.once('SIGINT', () => void stop().finally(() => process.exit(130)));
   try {
     const results: RowResult[] = [];
-    const rows = [...rateRows, failoverRow].filter(({ name }) => wanted(options, name));
+    const rows = [...rateRows, failoverRow].filter(({ name }) => isSelected(options, name));
     if (rows.length > 0) {
       await restartEmpty(clusters);
       for (const cluster of clusters) await warmUpRow.measure(cluster, { seconds: warmUpSeconds });
     }
     for (const row of rows) results.push(await compare(row, kubelab, etcd, options));
     for (const size of options.sizes) {
-      const rows = sizeRows(size).filter(({ name }) => wanted(options, name));
+      const rows = sizeRows(size).filter(({ name }) => isSelected(options, name));
       if (rows.length === 0) continue;
       await restartEmpty(clusters);
       for (const cluster of clusters) await fill(cluster, size);
@@ -68,11 +68,11 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
   }
 }
 
-function wanted({ only }: StoreBenchOptions, name: string): boolean {
+function isSelected({ only }: StoreBenchOptions, name: string): boolean {
   return only === undefined || name.includes(only);
 }
 
-async function certificates(directory: string): Promise<(name: string) => Tls> {
+async function createCertificates(directory: string): Promise<(name: string) => Tls> {
   const pki = join(directory, 'pki');
   const world = createRealWorld({ host: 'bench' });
   const hosts = ['localhost', '127.0.0.1'];
@@ -116,7 +116,7 @@ async function compare(
   const ratio = row.unit === '/s' ? ours.value / theirs.value : theirs.value / ours.value;
   const { name, unit, goal } = row;
   const result = { name, unit, goal, kubelab: ours, etcd: theirs, ratio };
-  process.stderr.write(`${line(result)}\n`);
+  process.stderr.write(`${formatResult(result)}\n`);
   return result;
 }
 
@@ -134,7 +134,7 @@ function measurementText({ value, p50Ms, p99Ms }: Measurement, unit: Row['unit']
   return `${number}${unit === '/s' ? '' : ' '}${unit}${latency}`;
 }
 
-function line({ name, unit, goal, kubelab, etcd, ratio }: RowResult): string {
+function formatResult({ name, unit, goal, kubelab, etcd, ratio }: RowResult): string {
   const met = ratio >= goal ? ' ' : '!';
   return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${measurementText(kubelab, unit)}  |  ${measurementText(etcd, unit)}`;
 }
@@ -155,7 +155,7 @@ function report(
     `${versions}, 3 members each, mutual TLS, 256-byte values`,
     `${about.machine}, commit ${about.commit}, median of ${options.rounds}`,
     '  ratio: how many times better kubelab is; ! behind its goal',
-    ...results.map(line),
+    ...results.map(formatResult),
   ];
   process.stdout.write(`${table.join('\n')}\n`);
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCluster } from './clusters.js';
-import type { Job } from './job.js';
+import type { DriverTask } from './job.js';
 
 /** One measurement of one cluster. */
 export interface Measurement {
@@ -44,10 +44,10 @@ const noisyRounds = 5;
  */
 const longPutSeconds = 20;
 
-function rate(
+function rateRow(
   name: string,
   goal: number,
-  operation: Job['operation'],
+  operation: DriverTask['operation'],
   clients: number,
   connections: number,
   keyCount = keys,
@@ -75,25 +75,25 @@ function rate(
 /**
  * Not included in the results. Members are slower directly after their start, especially those in Node.js.
  */
-export const warmUpRow = rate('warm-up', 1, 'put', 100, 10);
+export const warmUpRow = rateRow('warm-up', 1, 'put', 100, 10);
 
 /** Rows for a cluster with little data. */
 export const rateRows: readonly Row[] = [
-  rate('put, 1 client', 1.5, 'put', 1, 1),
-  rate('put, 10 clients', 2.5, 'put', 10, 10),
-  rate('put, 100 on 10 connections', 4, 'put', 100, 10),
-  rate('put, 100 connections', 3, 'put', 100, 100),
-  rate('put, 1,000 on 10 connections', 5, 'put', 1_000, 10),
-  rate('put, 1,000 connections', 4, 'put', 1_000, 1_000),
-  rate('linearizable get, 1', 2, 'get', 1, 1),
-  rate('linearizable get, 100 on 10', 8, 'get', 100, 10),
-  rate('serializable get, 1', 2, 'serializableGet', 1, 1),
-  rate('serializable get, 100 on 10', 10, 'serializableGet', 100, 10),
-  rate('range of 1,000 keys, 10', 4, 'range', 10, 10),
-  rate('txn, 100 on 10', 2.5, 'txn', 100, 10),
-  rate('lease keep-alive, 100 on 10', 1.5, 'keepAlive', 100, 10),
-  rate('watch events, 1,000 on 10', 5, 'watch', 1_000, 10),
-  rate('watch events, 1,000 connections', 2, 'watch', 1_000, 1_000),
+  rateRow('put, 1 client', 1.5, 'put', 1, 1),
+  rateRow('put, 10 clients', 2.5, 'put', 10, 10),
+  rateRow('put, 100 on 10 connections', 4, 'put', 100, 10),
+  rateRow('put, 100 connections', 3, 'put', 100, 100),
+  rateRow('put, 1,000 on 10 connections', 5, 'put', 1_000, 10),
+  rateRow('put, 1,000 connections', 4, 'put', 1_000, 1_000),
+  rateRow('linearizable get, 1', 2, 'get', 1, 1),
+  rateRow('linearizable get, 100 on 10', 8, 'get', 100, 10),
+  rateRow('serializable get, 1', 2, 'serializableGet', 1, 1),
+  rateRow('serializable get, 100 on 10', 10, 'serializableGet', 100, 10),
+  rateRow('range of 1,000 keys, 10', 4, 'range', 10, 10),
+  rateRow('txn, 100 on 10', 2.5, 'txn', 100, 10),
+  rateRow('lease keep-alive, 100 on 10', 1.5, 'keepAlive', 100, 10),
+  rateRow('watch events, 1,000 on 10', 5, 'watch', 1_000, 10),
+  rateRow('watch events, 1,000 connections', 2, 'watch', 1_000, 1_000),
 ];
 
 export const failoverRow: Row = {
@@ -135,7 +135,7 @@ export async function fill(cluster: BenchCluster, count: number): Promise<void> 
 }
 
 /** Returns the time from starting all members to the first successful write. */
-async function restartMs(cluster: BenchCluster): Promise<number> {
+async function measureRestartMs(cluster: BenchCluster): Promise<number> {
   await cluster.stop();
   const written = cluster.job({
     operation: 'untilWritten',
@@ -162,7 +162,7 @@ export function sizeRows(count: number): readonly Row[] {
     unit: 'ms',
     goal: 1,
     rounds: noisyRounds,
-    measure: async (cluster) => ({ value: await restartMs(cluster) }),
+    measure: async (cluster) => ({ value: await measureRestartMs(cluster) }),
   };
   const memory: Row = {
     name: `memory of a member with ${text} keys`,
@@ -178,7 +178,7 @@ export function sizeRows(count: number): readonly Row[] {
     rounds: noisyRounds,
     measure: async (cluster) => ({ value: await cluster.saveSnapshot() }),
   };
-  const puts = rate(`put with ${text} keys, 100 on 10`, 4, 'put', 100, 10);
+  const puts = rateRow(`put with ${text} keys, 100 on 10`, 4, 'put', 100, 10);
   const put: Row = {
     ...puts,
     rounds: 1,

@@ -42,7 +42,7 @@ const rows = [
   { name: 'get ConfigMap', call: getConfigMap, calls: 200 },
 ] as const;
 
-interface Side {
+interface VariantSamples {
   readonly name: string;
   readonly traceparent: () => string | undefined;
   /** CPU time of store and apiserver per call, in microseconds, for each slice. */
@@ -95,18 +95,19 @@ async function measureRow(
   row: Row,
   { rounds, stop }: { readonly rounds: number; readonly stop: AbortSignal },
 ): Promise<Measurement[]> {
-  const sides: Side[] = variants.map((variant) => ({ ...variant, cpuUs: [], perSecond: [] }));
+  const allSamples: VariantSamples[] = variants.map((variant) => ({ ...variant, cpuUs: [], perSecond: [] }));
   for (let warm = 0; warm < warmSlices; warm += 1)
-    for (const side of sides) await slice(cluster, { ...side, cpuUs: [], perSecond: [] }, row);
+    for (const samples of allSamples)
+      await measureSlice(cluster, { ...samples, cpuUs: [], perSecond: [] }, row);
   for (let round = 0; round < rounds && (round === 0 || !stop.aborted); round += 1) {
     // Rotate the order, because the position in a round affects the result.
-    for (let at = 0; at < sides.length; at += 1) {
-      const side = sides[(at + round) % sides.length];
-      if (side !== undefined) await slice(cluster, side, row);
+    for (let at = 0; at < allSamples.length; at += 1) {
+      const samples = allSamples[(at + round) % allSamples.length];
+      if (samples !== undefined) await measureSlice(cluster, samples, row);
     }
   }
-  const [off] = sides;
-  return sides.map(({ name, cpuUs, perSecond }) => ({
+  const [off] = allSamples;
+  return allSamples.map(({ name, cpuUs, perSecond }) => ({
     row: row.name,
     variant: name,
     rounds: cpuUs.length,
@@ -116,20 +117,24 @@ async function measureRow(
   }));
 }
 
-async function slice(cluster: ApiCluster, side: Side, { call, calls }: Row): Promise<void> {
+async function measureSlice(
+  cluster: ApiCluster,
+  samples: VariantSamples,
+  { call, calls }: Row,
+): Promise<void> {
   const startMs = performance.now();
   const startCpuMs = cluster.totalCpuMs();
   let started = 0;
   const client = async () => {
     while (started < calls) {
       started += 1;
-      const traceparent = side.traceparent();
+      const traceparent = samples.traceparent();
       await call(cluster, traceparent === undefined ? {} : { traceparent });
     }
   };
   await Promise.all(Array.from({ length: clients }, client));
-  side.cpuUs.push(((cluster.totalCpuMs() - startCpuMs) * 1_000) / calls);
-  side.perSecond.push((calls * 1_000) / (performance.now() - startMs));
+  samples.cpuUs.push(((cluster.totalCpuMs() - startCpuMs) * 1_000) / calls);
+  samples.perSecond.push((calls * 1_000) / (performance.now() - startMs));
 }
 
 /** Creates a `traceparent` header: https://www.w3.org/TR/trace-context/ */

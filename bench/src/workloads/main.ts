@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Deployment, deploymentKind } from '@kubelab/api';
 import { machine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
-import { type PodTimes, podTimes } from './pod-times.js';
+import { measurePodTimes, type PodTimes } from './pod-times.js';
 import { type ProcessMetrics, processMetrics } from './process-metrics.js';
 import { benchStarts } from './runtimes.js';
 
@@ -47,7 +47,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
       await cluster.up(nodes, hollowNodes);
       const client = await cluster.connect();
       metrics = await measureComponents(cluster, async () => {
-        times = await podTimes(client, { name: 'web', pods, probed: hollowNodes === 0 });
+        times = await measurePodTimes(client, { name: 'web', pods, probed: hollowNodes === 0 });
       });
     } finally {
       await cluster.remove();
@@ -99,7 +99,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
     idle = await measureComponents(cluster, () => sleep(idleForMs));
     const client = await cluster.connect();
     loaded = await measureComponents(cluster, async () => {
-      await podTimes(client, { name: 'load', pods: loadedPods, probed: true });
+      await measurePodTimes(client, { name: 'load', pods: loadedPods, probed: true });
       await client.for<Deployment>(deploymentKind).delete({ namespace: 'default', name: 'load' });
       await sleep(settleMs);
     });
@@ -132,7 +132,11 @@ function report(
   loaded: Metrics,
 ): void {
   const about = machine(root);
-  const rows = [...idle].map(([name, atRest]) => ({ name, idle: atRest, loaded: loaded.get(name) }));
+  const rows = [...idle].map(([name, idleMetrics]) => ({
+    name,
+    idle: idleMetrics,
+    loaded: loaded.get(name),
+  }));
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'memory', ...about, rows })}\n`);
     return;
@@ -148,14 +152,14 @@ function report(
       ...cpu.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
     ].join(' ');
   const sum = (all: readonly (ProcessMetrics | undefined)[]): ProcessMetrics => {
-    const of = (key: keyof ProcessMetrics) =>
+    const totalOf = (key: keyof ProcessMetrics) =>
       all.reduce((total, measured) => total + (measured?.[key] ?? 0), 0);
-    const cpuSeconds = of('cpuSeconds');
+    const cpuSeconds = totalOf('cpuSeconds');
     return {
-      residentBytes: of('residentBytes'),
-      proportionalBytes: of('proportionalBytes'),
-      ownBytes: of('ownBytes'),
-      anonymousBytes: of('anonymousBytes'),
+      residentBytes: totalOf('residentBytes'),
+      proportionalBytes: totalOf('proportionalBytes'),
+      ownBytes: totalOf('ownBytes'),
+      anonymousBytes: totalOf('anonymousBytes'),
       cpuSeconds,
     };
   };

@@ -5,7 +5,7 @@ import type { Client } from '@kubelab/client';
 import { processes } from '../containers/process-tree.js';
 import { median } from '../median.js';
 import type { BenchCluster } from './bench-cluster.js';
-import { podTimes } from './pod-times.js';
+import { measurePodTimes } from './pod-times.js';
 import { processMetrics } from './process-metrics.js';
 
 const singlePods = 11;
@@ -38,29 +38,29 @@ export interface PodStarts {
 }
 
 /** Measures pods of one node whose image is present: one after the other, then many at once. */
-export async function podStarts(node: StartedNode, manyPods: number): Promise<PodStarts> {
+export async function measurePodStarts(node: StartedNode, manyPods: number): Promise<PodStarts> {
   const { cluster, image } = node;
   const client = await cluster.connect();
-  const single = async (name: string, probed: boolean) =>
-    (await podTimes(client, { name, pods: 1, probed, image })).allReadyMs;
-  await single('first', true); // Starts the node's log writer, and reads programs from the disk.
+  const timeSinglePod = async (name: string, probed: boolean) =>
+    (await measurePodTimes(client, { name, pods: 1, probed, image })).allReadyMs;
+  await timeSinglePod('first', true); // Starts the node's log writer, and reads programs from the disk.
   const times: number[] = [];
   const withoutProbe: number[] = [];
   for (let index = 0; index < singlePods; index += 1) {
-    withoutProbe.push(await single(`plain-${index}`, false));
+    withoutProbe.push(await timeSinglePod(`plain-${index}`, false));
     await sleep(settleMs);
-    times.push(await single(`one-${index}`, true));
+    times.push(await timeSinglePod(`one-${index}`, true));
     await sleep(settleMs);
   }
   const execMs = await measureExec(cluster, client);
   await removeAll(client);
   const before = await podMemory(node);
-  const secondsBefore = await nodeSeconds(node);
-  const many = await podTimes(client, { name: 'many', pods: manyPods, probed: true, image });
-  const cpuSecondsPerPod = ((await nodeSeconds(node)) - secondsBefore) / manyPods;
+  const secondsBefore = await nodeCpuSeconds(node);
+  const many = await measurePodTimes(client, { name: 'many', pods: manyPods, probed: true, image });
+  const cpuSecondsPerPod = ((await nodeCpuSeconds(node)) - secondsBefore) / manyPods;
   const bytesPerPod = ((await podMemory(node)) - before) / manyPods;
-  const ofMany = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
-  return { oneReadyMs: median(times), oneStartedMs: median(withoutProbe), ...ofMany, execMs };
+  const batchMetrics = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
+  return { oneReadyMs: median(times), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
 }
 
 async function removeAll(client: Client): Promise<void> {
@@ -79,9 +79,9 @@ async function measureExec(cluster: BenchCluster, client: Client): Promise<numbe
     const done = spawnSync('kubectl', ['--kubeconfig', cluster.processes.kubeconfig, ...args]);
     return done.status === 0 ? performance.now() - startedMs : undefined;
   };
-  const took = (...args: readonly string[]) =>
+  const timeKubectl = (...args: readonly string[]) =>
     Array.from({ length: execs }, () => kubectl(...args)).flatMap((ms) => ms ?? []);
-  const [exec, get] = [took('exec', name, '--', 'true'), took('get', 'pod', name)];
+  const [exec, get] = [timeKubectl('exec', name, '--', 'true'), timeKubectl('get', 'pod', name)];
   return exec.length === 0 ? undefined : Math.max(0, median(exec) - median(get));
 }
 
@@ -91,25 +91,25 @@ async function nodeProcesses({ cluster, containerdFolder }: StartedNode) {
     kind === 'kubelet' ? [pid] : [],
   );
   const all = processes();
-  const every = [...all.values()];
+  const entries = [...all.values()];
   // A shim daemonizes, so only its command line shows which runtime it belongs to.
-  const ofContainerd = every.filter(
+  const containerdProcesses = entries.filter(
     ({ command }) => containerdFolder !== undefined && command.includes(containerdFolder),
   );
   const daemons = new Set([
     ...kubelets,
-    ...ofContainerd.filter(({ parent }) => parent === process.pid).map(({ pid }) => pid),
+    ...containerdProcesses.filter(({ parent }) => parent === process.pid).map(({ pid }) => pid),
   ]);
-  const roots = new Set([...daemons, ...ofContainerd.map(({ pid }) => pid)]);
-  const isOfNode = (pid: number): boolean =>
-    roots.has(pid) || (pid > 1 && isOfNode(all.get(pid)?.parent ?? 0));
+  const roots = new Set([...daemons, ...containerdProcesses.map(({ pid }) => pid)]);
+  const belongsToNode = (pid: number): boolean =>
+    roots.has(pid) || (pid > 1 && belongsToNode(all.get(pid)?.parent ?? 0));
   return {
-    daemons: every.filter(({ pid }) => daemons.has(pid)),
-    started: every.filter(({ pid }) => isOfNode(pid) && !daemons.has(pid)),
+    daemons: entries.filter(({ pid }) => daemons.has(pid)),
+    started: entries.filter(({ pid }) => belongsToNode(pid) && !daemons.has(pid)),
   };
 }
 
-async function nodeSeconds(node: StartedNode): Promise<number> {
+async function nodeCpuSeconds(node: StartedNode): Promise<number> {
   const { daemons, started } = await nodeProcesses(node);
   return [...daemons, ...started].reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
 }

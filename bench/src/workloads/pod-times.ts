@@ -13,7 +13,7 @@ export interface PodTimes {
   readonly p99Ms: number;
 }
 
-interface Wanted {
+interface WorkloadOptions {
   readonly name: string;
   readonly pods: number;
   /** Whether the pods have a readiness probe. Those of `kubectl create deployment` have none. */
@@ -23,12 +23,12 @@ interface Wanted {
 }
 
 /** Creates a Deployment and watches its pods until all are Ready. */
-export async function podTimes(client: Client, wanted: Wanted): Promise<PodTimes> {
+export async function measurePodTimes(client: Client, workload: WorkloadOptions): Promise<PodTimes> {
   const seenMs = new Map<string, number>();
   const readyMs = new Map<string, number>();
   const stopping = new AbortController();
   const pods = client.for<Pod>(podKind);
-  const labelSelector = `${label}=${wanted.name}`;
+  const labelSelector = `${label}=${workload.name}`;
   const { resourceVersion } = await pods.list({ namespace: 'default', labelSelector });
   const follow = async () => {
     const options = { namespace: 'default', labelSelector, resourceVersion };
@@ -40,27 +40,34 @@ export async function podTimes(client: Client, wanted: Wanted): Promise<PodTimes
         ({ type, status }) => type === 'Ready' && status === 'True',
       );
       if (isReady === true && !readyMs.has(uid)) readyMs.set(uid, nowMs);
-      if (readyMs.size >= wanted.pods) return;
+      if (readyMs.size >= workload.pods) return;
     }
   };
   const timer = setTimeout(() => stopping.abort(), timeoutMs);
   const following = follow();
   const startedMs = performance.now();
   try {
-    await client.for<Deployment>(deploymentKind).create(deployment(wanted));
+    await client.for<Deployment>(deploymentKind).create(deployment(workload));
     await following;
   } finally {
     clearTimeout(timer);
     stopping.abort();
   }
   const lastMs = Math.max(...readyMs.values());
-  const took = [...readyMs].map(([uid, atMs]) => atMs - (seenMs.get(uid) ?? atMs)).sort((a, b) => a - b);
-  const at = (share: number) =>
-    Math.round(took[Math.min(took.length - 1, Math.floor(took.length * share))] ?? 0);
-  return { pods: readyMs.size, allReadyMs: Math.round(lastMs - startedMs), p50Ms: at(0.5), p99Ms: at(0.99) };
+  const durationsMs = [...readyMs]
+    .map(([uid, atMs]) => atMs - (seenMs.get(uid) ?? atMs))
+    .sort((a, b) => a - b);
+  const quantile = (share: number) =>
+    Math.round(durationsMs[Math.min(durationsMs.length - 1, Math.floor(durationsMs.length * share))] ?? 0);
+  return {
+    pods: readyMs.size,
+    allReadyMs: Math.round(lastMs - startedMs),
+    p50Ms: quantile(0.5),
+    p99Ms: quantile(0.99),
+  };
 }
 
-function deployment({ name, pods, probed, image = 'kubelab/echo' }: Wanted): Deployment {
+function deployment({ name, pods, probed, image = 'kubelab/echo' }: WorkloadOptions): Deployment {
   const labels = { [label]: name };
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 };
   return {

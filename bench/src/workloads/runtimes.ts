@@ -6,7 +6,7 @@ import { missingForContainerd, startContainerd } from '@kubelab/kubelet/test/con
 import { writeOciLayout } from '@kubelab/kubelet/test/oci-layout';
 import { machine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
-import { type PodStarts, podStarts, type StartedNode } from './pod-starts.js';
+import { measurePodStarts, type PodStarts, type StartedNode } from './pod-starts.js';
 
 const runtimes = ['process', 'crun', 'runc', 'built-in', 'containerd'] as const;
 type Runtime = (typeof runtimes)[number];
@@ -66,7 +66,7 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
       return error instanceof Error ? error.message.trim() : String(error);
     });
     if (typeof node === 'string') return { runtime, notMeasured: node };
-    return { runtime, ...(await podStarts(node, manyPods)) };
+    return { runtime, ...(await measurePodStarts(node, manyPods)) };
   } finally {
     await cluster.remove().finally(() => Promise.all(daemons.map((daemon) => daemon.stop())));
     rmSync(folder, { recursive: true, force: true });

@@ -14,7 +14,7 @@ import type { CommandLock, LockAttempt } from './lock-contract.js';
 import { lockAtSupervisor } from './supervisor-lock.js';
 
 /** Long enough for commands that a script starts concurrently to run one after another. */
-const turnMs = 60_000;
+const defaultWaitMs = 60_000;
 const pollMs = 200;
 
 type Host = Pick<CommandHost, 'world' | 'terminal' | 'wireContext'>;
@@ -30,25 +30,25 @@ interface Request {
 /** Runs `work` with the lock. Rejects with UsageError if another command keeps it for `waitMs`. */
 export async function withCommandLock<T>(
   host: Host,
-  { of, command, waitMs = turnMs }: Request,
+  { of, command, waitMs = defaultWaitMs }: Request,
   work: (lock: CommandLock) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
   const untilMs = clock.monotonicMs() + waitMs;
-  for (let isFirst = true; ; isFirst = false) {
+  for (let isFirstAttempt = true; ; isFirstAttempt = false) {
     const attempt = await tryLock(host, of, `'kubelab ${command}'`);
     if ('release' in attempt) return work(attempt).finally(() => attempt.release());
     if (clock.monotonicMs() >= untilMs)
       throw new UsageError(`the cluster is in use by ${attempt.heldBy}. Try again when it has finished`);
-    if (isFirst) host.terminal.progress(`waiting for ${attempt.heldBy}`);
+    if (isFirstAttempt) host.terminal.progress(`waiting for ${attempt.heldBy}`);
     await timers.sleep(pollMs);
   }
 }
 
-async function tryLock(host: Host, of: Request['of'], holder: string): Promise<LockAttempt> {
-  if (typeof of === 'string') return lockFolder(host, of, holder);
-  if (of.cluster.containers !== true) return lockFolder(host, of.cluster.dataDirectory, holder);
-  return lockAtSupervisor(host.wireContext('kubelab'), of, holder);
+async function tryLock(host: Host, target: Request['of'], holder: string): Promise<LockAttempt> {
+  if (typeof target === 'string') return lockFolder(host, target, holder);
+  if (target.cluster.containers !== true) return lockFolder(host, target.cluster.dataDirectory, holder);
+  return lockAtSupervisor(host.wireContext('kubelab'), target, holder);
 }
 
 /** `up` has warned if the file system has no locks. */

@@ -7,13 +7,13 @@ import { commandName } from '../host/invoked-command.js';
  * Returns the data directory if `--data` is not given: `.kubelab` in the checkout, or in the project in which
  * kubelab is installed. For a global installation or npx's cache, `.kubelab` in the user's home directory.
  */
-export function defaultDataDirectory(place: {
+export function defaultDataDirectory(installation: {
   /** The root directory of this package. */
   readonly root: string;
   readonly home: string;
   readonly exists: (path: string) => boolean;
 }): string {
-  const { root, home, exists } = place;
+  const { root, home, exists } = installation;
   // The first node_modules in the path is the project's, because pnpm stores packages in nested directories.
   const at = root.indexOf('/node_modules/');
   if (at === -1) return join(root, '.kubelab');
@@ -25,13 +25,13 @@ export function defaultDataDirectory(place: {
 /** The data directory in the containers of docker-compose.yml that run the command line. */
 export const stateDirectory = '/state';
 
-const nameForm = /^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/;
+const clusterNamePattern = /^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/;
 
 /**
  * Reports whether a cluster can have this name, which becomes part of a folder and of a kubeconfig context.
  */
 export function isClusterName(name: string): boolean {
-  return nameForm.test(name);
+  return clusterNamePattern.test(name);
 }
 
 /** Returns the data directory of a named cluster, which is next to the default one: `.kubelab-a`. */
@@ -44,10 +44,10 @@ export function namedDataDirectory(defaultDirectory: string, name: string): stri
  * cluster and for other folders.
  */
 export function clusterNameOf(defaultDirectory: string, dataDirectory: string): string | undefined {
-  const lead = `${basename(defaultDirectory)}-`;
+  const prefix = `${basename(defaultDirectory)}-`;
   const folder = basename(dataDirectory);
-  const name = folder.slice(lead.length);
-  const isSibling = dirname(dataDirectory) === dirname(defaultDirectory) && folder.startsWith(lead);
+  const name = folder.slice(prefix.length);
+  const isSibling = dirname(dataDirectory) === dirname(defaultDirectory) && folder.startsWith(prefix);
   return isSibling && isClusterName(name) ? name : undefined;
 }
 
@@ -70,7 +70,7 @@ export function withClusterFlag(message: string, flag: string, command?: string)
 }
 
 /** Rewrites the commands that a message quotes, so that the user can run them for this cluster. */
-export function withOwnCommands(
+export function adaptQuotedCommands(
   host: Pick<CommandHost, 'dataDirectory' | 'env'> & { readonly cliEntry?: string },
   dataDirectory: string,
   message: string,

@@ -1,11 +1,11 @@
 import { type EndpointSlice, endpointSliceKind, type Service } from '@kubelab/api';
 import { type CallContext, type Client, keyOf } from '@kubelab/client';
-import { argumentsOf, readyCount } from '@kubelab/history-service/diagnosis';
+import { kubectlArgsOf, readyCount } from '@kubelab/history-service/diagnosis';
 
 const linesMax = 10;
 
 /** Returns `NAMESPACE/NAME` of those Services that select pods, and have no ready endpoint. */
-export async function emptyServices(
+export async function servicesWithoutEndpoints(
   client: Client,
   services: readonly Service[],
   call?: CallContext,
@@ -20,7 +20,7 @@ export async function emptyServices(
 export function emptyServiceLines(services: readonly string[]): string[] {
   const lines = services.slice(0, linesMax).map((service) => {
     const [namespace = '', name = ''] = service.split('/');
-    return `Service ${service} has no ready endpoint: 'kubelab why ${argumentsOf({ kind: 'Service', namespace, name })}'`;
+    return `Service ${service} has no ready endpoint: 'kubelab why ${kubectlArgsOf({ kind: 'Service', namespace, name })}'`;
   });
   return services.length > linesMax
     ? [...lines, `${services.length - linesMax} more Services have no ready endpoint`]

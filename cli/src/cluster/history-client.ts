@@ -36,7 +36,7 @@ export async function withHistory<T>(
 ): Promise<T> {
   const known = await clusterOf(host, dataDirectory);
   const spec = components(known.cluster).find(({ kind }) => kind === 'history');
-  if (spec === undefined) throw new NoHistoryError(withoutHistory(known));
+  if (spec === undefined) throw new NoHistoryError(noHistoryMessage(known));
   return withQueries(host.wireContext('kubelab'), known, async (queries) => {
     const request = async (method: string, head: unknown, deadlineMs: number): Promise<Uint8Array> => {
       const result = await queries.one(
@@ -64,7 +64,7 @@ export async function withHistory<T>(
   });
 }
 
-function withoutHistory({ cluster }: KnownCluster): string {
+function noHistoryMessage({ cluster }: KnownCluster): string {
   if (cluster.byHand) return "history-0 is not running; start it with 'kubelab by-hand start history-0'";
   return topologyOf(cluster).withoutHistory === true
     ? "this cluster's Compose file has no history-0; regenerate it with 'kubelab compose-file'"
@@ -84,7 +84,7 @@ async function explainMissing(
       : '';
     return `${describeMissing([missing])[0]}; try again, or check 'kubelab status'${ifPaused}`;
   }
-  if (known.cluster.byHand) return withoutHistory(known);
+  if (known.cluster.byHand) return noHistoryMessage(known);
   if (!(await isListening(world, known)))
     return known.cluster.containers
       ? containersAreDown

@@ -1,4 +1,4 @@
-import { ApiError, findResourceByName, isCalled, type KindInfo, statusErrors } from '@kubelab/api';
+import { ApiError, findResourceByName, isKindNamed, type KindInfo, statusErrors } from '@kubelab/api';
 import { findCustomKind } from '@kubelab/client';
 import { keyOf } from '@kubelab/history/object-key';
 import { withApiClient } from '@kubelab/supervisor/api-client';
@@ -24,7 +24,7 @@ export function parseObjectName(text: string): { readonly word: string; readonly
 }
 
 /** Resolves KIND/NAME. The kind can be built in, or defined by a CustomResourceDefinition of the cluster. */
-export async function namedObject(
+export async function resolveNamedObject(
   context: WireContext,
   cluster: KnownCluster,
   { text, namespace }: { readonly text: string; readonly namespace: string },
@@ -53,7 +53,7 @@ async function kindOf(context: WireContext, cluster: KnownCluster, word: string)
     );
     if (!('value' in probe)) throw statusErrors.serviceUnavailable('none responds in time');
     // The cache needs no quorum.
-    const custom = await findCustomKind(client, (kind) => isCalled(kind, word), { resourceVersion: '0' });
+    const custom = await findCustomKind(client, (kind) => isKindNamed(kind, word), { resourceVersion: '0' });
     if (custom !== undefined) return custom;
     throw new UsageError(`unknown kind '${word}'; 'kubectl api-resources' lists all kinds`, 2);
   }).catch((error: unknown) => {

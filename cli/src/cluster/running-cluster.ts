@@ -4,7 +4,7 @@ import {
   clusterPaths,
   components,
   type KnownCluster,
-  knownCluster,
+  loadKnownCluster,
 } from '@kubelab/supervisor/cluster';
 import {
   connectFailure,
@@ -52,7 +52,7 @@ export async function runningInCompose(
   world: World,
   dataDirectory: string,
 ): Promise<KnownCluster | undefined> {
-  const known = await knownCluster(world, clusterPaths(dataDirectory).compose);
+  const known = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
   return known !== undefined && (await isRunning(world, known)) ? known : undefined;
 }
 
@@ -62,8 +62,8 @@ export async function runningInCompose(
  * the one started last.
  */
 export async function chosenCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
-  const processes = await knownCluster(world, dataDirectory);
-  const compose = await knownCluster(world, clusterPaths(dataDirectory).compose);
+  const processes = await loadKnownCluster(world, dataDirectory);
+  const compose = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
   if (processes === undefined || compose === undefined) return processes ?? compose;
   if (await isRunning(world, processes)) return processes;
   const isLater = (compose.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);

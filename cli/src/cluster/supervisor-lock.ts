@@ -29,17 +29,17 @@ export async function lockAtSupervisor(
     isReleased = true;
     return client.close();
   };
-  const hold = async (respond: (attempt: LockAttempt) => void, granted: () => void) => {
+  const hold = async (respond: (attempt: LockAttempt) => void, onGranted: () => void) => {
     const request = { head: { holder }, payload: noBytes };
     for (; !isReleased; await world.timers.sleep(retryMs)) {
       try {
         for await (const _ of client.openStream(lockMethod, request, {
           deadlineMs: Number.POSITIVE_INFINITY,
         }))
-          granted();
+          onGranted();
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
-        if (error.code === 'unimplemented') return granted();
+        if (error.code === 'unimplemented') return onGranted();
         if (error.code !== 'alreadyExists') continue;
         lost.abort(new UsageError(`${error.message} took over while the supervisor was not responding`));
         respond({ heldBy: error.message });
@@ -48,12 +48,12 @@ export async function lockAtSupervisor(
     }
   };
   return new Promise((resolve, reject) => {
-    const granted = () => respond({ lost: lost.signal, release });
-    const late = world.timers.setTimeout(granted, timeoutMs);
+    const onGranted = () => respond({ lost: lost.signal, release });
+    const timeout = world.timers.setTimeout(onGranted, timeoutMs);
     const respond = (attempt: LockAttempt) => {
-      late.cancel();
+      timeout.cancel();
       resolve(attempt);
     };
-    hold(respond, granted).catch(reject);
+    hold(respond, onGranted).catch(reject);
   });
 }

@@ -7,7 +7,7 @@ import { repeated } from '../host/option-values.js';
 
 const kinds = [...new Set([...addableWords, ...scalableKinds.map(({ kind }) => kind)])];
 
-export const addAdd: AddCommand = (program, host, data, withCode) => {
+export const addAdd: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('add')
     .description('add a node, an etcd member or another component to the running cluster')
@@ -32,6 +32,8 @@ export const addAdd: AddCommand = (program, host, data, withCode) => {
       const { additionOf } = await import('../features/reconfigure/requests.js');
       const addition = additionOf(host, { word, args, flags });
       const { changeCluster } = await import('../actions/reconfigure/change.js');
-      await withCode(changeCluster(host, data(), addition, { wait: flags.wait, words: program.args }));
+      await withExitCode(
+        changeCluster(host, getDataDirectory(), addition, { wait: flags.wait, words: program.args }),
+      );
     });
 };

@@ -15,7 +15,7 @@ const timeoutOption = () =>
     .argParser(duration)
     .default(300_000, '5m');
 
-export const addAddons: AddCommand = (program, host, data) => {
+export const addAddons: AddCommand = (program, host, getDataDirectory) => {
   const addons = program
     .command('addons')
     .description('run Prometheus, Grafana, a log collector or Traefik as pods in kube-system');
@@ -26,7 +26,7 @@ export const addAddons: AddCommand = (program, host, data) => {
     .addHelpText('after', examples('kubelab addons list', 'kubelab addons list -o json'))
     .action(async ({ output }: { readonly output: 'table' | 'json' }) => {
       const { list } = await import('../actions/addons/list.js');
-      await list(host, data(), output);
+      await list(host, getDataDirectory(), output);
     });
   addons
     .command('enable')
@@ -47,7 +47,7 @@ export const addAddons: AddCommand = (program, host, data) => {
     )
     .action(async (name: AddonName, options: EnableOptions) => {
       const { enable } = await import('../actions/addons/enable.js');
-      await enable(host, data(), name, options);
+      await enable(host, getDataDirectory(), name, options);
     });
   addons
     .command('disable')
@@ -61,6 +61,6 @@ export const addAddons: AddCommand = (program, host, data) => {
     )
     .action(async (name: AddonName, options: DisableOptions) => {
       const { disable } = await import('../actions/addons/disable.js');
-      await disable(host, data(), name, options);
+      await disable(host, getDataDirectory(), name, options);
     });
 };

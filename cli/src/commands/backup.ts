@@ -7,7 +7,7 @@ The backup is a tar archive that includes all Secrets, so only you can read it. 
 their pods run. If data is missing or changes during the copy, the command reports it and exits with 1.
 See docs/tasks/backup.md`;
 
-export const addBackup: AddCommand = (program, host, data) => {
+export const addBackup: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('backup')
     .description('back up all objects of the running cluster to a file')
@@ -28,6 +28,6 @@ export const addBackup: AddCommand = (program, host, data) => {
     )
     .action(async (file: string, options: BackupOptions) => {
       const { backup } = await import('../actions/backup/backup.js');
-      await backup(host, data(), file, options);
+      await backup(host, getDataDirectory(), file, options);
     });
 };

@@ -5,14 +5,14 @@ import { examples } from '../flags/help.js';
 import type { CommandHost } from '../host/command-host.js';
 import { numberWithin, wholeNumber } from '../host/option-values.js';
 
-const inGuide = (...lines: readonly string[]) =>
+const byHandExamples = (...lines: readonly string[]) =>
   examples(...lines.map((line) => `kubelab --name hand by-hand ${line}`));
 
-export const addByHand: AddCommand = (program, host, data, withCode) => {
+export const addByHand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const byHand = program
     .command('by-hand')
     .description('build a cluster one component at a time, to learn what each does (docs/start/by-hand.md)')
-    .addHelpText('after', inGuide('certificates', 'start etcd-raft-0', 'check'));
+    .addHelpText('after', byHandExamples('certificates', 'start etcd-raft-0', 'check'));
   byHand
     .command('certificates')
     .description('create the certificates for a new cluster, or replace missing and invalid ones')
@@ -21,59 +21,65 @@ export const addByHand: AddCommand = (program, host, data, withCode) => {
       "first port of the cluster's port range (default: one that no other named cluster uses)",
       wholeNumber,
     )
-    .addHelpText('after', inGuide('certificates --port 10443'))
+    .addHelpText('after', byHandExamples('certificates --port 10443'))
     .action(async ({ port }: { port?: number }) => {
-      await (await import('../actions/by-hand/certificates.js')).certificates(host, data(), port);
+      await (await import('../actions/by-hand/certificates.js')).certificates(host, getDataDirectory(), port);
     });
   byHand
     .command('check')
     .description('diagnose problems or show the next step; exits with 1 if something is wrong')
-    .addHelpText('after', inGuide('check'))
-    .action(async () => withCode((await import('../actions/by-hand/check.js')).check(host, data())));
-  addProcesses(byHand, host, data);
-  addStore(byHand, host, data);
+    .addHelpText('after', byHandExamples('check'))
+    .action(async () =>
+      withExitCode((await import('../actions/by-hand/check.js')).check(host, getDataDirectory())),
+    );
+  addProcesses(byHand, host, getDataDirectory);
+  addStore(byHand, host, getDataDirectory);
   byHand
     .command('binding')
     .description('print a Binding that assigns the first unscheduled pod to node-1')
-    .addHelpText('after', inGuide('binding | kubelab --name hand kubectl create -f -'))
-    .action(async () => (await import('../actions/by-hand/binding.js')).binding(host, data()));
+    .addHelpText('after', byHandExamples('binding | kubelab --name hand kubectl create -f -'))
+    .action(async () => (await import('../actions/by-hand/binding.js')).binding(host, getDataDirectory()));
   byHand
     .command('static')
     .description('run control plane components as static pods on node-1')
     .argument('[name...]')
     .option('--all', 'select all etcd members, apiservers, controller-managers and schedulers', false)
-    .addHelpText('after', inGuide('static scheduler-0', 'static --all'))
+    .addHelpText('after', byHandExamples('static scheduler-0', 'static --all'))
     .action(async (names: string[], { all }: { all: boolean }) => {
       if (all === names.length > 0) throw new UsageError('specify components, or use --all', 2);
-      await (await import('../actions/by-hand/static-pods.js')).makeStatic(host, data(), all ? 'all' : names);
+      await (await import('../actions/by-hand/static-pods.js')).makeStatic(
+        host,
+        getDataDirectory(),
+        all ? 'all' : names,
+      );
     });
 };
 
-function addProcesses(byHand: Command, host: CommandHost, data: () => string): void {
+function addProcesses(byHand: Command, host: CommandHost, getDataDirectory: () => string): void {
   byHand
     .command('start')
     .description('start components in the background, explain their flags, and wait until they are ready')
     .argument('<name...>', 'etcd-raft-0, apiserver-0, node-1, ...')
-    .addHelpText('after', inGuide('start etcd-raft-0', 'start apiserver-1 endpoint-0'))
+    .addHelpText('after', byHandExamples('start etcd-raft-0', 'start apiserver-1 endpoint-0'))
     .action(async (names: string[]) =>
-      (await import('../actions/by-hand/start.js')).start(host, data(), names),
+      (await import('../actions/by-hand/start.js')).start(host, getDataDirectory(), names),
     );
   byHand
     .command('line')
     .description('add a component and print its command line, so that you can start it yourself')
     .argument('<name>')
-    .addHelpText('after', inGuide('line scheduler-1'))
+    .addHelpText('after', byHandExamples('line scheduler-1'))
     .action(async (name: string) =>
-      (await import('../actions/by-hand/start.js')).printLine(host, data(), name),
+      (await import('../actions/by-hand/start.js')).printLine(host, getDataDirectory(), name),
     );
   byHand
     .command('log')
     .description("print the last lines of a component's log")
     .argument('<name>')
     .option('--tail <lines>', 'number of lines', numberWithin({ min: 1, max: 100_000 }), 20)
-    .addHelpText('after', inGuide('log etcd-raft-0 --tail 100'))
+    .addHelpText('after', byHandExamples('log etcd-raft-0 --tail 100'))
     .action(async (name: string, { tail }: { tail: number }) => {
-      await (await import('../actions/by-hand/log.js')).log(host, data(), name, tail);
+      await (await import('../actions/by-hand/log.js')).log(host, getDataDirectory(), name, tail);
     });
   for (const [action, signal] of [
     ['stop', 'SIGTERM'],
@@ -83,54 +89,56 @@ function addProcesses(byHand: Command, host: CommandHost, data: () => string): v
       .command(action)
       .description(`send ${signal} to components, no matter how they were started`)
       .argument('<name...>')
-      .addHelpText('after', inGuide(`${action} scheduler-0`))
+      .addHelpText('after', byHandExamples(`${action} scheduler-0`))
       .action(async (names: string[]) =>
-        (await import('../actions/by-hand/end.js')).end(host, data(), action, names),
+        (await import('../actions/by-hand/end.js')).end(host, getDataDirectory(), action, names),
       );
 }
 
-function addStore(byHand: Command, host: CommandHost, data: () => string): void {
+function addStore(byHand: Command, host: CommandHost, getDataDirectory: () => string): void {
   const store = byHand
     .command('store')
     .description('read and write etcd keys without etcdctl')
     .addHelpText(
       'after',
-      inGuide('store put greeting hello', 'store get greeting', 'store keys /registry/apps'),
+      byHandExamples('store put greeting hello', 'store get greeting', 'store keys /registry/apps'),
     );
   store
     .command('keys')
     .description('list the keys that begin with a prefix')
     .argument('[prefix]', 'default: all keys')
     .action(async (prefix?: string) =>
-      (await import('../actions/by-hand/store.js')).keys(host, data(), prefix ?? ''),
+      (await import('../actions/by-hand/store.js')).keys(host, getDataDirectory(), prefix ?? ''),
     );
   store
     .command('get')
     .description('print the value of a key')
     .argument('<key>')
-    .action(async (key: string) => (await import('../actions/by-hand/store.js')).get(host, data(), key));
+    .action(async (key: string) =>
+      (await import('../actions/by-hand/store.js')).get(host, getDataDirectory(), key),
+    );
   store
     .command('put')
     .description('write a key')
     .argument('<key>')
     .argument('<value>')
     .action(async (key: string, value: string) =>
-      (await import('../actions/by-hand/store.js')).put(host, data(), { key, value }),
+      (await import('../actions/by-hand/store.js')).put(host, getDataDirectory(), { key, value }),
     );
   byHand
     .command('add-learner')
     .description('add an etcd member as a learner, which replicates the data but does not vote')
     .argument('<member>', 'etcd-raft-1 or etcd-raft-2')
-    .addHelpText('after', inGuide('add-learner etcd-raft-1'))
+    .addHelpText('after', byHandExamples('add-learner etcd-raft-1'))
     .action(async (name: string) =>
-      (await import('../actions/by-hand/members.js')).addLearner(host, data(), name),
+      (await import('../actions/by-hand/members.js')).addLearner(host, getDataDirectory(), name),
     );
   byHand
     .command('promote')
     .description('promote a learner to a voting member once it has caught up')
     .argument('<member>')
-    .addHelpText('after', inGuide('promote etcd-raft-1'))
+    .addHelpText('after', byHandExamples('promote etcd-raft-1'))
     .action(async (name: string) =>
-      (await import('../actions/by-hand/members.js')).promote(host, data(), name),
+      (await import('../actions/by-hand/members.js')).promote(host, getDataDirectory(), name),
     );
 }

@@ -1,7 +1,7 @@
 import { type FaultOptions, faultTypes, hyphenated } from '@kubelab/chaos';
 import type { Command } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { faultOf, ignoredFlags } from '../features/faults/chaos-arguments.js';
+import { ignoredFlags, parseFaultArguments } from '../features/faults/chaos-arguments.js';
 import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withEngineOptions } from '../flags/engine-options.js';
@@ -11,16 +11,16 @@ import { wholeNumber } from '../host/option-values.js';
 type Output = { readonly output: 'table' | 'json' };
 type InjectOptions = FaultOptions & EngineOptions & Output & { readonly reason?: string };
 
-export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) => {
+export const addChaos: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
-  addInject(command, host, data);
+  addInject(command, host, getDataDirectory);
   withEngineOptions(
     command.command('list').description('list active and past faults, and how often each took effect'),
   )
     .addOption(outputOption('table'))
     .action(async (options: EngineOptions & Output) => {
       const { chaosList } = host.actions ?? (await import('../actions/faults/chaos.js'));
-      await chaosList(host, data(), options);
+      await chaosList(host, getDataDirectory(), options);
     });
   withEngineOptions(
     command
@@ -37,7 +37,7 @@ export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) 
     )
     .action(async (id: string | undefined, options: EngineOptions & { output: 'text' | 'json' }) => {
       const { chaosReport } = host.actions ?? (await import('../actions/faults/chaos-report.js'));
-      await chaosReport(host, data(), { ...options, id });
+      await chaosReport(host, getDataDirectory(), { ...options, id });
     });
   withEngineOptions(
     command
@@ -49,11 +49,11 @@ export const addChaos: AddCommand<ActionHost> = (program, host, data, withCode) 
     .addHelpText('after', examples('kubelab chaos heal', 'kubelab chaos heal f3'))
     .action(async (id: string | undefined, options: EngineOptions & Output) => {
       const { chaosHeal } = host.actions ?? (await import('../actions/faults/chaos.js'));
-      await withCode(chaosHeal(host, data(), { ...options, id }));
+      await withExitCode(chaosHeal(host, getDataDirectory(), { ...options, id }));
     });
 };
 
-function addInject(command: Command, host: ActionHost, data: () => string): void {
+function addInject(command: Command, host: ActionHost, getDataDirectory: () => string): void {
   const kinds = faultTypes.map((type) => type.command.word ?? hyphenated(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
   const commands = [...new Set(faultTypes.map((type) => type.command))];
@@ -70,20 +70,24 @@ function addInject(command: Command, host: ActionHost, data: () => string): void
     .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
   for (const [flags, help, value] of commands.flatMap(({ options = [] }) => options)) {
     if (value === undefined) inject.option(flags, help);
-    else inject.option<unknown>(flags, help, value === 'list' ? words : wholeNumber);
+    else inject.option<unknown>(flags, help, value === 'list' ? parseCommaList : wholeNumber);
   }
   inject.option('--reason <text>', 'note to store with the fault');
   withEngineOptions(inject)
     .addOption(outputOption('table'))
     .addHelpText('after', examples(...lines))
-    .action(async (what: string[], options: InjectOptions) => {
-      const { engine, kubeconfig, output, reason, ...ofFault } = options;
-      const fault = faultOf(what, ofFault);
+    .action(async (faultArgs: string[], options: InjectOptions) => {
+      const { engine, kubeconfig, output, reason, ...faultOptions } = options;
+      const fault = parseFaultArguments(faultArgs, faultOptions);
       const { chaosInject } = host.actions ?? (await import('../actions/faults/chaos.js'));
-      await chaosInject(host, data(), { ...options, fault, ignoredFlags: ignoredFlags(what, ofFault) });
+      await chaosInject(host, getDataDirectory(), {
+        ...options,
+        fault,
+        ignoredFlags: ignoredFlags(faultArgs, faultOptions),
+      });
     });
 }
 
-function words(text: string): string[] {
+function parseCommaList(text: string): string[] {
   return text.split(',').map((word) => word.trim());
 }

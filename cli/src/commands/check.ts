@@ -18,7 +18,7 @@ function faultList(text: string): FaultKind[] {
   return text.split(',').map((name) => choice(faultKinds)(name.trim()));
 }
 
-export const addCheck: AddCommand = (program, host, data, withCode) => {
+export const addCheck: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('check')
     .description(
@@ -56,8 +56,8 @@ export const addCheck: AddCommand = (program, host, data, withCode) => {
     )
     .action(async ({ duration: durationMs, picture, ...options }: CheckCommandOptions) => {
       const { check } = await import('../actions/check/check.js');
-      await withCode(
-        check(host, data(), {
+      await withExitCode(
+        check(host, getDataDirectory(), {
           ...options,
           durationMs,
           seed: options.seed,

@@ -2,7 +2,7 @@ import type { DashboardOptions } from '../actions/access/dashboard.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { wholeNumber } from '../host/option-values.js';
 
-export const addDashboard: AddCommand = (program, host, data) => {
+export const addDashboard: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('dashboard')
     .description('print a one-time sign-in link for the dashboard')
@@ -15,6 +15,6 @@ export const addDashboard: AddCommand = (program, host, data) => {
     )
     .action(async (options: DashboardOptions) => {
       const { dashboard } = await import('../actions/access/dashboard.js');
-      await dashboard(host, data(), options);
+      await dashboard(host, getDataDirectory(), options);
     });
 };

@@ -1,7 +1,7 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { outputOption } from '../flags/help.js';
 
-export const addDoctor: AddCommand = (program, host, data, withCode) => {
+export const addDoctor: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('doctor')
     .description(
@@ -10,6 +10,6 @@ export const addDoctor: AddCommand = (program, host, data, withCode) => {
     .addOption(outputOption('text'))
     .action(async ({ output }: { output: 'text' | 'json' }) => {
       const { doctor } = await import('../actions/lifecycle/doctor.js');
-      await withCode(doctor(host, data(), output));
+      await withExitCode(doctor(host, getDataDirectory(), output));
     });
 };

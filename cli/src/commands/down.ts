@@ -1,12 +1,12 @@
 import type { AddCommand } from '../flags/add-command.js';
 
-export const addDown: AddCommand = (program, host, data) => {
+export const addDown: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('down')
     .description('stop the cluster and keep its state')
     .option('--wipe', "also delete the cluster's state", false)
     .action(async (options: { wipe: boolean }) => {
       const { down } = await import('../actions/lifecycle/down.js');
-      await down(host, data(), options);
+      await down(host, getDataDirectory(), options);
     });
 };

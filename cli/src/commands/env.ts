@@ -2,7 +2,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { choice } from '../host/option-values.js';
 
-export const addEnv: AddCommand = (program, host, data) => {
+export const addEnv: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('env')
     .description('print the shell exports that kubectl or etcdctl needs, or a configuration for Prometheus')
@@ -20,12 +20,12 @@ export const addEnv: AddCommand = (program, host, data) => {
         'kubelab env prometheus > prometheus.yml',
       ),
     )
-    .action(async (which: 'kubectl' | 'etcdctl' | 'prometheus') => {
-      if (which === 'prometheus') {
+    .action(async (tool: 'kubectl' | 'etcdctl' | 'prometheus') => {
+      if (tool === 'prometheus') {
         const { envPrometheus } = await import('../actions/access/env-prometheus.js');
-        return envPrometheus(host, data());
+        return envPrometheus(host, getDataDirectory());
       }
       const { env } = await import('../actions/access/env.js');
-      return env(host, data(), which);
+      return env(host, getDataDirectory(), tool);
     });
 };

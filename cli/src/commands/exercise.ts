@@ -11,7 +11,7 @@ are created with your permissions. To write your own, see docs/course/teachers.m
 
 /** Returns `kubelab exercise`. A cluster in a browser tab has no `backup`. */
 export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand {
-  return (program, host: ActionHost, data, withCode) => {
+  return (program, host: ActionHost, getDataDirectory, withExitCode) => {
     const exercise = program
       .command('exercise')
       .description('practice troubleshooting: find and fix a problem in the cluster');
@@ -21,7 +21,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
         const { listExercises } = host.actions ?? (await import('../actions/exercise/exercise.js'));
-        await listExercises(host, data(), options);
+        await listExercises(host, getDataDirectory(), options);
       });
     exercise
       .command('start')
@@ -34,7 +34,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       )
       .action(async (given: string) => {
         const { openExercise } = host.actions ?? (await import('../actions/exercise/start.js'));
-        await openExercise(host, data(), { given, backup });
+        await openExercise(host, getDataDirectory(), { given, backup });
       });
     exercise
       .command('check')
@@ -44,14 +44,14 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       .addHelpText('after', examples('kubelab exercise check', 'kubelab exercise check --wait 30s'))
       .action(async (options: OutputOptions & { wait?: number }) => {
         const { checkExercise } = host.actions ?? (await import('../actions/exercise/exercise.js'));
-        await withCode(checkExercise(host, data(), options));
+        await withExitCode(checkExercise(host, getDataDirectory(), options));
       });
     exercise
       .command('hint')
       .description('print the next hint, along with the earlier ones')
       .action(async () => {
         const { showHint } = host.actions ?? (await import('../actions/exercise/exercise.js'));
-        await showHint(host, data());
+        await showHint(host, getDataDirectory());
       });
     exercise
       .command('solve')
@@ -59,7 +59,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       .addOption(outputOption('text'))
       .action(async (options: OutputOptions) => {
         const { showSolution } = host.actions ?? (await import('../actions/exercise/exercise.js'));
-        await showSolution(host, data(), options);
+        await showSolution(host, getDataDirectory(), options);
       });
     exercise
       .command('end')
@@ -68,7 +68,7 @@ export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand 
       )
       .action(async () => {
         const { endExercise } = host.actions ?? (await import('../actions/exercise/exercise.js'));
-        await endExercise(host, data());
+        await endExercise(host, getDataDirectory());
       });
   };
 }

@@ -2,7 +2,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addHistory: AddCommand<ActionHost> = (program, host, data) => {
+export const addHistory: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('history')
     .description(
@@ -12,6 +12,6 @@ export const addHistory: AddCommand<ActionHost> = (program, host, data) => {
     .addHelpText('after', examples('kubelab history', 'kubelab history -o json | jq .gaps'))
     .action(async ({ output }: { output: 'table' | 'json' }) => {
       const { historyStatus } = host.actions ?? (await import('../actions/history/history-status.js'));
-      await historyStatus(host, data(), output);
+      await historyStatus(host, getDataDirectory(), output);
     });
 };

@@ -3,7 +3,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { withImageList } from './images.js';
 
-export const addImage: AddCommand = (program, host, data) => {
+export const addImage: AddCommand = (program, host, getDataDirectory) => {
   const image = program.command('image').description('load, pull, list and remove images');
   image
     .command('load')
@@ -16,7 +16,7 @@ export const addImage: AddCommand = (program, host, data) => {
     )
     .action(async (file: string, options: { readonly name?: string }) => {
       const { loadImageFile } = await import('../actions/images/images.js');
-      await loadImageFile(host, data(), { file, ...options });
+      await loadImageFile(host, getDataDirectory(), { file, ...options });
     });
   image
     .command('pull')
@@ -24,7 +24,7 @@ export const addImage: AddCommand = (program, host, data) => {
     .argument('<name>', 'for example nginx:1.27 or ghcr.io/team/web@sha256:...')
     .action(async (name: string) => {
       const { pullImageByName } = await import('../actions/images/images.js');
-      await pullImageByName(host, data(), name);
+      await pullImageByName(host, getDataDirectory(), name);
     });
   image
     .command('rm')
@@ -36,11 +36,11 @@ export const addImage: AddCommand = (program, host, data) => {
       if (cache) return (await import('../actions/images/image-cache.js')).emptyImageCache(host);
       if (names.length === 0) command.error("error: missing required argument 'name'");
       const { removeImages } = await import('../actions/images/images.js');
-      await removeImages(host, data(), names);
+      await removeImages(host, getDataDirectory(), names);
     });
   withImageList(
     image.command('ls').description('list the images on this machine and any pulls in progress'),
     host,
-    data,
+    getDataDirectory,
   );
 };

@@ -3,17 +3,21 @@ import type { AddCommand } from '../flags/add-command.js';
 import { outputOption } from '../flags/help.js';
 import type { CommandHost } from '../host/command-host.js';
 
-export function withImageList(command: Command, host: CommandHost, data: () => string): void {
+export function withImageList(command: Command, host: CommandHost, getDataDirectory: () => string): void {
   command
     .addOption(outputOption('table'))
     .option('--cache', 'show the directory and size of the image cache of failover tests')
     .action(async ({ output, cache }: { readonly output: 'table' | 'json'; readonly cache?: true }) => {
       if (cache) return (await import('../actions/images/image-cache.js')).showImageCache(host, output);
       const { listImages } = await import('../actions/images/images.js');
-      await listImages(host, data(), output);
+      await listImages(host, getDataDirectory(), output);
     });
 }
 
-export const addImages: AddCommand = (program, host, data) => {
-  withImageList(program.command('images').description("alias for 'kubelab image ls'"), host, data);
+export const addImages: AddCommand = (program, host, getDataDirectory) => {
+  withImageList(
+    program.command('images').description("alias for 'kubelab image ls'"),
+    host,
+    getDataDirectory,
+  );
 };

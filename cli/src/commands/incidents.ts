@@ -4,7 +4,7 @@ import type { IncidentsOptions } from '../actions/incidents/incidents.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addIncidents: AddCommand<ActionHost> = (program, host, data) => {
+export const addIncidents: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('incidents')
     .description("list incidents (failures that kubelab detected), or show one incident's timeline and cause")
@@ -28,7 +28,7 @@ export const addIncidents: AddCommand<ActionHost> = (program, host, data) => {
     )
     .action(async (id: IncidentsOptions['id'], options: Omit<IncidentsOptions, 'id'>) => {
       const { incidents } = host.actions ?? (await import('../actions/incidents/incidents.js'));
-      await incidents(host, data(), { ...options, id });
+      await incidents(host, getDataDirectory(), { ...options, id });
     });
 };
 

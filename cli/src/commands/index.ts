@@ -25,7 +25,7 @@ import { addImage } from './image.js';
 import { addImages } from './images.js';
 import { addIncidents } from './incidents.js';
 import { addJoinCommand } from './join-command.js';
-import { addKill, otherControls } from './kill.js';
+import { addKill, otherControlCommands } from './kill.js';
 import { addKubectl } from './kubectl.js';
 import { addLogs } from './logs.js';
 import { addMetrics } from './metrics.js';
@@ -56,7 +56,7 @@ export function commandGroups(exit: (code: number) => void): readonly CommandGro
     {
       title: 'Run a cluster',
       commands: [
-        (program, host, data) => addUp(program, host, data, exit),
+        (program, host, getDataDirectory) => addUp(program, host, getDataDirectory, exit),
         addDown,
         addStatus,
         addKubectl,
@@ -66,7 +66,7 @@ export function commandGroups(exit: (code: number) => void): readonly CommandGro
     { title: 'Break and observe it', commands: [addKill, addChaos, addIncidents, addWhy, addTrace, addLogs] },
     { title: 'Test an application', commands: [addTest, addScenario] },
     { title: 'Deploy applications', commands: [addServices, addImage, addImages, addAddons, addEnv] },
-    { title: 'Control components', commands: otherControls },
+    { title: 'Control components', commands: otherControlCommands },
     { title: 'Inspect components', commands: [addWhich, addMetrics, addHistory, addVerdict, addCheck] },
     { title: 'Learn and teach', commands: [addExercise, addByHand, addSite] },
     {

@@ -13,7 +13,7 @@ function lifetime(text: string): number {
   return Number(count) * (unit === 'h' ? hourMs : minuteMs);
 }
 
-export const addJoinCommand: AddCommand = (program, host, data) => {
+export const addJoinCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('join-command')
     .description('create a bootstrap token and print the `kubeadm join` command for a real Kubernetes node')
@@ -31,6 +31,6 @@ export const addJoinCommand: AddCommand = (program, host, data) => {
     .addHelpText('after', examples('kubelab join-command', 'kubelab join-command --ttl 15m -o json'))
     .action(async (options: JoinOptions) => {
       const { joinCommand } = await import('../actions/join/join-command.js');
-      await joinCommand(host, data(), options);
+      await joinCommand(host, getDataDirectory(), options);
     });
 };

@@ -2,7 +2,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { ActionHost } from '../actions/action-host.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { targetsIn } from '../flags/targets.js';
+import { parseTargets } from '../flags/targets.js';
 
 const descriptions = {
   kill: 'kill a component with SIGKILL; it is restarted automatically',
@@ -17,12 +17,12 @@ const descriptions = {
 export const addKill = controlCommand('kill');
 
 /** These commands have the arguments of `kill`. */
-export const otherControls = (['pause', 'resume', 'restart', 'stop', 'start', 'renew'] as const).map(
+export const otherControlCommands = (['pause', 'resume', 'restart', 'stop', 'start', 'renew'] as const).map(
   controlCommand,
 );
 
 function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHost> {
-  return (program, host, data) => {
+  return (program, host, getDataDirectory) => {
     const command = program
       .command(action)
       .description(descriptions[action])
@@ -37,9 +37,9 @@ function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHos
       )
       .addHelpText('after', examples(`kubelab ${action} leader`, `kubelab ${action} node-2 --whole-node`))
       .action(async (words: string[], options: { wholeNode: boolean; wait?: boolean }) => {
-        if (words.length === 0) throw new UsageError(withoutComponent(action), 2);
+        if (words.length === 0) throw new UsageError(missingComponentMessage(action), 2);
         const { control } = host.actions ?? (await import('../actions/faults/control.js'));
-        await control(host, data(), { action, names: targetsIn(words), ...options });
+        await control(host, getDataDirectory(), { action, names: parseTargets(words), ...options });
       });
     if (action === 'kill')
       command.option('--no-wait', 'return immediately, without reporting how the cluster recovered');
@@ -49,8 +49,8 @@ function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHos
 /**
  * Explains the missing argument. Users often type `kubelab stop` when they want to stop the whole cluster.
  */
-function withoutComponent(action: string): string {
-  const whole = { stop: 'down', kill: 'down', start: 'up' }[action];
-  const hint = whole === undefined ? '' : `; for the whole cluster: kubelab ${whole}`;
+function missingComponentMessage(action: string): string {
+  const clusterCommand = { stop: 'down', kill: 'down', start: 'up' }[action];
+  const hint = clusterCommand === undefined ? '' : `; for the whole cluster: kubelab ${clusterCommand}`;
   return `${action} needs the name of a component, for example: kubelab ${action} apiserver-0${hint}`;
 }

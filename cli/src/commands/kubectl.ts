@@ -1,6 +1,6 @@
 import type { AddCommand } from '../flags/add-command.js';
 
-export const addKubectl: AddCommand = (program, host, data, withCode) => {
+export const addKubectl: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('kubectl')
     .description('run your installed kubectl, or the built-in one if there is none (see `kubectl help`)')
@@ -10,6 +10,6 @@ export const addKubectl: AddCommand = (program, host, data, withCode) => {
     .allowUnknownOption()
     .action(async (args: string[]) => {
       const { kubectl } = await import('../actions/access/kubectl.js');
-      await withCode(kubectl(host, data(), args));
+      await withExitCode(kubectl(host, getDataDirectory(), args));
     });
 };

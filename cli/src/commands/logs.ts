@@ -5,7 +5,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { wholeNumber } from '../host/option-values.js';
 
-export const addLogs: AddCommand<ActionHost> = (program, host, data) => {
+export const addLogs: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('logs')
     .description('print or search pod and component logs, including those of deleted pods')
@@ -53,6 +53,6 @@ export const addLogs: AddCommand<ActionHost> = (program, host, data) => {
     )
     .action(async (target: string | undefined, options: Omit<LogsOptions, 'target'>) => {
       const { logs } = host.actions ?? (await import('../actions/logs/logs.js'));
-      await logs(host, data(), { ...options, target });
+      await logs(host, getDataDirectory(), { ...options, target });
     });
 };

@@ -2,7 +2,7 @@ import type { Change } from '@kubelab/supervisor/control';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addRemove: AddCommand = (program, host, data, withCode) => {
+export const addRemove: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('remove')
     .description('remove a component and its data; a node is drained first')
@@ -20,6 +20,8 @@ export const addRemove: AddCommand = (program, host, data, withCode) => {
     .action(async (name: string, flags: { force: boolean; wait: boolean }) => {
       const change: Change = { action: 'remove', name, force: flags.force };
       const { changeCluster } = await import('../actions/reconfigure/change.js');
-      await withCode(changeCluster(host, data(), change, { wait: flags.wait, words: program.args }));
+      await withExitCode(
+        changeCluster(host, getDataDirectory(), change, { wait: flags.wait, words: program.args }),
+      );
     });
 };

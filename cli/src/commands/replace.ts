@@ -2,7 +2,7 @@ import type { Change } from '@kubelab/supervisor/control';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addReplace: AddCommand = (program, host, data, withCode) => {
+export const addReplace: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('replace')
     .description("wipe an etcd member's data and rejoin it to the cluster")
@@ -12,6 +12,8 @@ export const addReplace: AddCommand = (program, host, data, withCode) => {
     .action(async (name: string, flags: { wait: boolean }) => {
       const change: Change = { action: 'replace', name };
       const { changeCluster } = await import('../actions/reconfigure/change.js');
-      await withCode(changeCluster(host, data(), change, { wait: flags.wait, words: program.args }));
+      await withExitCode(
+        changeCluster(host, getDataDirectory(), change, { wait: flags.wait, words: program.args }),
+      );
     });
 };

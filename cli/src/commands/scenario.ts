@@ -13,7 +13,7 @@ type RunOptions = Omit<ScenarioOptions, 'scenario'> & { readonly scenario?: stri
 /** `runWithTests` takes over `scenario run` where failover tests are possible. */
 export const scenarioCommands =
   (runWithTests?: (options: RunOptions) => Promise<number>): AddCommand<ActionHost> =>
-  (program, host, data, withCode) => {
+  (program, host, getDataDirectory, withExitCode) => {
     const scenario = program
       .command('scenario')
       .description(
@@ -46,10 +46,10 @@ export const scenarioCommands =
         ) => {
           requireAppOrScenario(run, scenario);
           if (runWithTests !== undefined && (scenario ?? run.getOptionValue('app')) !== undefined)
-            return withCode(runWithTests({ ...options, scenario }));
+            return withExitCode(runWithTests({ ...options, scenario }));
           if (scenario === undefined) return run.error("error: missing required argument 'file-or-lab'");
           const { runScenario } = host.actions ?? (await import('../actions/faults/scenario.js'));
-          await withCode(runScenario(host, data(), { ...options, scenario }));
+          await withExitCode(runScenario(host, getDataDirectory(), { ...options, scenario }));
         },
       );
     if (runWithTests !== undefined) addFailoverOptions(run);
@@ -58,6 +58,6 @@ export const scenarioCommands =
       .addOption(outputOption('text'))
       .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {
         const { listLabs } = host.actions ?? (await import('../actions/faults/scenario.js'));
-        await listLabs(host, data(), options);
+        await listLabs(host, getDataDirectory(), options);
       });
   };

@@ -3,7 +3,7 @@ import { namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addServices: AddCommand = (program, host, data, withCode) => {
+export const addServices: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('services')
     .description('list the URLs of NodePorts, load balancers and Ingresses on this machine')
@@ -20,8 +20,8 @@ export const addServices: AddCommand = (program, host, data, withCode) => {
         const { services } = await import('../actions/access/services.js');
         const objects =
           name === undefined || options.allNamespaces ? [] : [`service/${name}`, `ingress/${name}`];
-        const namespace = await namespaceOfObject(host, data(), options.namespace, objects);
-        await withCode(services(host, data(), { ...options, name, namespace }));
+        const namespace = await namespaceOfObject(host, getDataDirectory(), options.namespace, objects);
+        await withExitCode(services(host, getDataDirectory(), { ...options, name, namespace }));
       },
     );
 };

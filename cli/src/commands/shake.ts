@@ -11,7 +11,7 @@ const jobsMax = 32;
 /** These flags concern a whole search, so the command that repeats one plan lacks them. */
 const searchFlags = ['plan', 'steps', 'kinds', 'budget', 'jobs', 'no-shrink', 'junit', 'output'];
 
-export const addShake: AddCommand = (program, host, _data, withCode) => {
+export const addShake: AddCommand = (program, host, _data, withExitCode) => {
   const command = program
     .command('shake')
     .description(
@@ -51,17 +51,17 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
     .option(
       '--quiet-time <time>',
       'how long the operator must be idle before a step with the expected state ends (default: 200ms)',
-      shortTime,
+      positiveDuration,
     )
     .option(
       '--patience <time>',
       'how long the operator must be idle before an unexpected state is reported (default: 3s)',
-      shortTime,
+      positiveDuration,
     )
     .option(
       '--timeout <time>',
       "timeout for the operator's first request, and for a step to settle (default: 60s)",
-      shortTime,
+      positiveDuration,
     )
     .option(
       '--service-account <namespace/name>',
@@ -82,7 +82,7 @@ export const addShake: AddCommand = (program, host, _data, withCode) => {
     )
     .action(async (scenario: string, operator: string[], flags: ShakeFlags) => {
       const { shake } = await import('../actions/shake/shake.js');
-      await withCode(shake(host, { scenario, operator, flags, repeatedFlags }));
+      await withExitCode(shake(host, { scenario, operator, flags, repeatedFlags }));
     });
 };
 
@@ -114,7 +114,7 @@ function planList(text: string, earlier: readonly Plan[] = []): Plan[] {
   return [...earlier, plan];
 }
 
-function shortTime(text: string): number {
+function positiveDuration(text: string): number {
   const ms = duration(text);
   if (ms === 0) throw new InvalidArgumentError('expected a positive duration, such as 500ms.');
   return ms;

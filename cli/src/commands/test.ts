@@ -21,7 +21,7 @@ const scenarioFlags = [
 ];
 const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
 
-export const addTest: AddCommand = (program, host, _data, withCode) => {
+export const addTest: AddCommand = (program, host, _data, withExitCode) => {
   const test = program
     .command('test')
     .description(
@@ -73,24 +73,24 @@ export const addTest: AddCommand = (program, host, _data, withCode) => {
         );
       const isFailoverTest = (flags.scenario ?? flags.app) !== undefined;
       requireAppOrScenario(test, flags.scenario);
-      requireFittingArguments(test, isFailoverTest);
+      requireCompatibleArguments(test, isFailoverTest);
       if (isFailoverTest) {
         const { testInNewCluster } = await import('../actions/failover/in-new-cluster.js');
-        return withCode(testInNewCluster(host, flags));
+        return withExitCode(testInNewCluster(host, flags));
       }
       const { runTest } = await import('../actions/test-run/run.adapter.js');
-      await withCode(runTest(host, command, { ...flags, name }));
+      await withExitCode(runTest(host, command, { ...flags, name }));
     });
 };
 
-function requireFittingArguments(test: Command, hasScenario: boolean): void {
+function requireCompatibleArguments(test: Command, hasScenario: boolean): void {
   if (!hasScenario && test.args.length === 0) test.error("error: missing required argument 'command'");
   const flag = test.getOptionValue('app') === undefined ? '--scenario' : '--app';
   if (hasScenario && test.args.length > 0) throw new UsageError(`specify either ${flag} or a command`, 2);
   for (const option of test.options) {
     const name = option.attributeName();
-    const fits = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;
-    if (fits || test.getOptionValueSource(name) !== 'cli') continue;
+    const applies = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;
+    if (applies || test.getOptionValueSource(name) !== 'cli') continue;
     const reason = hasScenario
       ? `does not apply to ${flag}; describe the cluster in the scenario file`
       : 'needs --scenario or --app';

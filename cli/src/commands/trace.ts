@@ -27,7 +27,7 @@ interface ApplyOptions {
   readonly output: 'text' | 'json';
 }
 
-export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) => {
+export const addTrace: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program
     .command('trace')
     .description('show messages between components, or the history of the object KIND/NAME')
@@ -70,23 +70,28 @@ export const addTrace: AddCommand<ActionHost> = (program, host, data, withCode) 
       async (object: string | undefined, given: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
         // A followed object may not exist yet, so its absence says nothing about its namespace.
         const named = object ?? (given.follow || given.bodies ? undefined : given.about);
-        const namespace = await namespaceOfObject(host, data(), given.namespace, named ? [named] : []);
+        const namespace = await namespaceOfObject(
+          host,
+          getDataDirectory(),
+          given.namespace,
+          named ? [named] : [],
+        );
         const options = { ...given, namespace };
         if (object === undefined) {
           const { trace } = host.actions ?? (await import('../actions/trace/trace.js'));
-          return trace(host, data(), { ...options, object: options.about });
+          return trace(host, getDataDirectory(), { ...options, object: options.about });
         }
         if (options.bodies)
           throw new UsageError(`--bodies shows new messages; try --bodies --about ${object}`, 2);
         const { traceObject } = host.actions ?? (await import('../actions/trace/trace-object.js'));
-        return withCode(traceObject(host, data(), { object, ...options }));
+        return withExitCode(traceObject(host, getDataDirectory(), { object, ...options }));
       },
     );
-  addApply(command, host, data, withCode);
-  addRecording(command, host, data, withCode);
+  addApply(command, host, getDataDirectory, withExitCode);
+  addRecording(command, host, getDataDirectory, withExitCode);
 };
 
-const addApply: AddCommand<ActionHost> = (command, host, data, withCode) => {
+const addApply: AddCommand<ActionHost> = (command, host, getDataDirectory, withExitCode) => {
   command
     .command('apply')
     .description('apply manifests, wait until the objects are ready, and show what each component did')
@@ -108,8 +113,10 @@ const addApply: AddCommand<ActionHost> = (command, host, data, withCode) => {
     )
     .action(async ({ filename: file, timeout, ...options }: ApplyOptions) => {
       const { traceApply } = host.actions ?? (await import('../actions/trace/trace-apply.js'));
-      const namespace = await chosenNamespace(host, data(), options.namespace);
-      await withCode(traceApply(host, data(), { ...options, namespace, file, timeoutMs: timeout * 1_000 }));
+      const namespace = await chosenNamespace(host, getDataDirectory(), options.namespace);
+      await withExitCode(
+        traceApply(host, getDataDirectory(), { ...options, namespace, file, timeoutMs: timeout * 1_000 }),
+      );
     });
 };
 
@@ -123,7 +130,7 @@ interface ReplayCommandOptions {
   readonly output: 'text' | 'json';
 }
 
-const addRecording: AddCommand = (command, host, data, withCode) => {
+const addRecording: AddCommand = (command, host, getDataDirectory, withExitCode) => {
   command
     .command('record')
     .description(
@@ -135,7 +142,7 @@ const addRecording: AddCommand = (command, host, data, withCode) => {
     .action(async (file: string, { duration: durationMs }: { duration?: number }) => {
       requireFiles(host);
       const { traceRecord } = await import('../actions/trace/trace-record.js');
-      await withCode(traceRecord(host, data(), { path: host.resolvePath(file), durationMs }));
+      await withExitCode(traceRecord(host, getDataDirectory(), { path: host.resolvePath(file), durationMs }));
     });
   command
     .command('replay')
@@ -158,7 +165,7 @@ const addRecording: AddCommand = (command, host, data, withCode) => {
     .action(async (file: string, options: ReplayCommandOptions) => {
       requireFiles(host);
       const { traceReplay } = await import('../actions/trace/trace-replay.js');
-      await withCode(traceReplay(host, { ...options, path: host.resolvePath(file) }));
+      await withExitCode(traceReplay(host, { ...options, path: host.resolvePath(file) }));
     });
 };
 

@@ -21,13 +21,13 @@ import { wholeNumber } from '../host/option-values.js';
 const defaultsNote =
   '\nThe defaults apply to a new cluster. An existing cluster keeps the settings from its last start.';
 
-const usualVersion = `1.${newestVersion.minor} for a new cluster; specify a higher version to upgrade an existing one`;
+const defaultVersionHelp = `1.${newestVersion.minor} for a new cluster; specify a higher version to upgrade an existing one`;
 
 /** `exit` ends the process as soon as a cluster in the foreground has stopped. */
 export function addUp(
   program: Command,
   host: CommandHost,
-  data: () => string,
+  getDataDirectory: () => string,
   exit: (code: number) => void,
 ): void {
   const command = program
@@ -87,7 +87,7 @@ export function addUp(
       '--dns-upstream <servers>',
       "upstream DNS servers for external names: ADDRESS[:PORT],... or none (default: this machine's)",
     );
-  addTuningOptions(command.addOption(versionOption(usualVersion)));
+  addTuningOptions(command.addOption(versionOption(defaultVersionHelp)));
   command
     .option(
       '--merge-kubeconfig',
@@ -108,7 +108,7 @@ export function addUp(
       ),
     )
     .action(async () => {
-      if (await start(host, data(), command)) exit(0);
+      if (await start(host, getDataDirectory(), command)) exit(0);
     });
 }
 

@@ -13,7 +13,7 @@ interface VerdictFlags extends EngineOptions {
   readonly output: 'text' | 'json';
 }
 
-export const addVerdict: AddCommand<ActionHost> = (program, host, data, withCode) => {
+export const addVerdict: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   withEngineOptions(program.command('verdict'))
     .description(
       'check that etcd is linearizable, watches miss no events and controllers converge in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
@@ -34,7 +34,7 @@ export const addVerdict: AddCommand<ActionHost> = (program, host, data, withCode
     .action(async (given: 'start' | 'stop' | undefined, { picture, clients, ...flags }: VerdictFlags) => {
       const { verdict } = host.actions ?? (await import('../actions/faults/verdict.js'));
       const options = { ...flags, action: given, clients, picture: host.resolvePath(picture) };
-      await withCode(verdict(host, data(), options));
+      await withExitCode(verdict(host, getDataDirectory(), options));
     });
 };
 

@@ -1,9 +1,9 @@
 import type { ActionHost } from '../actions/action-host.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { targetsIn } from '../flags/targets.js';
+import { parseTargets } from '../flags/targets.js';
 
-export const addWhich: AddCommand<ActionHost> = (program, host, data) => {
+export const addWhich: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('which')
     .description('print the name of the component that currently has a role, such as leader')
@@ -14,6 +14,6 @@ export const addWhich: AddCommand<ActionHost> = (program, host, data) => {
     .addHelpText('after', examples('kubelab which leader', 'docker compose kill "$(kubelab which leader)"'))
     .action(async (words: string[]) => {
       const { which } = host.actions ?? (await import('../actions/faults/which.js'));
-      await which(host, data(), targetsIn(words));
+      await which(host, getDataDirectory(), parseTargets(words));
     });
 };

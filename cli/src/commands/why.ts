@@ -1,14 +1,14 @@
 import type { ActionHost } from '../actions/action-host.js';
-import type { WhyQuestion } from '../actions/why/why-question.js';
+import type { WhyQuery } from '../actions/why/why-question.js';
 import { chosenNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-interface WhyCommandOptions extends Omit<WhyQuestion, 'object' | 'namespace' | 'isNamespaceImplicit'> {
+interface WhyCommandOptions extends Omit<WhyQuery, 'object' | 'namespace' | 'isNamespaceImplicit'> {
   readonly namespace?: string;
 }
 
-export const addWhy: AddCommand<ActionHost> = (program, host, data, withCode) => {
+export const addWhy: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('why')
     .description(
@@ -41,8 +41,10 @@ export const addWhy: AddCommand<ActionHost> = (program, host, data, withCode) =>
     )
     .action(async (object: string | undefined, options: WhyCommandOptions) => {
       const { answerWhy } = host.actions ?? (await import('../actions/why/why-question.js'));
-      const namespace = await chosenNamespace(host, data(), options.namespace);
+      const namespace = await chosenNamespace(host, getDataDirectory(), options.namespace);
       const isNamespaceImplicit = options.namespace === undefined;
-      await withCode(answerWhy(host, data(), { ...options, object, namespace, isNamespaceImplicit }));
+      await withExitCode(
+        answerWhy(host, getDataDirectory(), { ...options, object, namespace, isNamespaceImplicit }),
+      );
     });
 };

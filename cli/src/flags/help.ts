@@ -6,8 +6,10 @@ export function examples(...lines: readonly string[]): string {
 }
 
 /** Returns the option `-o`: text or a table for people, or JSON. */
-export function outputOption<T extends 'text' | 'table'>(forPeople: T): Option {
-  return new Option('-o, --output <format>', 'output format').choices([forPeople, 'json']).default(forPeople);
+export function outputOption<T extends 'text' | 'table'>(defaultFormat: T): Option {
+  return new Option('-o, --output <format>', 'output format')
+    .choices([defaultFormat, 'json'])
+    .default(defaultFormat);
 }
 
 /** Removes the default value `false` of switches from the help texts. */

@@ -1,4 +1,4 @@
 /** Each word is a target, except that `active` joins the next word, as in `active scheduler`. */
-export function targetsIn(words: readonly string[]): string[] {
+export function parseTargets(words: readonly string[]): string[] {
   return [...new Set(words.join(' ').match(/(active )?\S+/g) ?? words)];
 }

@@ -3,17 +3,17 @@ import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from './command-host.js';
 
 /** `--no` forbids a download: the name is not ours on the npm registry. `--` keeps npx from reading flags. */
-const throughNpx = 'npx --no -- kubelab';
+const npxCommand = 'npx --no -- kubelab';
 
 /** Returns the command by which the user started kubelab, or undefined if the user typed a path. */
 export function commandName({ env, cliEntry = '' }: NamedHost): string | undefined {
   if (env.KUBELAB_COMMAND !== undefined) return env.KUBELAB_COMMAND;
-  if (env.npm_package_name === 'kubelab' && env.npm_lifecycle_event === 'start') return throughNpx;
+  if (env.npm_package_name === 'kubelab' && env.npm_lifecycle_event === 'start') return npxCommand;
   const folder = dirname(cliEntry);
   const path = env.PATH?.split(':') ?? [];
   if (!path.includes(folder) && !path.includes(`${folder}/`)) return undefined;
   // npm adds this folder to PATH only while its command runs.
-  return folder.endsWith('/node_modules/.bin') ? throughNpx : shellQuote(basename(cliEntry));
+  return folder.endsWith('/node_modules/.bin') ? npxCommand : shellQuote(basename(cliEntry));
 }
 
 type NamedHost = Pick<CommandHost, 'env'> & { readonly cliEntry?: string };
@@ -22,7 +22,7 @@ type NamedHost = Pick<CommandHost, 'env'> & { readonly cliEntry?: string };
 export function invokedCommand(host: Pick<CommandHost, 'env' | 'cliEntry' | 'resolvePath'>): string {
   const name = commandName(host);
   if (name !== undefined) return name;
-  const below = relative(host.resolvePath('.'), host.cliEntry);
-  const path = shellQuote(below.startsWith('..') ? host.cliEntry : `./${below}`);
+  const relativePath = relative(host.resolvePath('.'), host.cliEntry);
+  const path = shellQuote(relativePath.startsWith('..') ? host.cliEntry : `./${relativePath}`);
   return host.cliEntry.endsWith('.mjs') ? `node ${path}` : path;
 }

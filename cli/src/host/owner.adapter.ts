@@ -3,14 +3,14 @@ import { chown, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /**
- * Changes the owner of files and directories to the owner of `sample`. Skips files that already have this
- * owner, because some shared file systems show one owner for all files and refuse changes.
+ * Changes the owner of files and directories to the owner of `referencePath`. Skips files that already have
+ * this owner, because some shared file systems show one owner for all files and refuse changes.
  */
-export async function giveToOwnerOf(sample: string, paths: readonly string[]): Promise<void> {
-  const { uid, gid } = await stat(sample);
+export async function copyOwnership(referencePath: string, paths: readonly string[]): Promise<void> {
+  const { uid, gid } = await stat(referencePath);
   for (const path of paths) {
-    const now = await stat(path);
-    if (now.uid !== uid || now.gid !== gid) await chown(path, uid, gid);
+    const current = await stat(path);
+    if (current.uid !== uid || current.gid !== gid) await chown(path, uid, gid);
   }
 }
 
@@ -19,8 +19,8 @@ export async function giveToOwnerOf(sample: string, paths: readonly string[]): P
  * that owner after root in a container has written the file.
  */
 export function keepOwner(path: string): () => void {
-  const sample = [path, dirname(path)].find(existsSync);
-  const owner = sample === undefined ? undefined : lstatSync(sample);
+  const referencePath = [path, dirname(path)].find(existsSync);
+  const owner = referencePath === undefined ? undefined : lstatSync(referencePath);
   return () => {
     if (owner !== undefined && existsSync(path) && lstatSync(path).uid !== owner.uid)
       lchownSync(path, owner.uid, owner.gid);

@@ -26,11 +26,11 @@ export function sharedPath({ shared, workingDirectory }: SharedDirectory, given:
   // Git Bash writes C:\Users as /c/Users.
   const typed = isWindows ? given.replaceAll('\\', '/').replace(/^\/([a-z])\//i, '$1:/') : given;
   const isAbsolute = typed.startsWith('/') || (isWindows && /^[a-z]:/i.test(typed));
-  const here = posix.join(shared, posix.relative(mountPoint, workingDirectory));
-  const onMachine = isAbsolute ? posix.normalize(typed) : posix.join(here, typed);
-  const folded = (path: string) => posix.join(isWindows ? path.toLowerCase() : path, '/');
-  if (folded(onMachine).startsWith(folded(shared)))
-    return posix.relative(workingDirectory, posix.join(mountPoint, onMachine.slice(shared.length))) || '.';
+  const hostWorkingDirectory = posix.join(shared, posix.relative(mountPoint, workingDirectory));
+  const hostPath = isAbsolute ? posix.normalize(typed) : posix.join(hostWorkingDirectory, typed);
+  const comparablePath = (path: string) => posix.join(isWindows ? path.toLowerCase() : path, '/');
+  if (comparablePath(hostPath).startsWith(comparablePath(shared)))
+    return posix.relative(workingDirectory, posix.join(mountPoint, hostPath.slice(shared.length))) || '.';
   const inContainer = posix.resolve(workingDirectory, typed);
   if (containerLocalPath.test(inContainer)) return inContainer;
   throw new UsageError(

@@ -11,7 +11,7 @@ import { constants } from 'node:os';
 export const keyboardSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
 /** The signals that terminate a process, except those of crashes and those that Node.js uses. */
-export const endingSignals: readonly NodeJS.Signals[] = (
+export const terminationSignals: readonly NodeJS.Signals[] = (
   [
     ...keyboardSignals,
     'SIGTERM',
@@ -71,7 +71,7 @@ export async function uninterrupted<T>(work: () => Promise<T>): Promise<T> {
     return await work();
   } finally {
     remove();
-    if (received !== undefined && handlers.size === 0) endBy(received);
+    if (received !== undefined && handlers.size === 0) exitWithSignal(received);
   }
 }
 
@@ -91,12 +91,12 @@ function register(listeners: Set<Listener>, listener: Listener): () => void {
 }
 
 function listen(how: 'on' | 'off'): void {
-  for (const signal of endingSignals) process[how](signal, receive);
+  for (const signal of terminationSignals) process[how](signal, handleSignal);
   process[how]('exit', atExit);
 }
 
-function receive(signal: NodeJS.Signals): void {
-  if (handlers.size === 0) endBy(signal);
+function handleSignal(signal: NodeJS.Signals): void {
+  if (handlers.size === 0) exitWithSignal(signal);
   const isSecond = interruptedAtMs !== undefined && performance.now() - interruptedAtMs >= sameInterruptMs;
   // When a terminal closes, both the shell and the kernel send SIGHUP.
   if (isSecond && signal !== 'SIGHUP') process.exit(130);
@@ -114,7 +114,7 @@ function atExit(): void {
 }
 
 /** Exits by re-raising the signal, so that a shell also stops the script or loop around this command. */
-function endBy(signal: NodeJS.Signals): never {
+function exitWithSignal(signal: NodeJS.Signals): never {
   listen('off');
   for (const cleanUp of cleanUps) cleanUp(signal);
   if (process.platform !== 'win32') process.kill(process.pid, signal);

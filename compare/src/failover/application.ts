@@ -9,7 +9,10 @@ const read = (path: string) => readFileSync(new URL(`../../../../${path}`, impor
 export const polling = { timeoutMs: 180_000, everyMs: 1_000 };
 
 export function isReady({ status }: Pod | Node): boolean {
-  return status?.conditions?.some((is) => is.type === 'Ready' && is.status === 'True') ?? false;
+  return (
+    status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ??
+    false
+  );
 }
 
 export const restartsOf = ({ status }: Pod) => status?.containerStatuses?.[0]?.restartCount ?? 0;

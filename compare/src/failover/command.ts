@@ -5,22 +5,34 @@ import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { kubernetesProgram, missingForRealCluster } from '@kubelab/e2e';
 import { faultNames, type Run, type Side, sideNames } from './contract.js';
-import { drive } from './driver.js';
+import { runFaults } from './driver.js';
 import { startKubelab } from './kubelab-side.js';
 import { startKubernetes } from './kubernetes-side.js';
 import { comparisonOf } from './table.js';
 
 /** As much of the corpus as two CPUs can run at once. */
-const defaults = ['hardened', 'no-prestop', 'no-readiness-probe', 'liveness-checks-api', 'same-node'];
+const defaultApplications = [
+  'hardened',
+  'no-prestop',
+  'no-readiness-probe',
+  'liveness-checks-api',
+  'same-node',
+];
 /** Like the defaults, these need no DNS, volumes or custom client. */
-const others = ['ready-too-early', 'tcp-probe', 'recreate', 'single-replica', 'budget-blocks-drain'];
+const otherApplications = [
+  'ready-too-early',
+  'tcp-probe',
+  'recreate',
+  'single-replica',
+  'budget-blocks-drain',
+];
 
 const help = `Runs the same applications, client and faults on Kubernetes and on a strict kubelab. Needs root.
 
 Usage: npm run compare -- failover [flags] [APPLICATION...]
 
-Default applications: ${defaults.join(', ')}
-Others: ${others.join(', ')}
+Default applications: ${defaultApplications.join(', ')}
+Others: ${otherApplications.join(', ')}
 
   --side NAME        record one run of kubernetes or kubelab; repeatable
                      (default: kubernetes three times, then kubelab)
@@ -61,7 +73,10 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   }
   const { side: wanted = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': mode } = values;
   const sides = values.table ? [] : wanted.map((name) => oneOf(sideNames, name));
-  const names = positionals.length > 0 ? select([...defaults, ...others], positionals) : defaults;
+  const names =
+    positionals.length > 0
+      ? select([...defaultApplications, ...otherApplications], positionals)
+      : defaultApplications;
   const faults = select(faultNames, values.only);
   const folder = resolve(process.env.INIT_CWD ?? '', values.out);
   const programs = sides.includes('kubernetes') ? await findPrograms() : '';
@@ -73,7 +88,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(mode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
-      for await (const run of drive(side, names, faults)) {
+      for await (const run of runFaults(side, names, faults)) {
         writeFileSync(path, JSON.stringify({ side: name, ...run }));
         print(`${name}: ${run.rows.at(-1)?.fault} recorded after ${Math.round(process.uptime())} s`);
       }

@@ -3,12 +3,12 @@ import { Connection } from '@kubelab/e2e/connection';
 import { sleep } from '@kubelab/e2e/run';
 import { Application, isReady, restartsOf } from './application.js';
 import { type FaultName, faultKinds, type Row, type Run, type Side } from './contract.js';
-import { faults, type Lab, patchNode } from './faults.js';
+import { faults, patchNode, type TestBed } from './faults.js';
 
 const observationMs = { planned: 10_000, failure: 15_000 };
 
 /** Installs the applications, and yields the results so far after each fault. */
-export async function* drive(
+export async function* runFaults(
   side: Side,
   names: readonly string[],
   faultNames: readonly FaultName[],
@@ -29,9 +29,9 @@ export async function* drive(
   }
 }
 
-async function measure(lab: Lab, fault: FaultName): Promise<Row[]> {
-  const { applications } = lab;
-  const rounds = await faults[fault](lab);
+async function measure(testBed: TestBed, fault: FaultName): Promise<Row[]> {
+  const { applications } = testBed;
+  const rounds = await faults[fault](testBed);
   await Promise.all(applications.map((application) => application.untilReady()));
   const readyMs = Date.now();
   const before = await Promise.all(applications.map(replicaStates));

@@ -15,25 +15,26 @@ const staggerMs = { rollout: 7_300, other: 2_300 };
 const evictionRetryMs = 5_000;
 const evictionAttempts = 4;
 
-export interface Lab {
+export interface TestBed {
   readonly side: Side;
   readonly api: Connection;
   readonly applications: readonly Application[];
 }
 
-export const faults: Readonly<Record<FaultName, (lab: Lab) => Promise<Round[][]>>> = {
-  'rolling-restart': (lab) =>
+export const faults: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Round[][]>>> = {
+  'rolling-restart': (testBed) =>
     staggered(
-      lab,
+      testBed,
       async (application) => [await timed(application.restart()), await timed(application.restart())],
       staggerMs.rollout,
     ),
-  'pod-deletion': (lab) => staggered(lab, async (application, pod) => [await timed(application.delete(pod))]),
-  crash: (lab) =>
-    staggered(lab, async (application, pod) => {
-      const fromMs = await lab.side.crash(pod);
-      const hasRestarted = (now: Pod) =>
-        now.metadata.uid === pod.metadata.uid && restartsOf(now) > restartsOf(pod);
+  'pod-deletion': (testBed) =>
+    staggered(testBed, async (application, pod) => [await timed(application.delete(pod))]),
+  crash: (testBed) =>
+    staggered(testBed, async (application, pod) => {
+      const fromMs = await testBed.side.crash(pod);
+      const hasRestarted = (current: Pod) =>
+        current.metadata.uid === pod.metadata.uid && restartsOf(current) > restartsOf(pod);
       await until(
         `${application.name} restarts`,
         async () => (await application.pods()).some(hasRestarted),
@@ -41,14 +42,14 @@ export const faults: Readonly<Record<FaultName, (lab: Lab) => Promise<Round[][]>
       );
       return [{ fromMs, toMs: Date.now() }];
     }),
-  freeze: (lab) =>
-    staggered(lab, async (_, pod) => [await hold(await lab.side.freeze(pod), durationsMs.freeze)]),
-  isolation: (lab) => failNode(lab, lab.side.isolate),
-  'power-off': (lab) => failNode(lab, lab.side.powerOff),
-  drain: async (lab) => {
-    await patchNode(lab.api, lab.side.victimNode, { unschedulable: true });
-    const rounds = await staggered(lab, evictVictims);
-    await patchNode(lab.api, lab.side.victimNode, { unschedulable: null });
+  freeze: (testBed) =>
+    staggered(testBed, async (_, pod) => [await hold(await testBed.side.freeze(pod), durationsMs.freeze)]),
+  isolation: (testBed) => failNode(testBed, testBed.side.isolate),
+  'power-off': (testBed) => failNode(testBed, testBed.side.powerOff),
+  drain: async (testBed) => {
+    await patchNode(testBed.api, testBed.side.victimNode, { unschedulable: true });
+    const rounds = await staggered(testBed, evictVictims);
+    await patchNode(testBed.api, testBed.side.victimNode, { unschedulable: null });
     return rounds;
   },
   'api-outage': async ({ side, api, applications }) => {
@@ -63,14 +64,14 @@ export function patchNode(api: Connection, name: string, spec: object): Promise<
 }
 
 function staggered(
-  { applications }: Lab,
-  hit: (application: Application, victim: Pod) => Promise<Round[]>,
+  { applications }: TestBed,
+  inject: (application: Application, victim: Pod) => Promise<Round[]>,
   intervalMs = staggerMs.other,
 ): Promise<Round[][]> {
   return Promise.all(
     applications.map(async (application, index) => {
       await sleep(index * intervalMs);
-      return hit(application, (await application.victims())[0]);
+      return inject(application, (await application.victims())[0]);
     }),
   );
 }
@@ -89,7 +90,7 @@ async function hold({ fromMs, heal }: ActiveFault, durationMs: number): Promise<
 }
 
 async function failNode(
-  { side, api, applications }: Lab,
+  { side, api, applications }: TestBed,
   inject: () => Promise<ActiveFault>,
 ): Promise<Round[][]> {
   const detection = async () =>

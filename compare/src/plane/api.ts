@@ -1,5 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
-import type { Call, Connection, Resource } from '@kubelab/e2e/connection';
+import type { CallOptions, Connection, Resource } from '@kubelab/e2e/connection';
 import type { ApiResult, Request } from '../contract.js';
 
 /** A resource as the server's discovery describes it. */
@@ -23,7 +23,7 @@ interface Discovery {
   }[];
 }
 
-const callOf = ({ body = '', headers }: Request): Call => ({
+const callOf = ({ body = '', headers }: Request): CallOptions => ({
   body,
   headers: { 'user-agent': 'compare', accept: 'application/json, */*', ...headers },
 });

@@ -106,7 +106,12 @@ export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
   const cluster = await startAdaptedCluster(
     { readyTimeoutMs: 120_000, kubernetesVersion: withGates ? `1.${newestVersion.minor}` : undefined },
     {
-      configure: (usual) => ({ ...usual, audit, serviceCidr: '10.96.0.0/16', defaultTolerationSeconds: 300 }),
+      configure: (defaults) => ({
+        ...defaults,
+        audit,
+        serviceCidr: '10.96.0.0/16',
+        defaultTolerationSeconds: 300,
+      }),
     },
   );
   const kubeconfig = await cluster.kubeconfigFor({ user: 'kubernetes-admin', groups: ['system:masters'] });
@@ -115,10 +120,14 @@ export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
   // Like kind, kubelab brings a default StorageClass. Kubernetes alone has none.
   await api.must({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
   const stop = () => cluster.stop().finally(() => rmSync(directory, { recursive: true }));
-  const maps = `/api/v1/namespaces/${joinConfig.namespace}/configmaps`;
+  const configMapsPath = `/api/v1/namespaces/${joinConfig.namespace}/configmaps`;
   const allocatePodCidrs = async (podRange: string) => {
-    await api.must({ method: 'POST', path: maps, body: { metadata: joinConfig, data: { podRange } } });
-    return () => api.must({ method: 'DELETE', path: `${maps}/${joinConfig.name}` });
+    await api.must({
+      method: 'POST',
+      path: configMapsPath,
+      body: { metadata: joinConfig, data: { podRange } },
+    });
+    return () => api.must({ method: 'DELETE', path: `${configMapsPath}/${joinConfig.name}` });
   };
   return { connection, kubeconfig: kubeconfig.path, auditLog, allocatePodCidrs, stop };
 }

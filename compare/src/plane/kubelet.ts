@@ -8,7 +8,7 @@ import type { Mirror } from './mirror.js';
 import { defaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
 
 /** The script reacts more slowly than the controllers, like a real kubelet. That keeps write order stable. */
-const reactionMs = 300;
+const reactionDelayMs = 300;
 const leaseEveryMs = 5_000;
 const headers = { 'user-agent': 'kubelet' };
 const asPatch = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
@@ -30,12 +30,12 @@ export class ScriptedKubelet {
   /** The last task for each pod's path. Tasks for one pod run one after the other. */
   readonly #tasks = new Map<string, Promise<void>>();
   readonly #timer: NodeJS.Timeout;
-  #addresses = 0;
+  #addressCount = 0;
 
   constructor(api: Api, mirror: Mirror) {
     this.#api = api;
     this.#mirror = mirror;
-    mirror.listen((object) => this.#notice(object));
+    mirror.listen((object) => this.#schedulePodSync(object));
     // The next round repeats a renewal that failed.
     const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepAlive(name)));
     this.#timer = setInterval(renewAll, leaseEveryMs);
@@ -57,14 +57,14 @@ export class ScriptedKubelet {
       setNode: async (name, state) => {
         if (state === 'silent') return void this.#liveNodes.delete(name);
         await this.#reportNode(name, state === 'ready');
-        await this.#serve(name);
+        await this.#activateNode(name);
       },
       setPod: (name, state, details) =>
-        this.#enqueueForPod({ namespace, name }, (pod) => this.#report(pod, { state, ...details })),
+        this.#enqueueForPod({ namespace, name }, (pod) => this.#reportPodStatus(pod, { state, ...details })),
       holdTermination: async (hold) => {
         if (hold) this.#holdingNamespaces.add(namespace);
         else this.#holdingNamespaces.delete(namespace);
-        this.#noticeAll();
+        this.#syncAllPods();
       },
     };
   }
@@ -72,12 +72,12 @@ export class ScriptedKubelet {
   async #addNode(name: string, patch: object): Promise<void> {
     const body = mergePatch(defaultNode(name), patch);
     await this.#api.must({ method: 'POST', path: '/api/v1/nodes', headers, body });
-    await this.#serve(name);
-    const takesPods = async () => {
+    await this.#activateNode(name);
+    const isSchedulable = async () => {
       const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` });
       return !node?.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready');
     };
-    await until(`${name} takes pods`, takesPods, { timeoutMs: 120_000 });
+    await until(`${name} takes pods`, isSchedulable, { timeoutMs: 120_000 });
   }
 
   async #reportNode(name: string, isReady: boolean): Promise<void> {
@@ -87,19 +87,19 @@ export class ScriptedKubelet {
 
   /** Renews the Lease. If a stall of this machine got the node marked as lost, reports it ready again. */
   async #keepAlive(name: string): Promise<void> {
-    await this.#renew(name);
+    await this.#renewLease(name);
     const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, staleCodes);
     if (node?.status?.conditions?.some(({ reason }) => reason === 'NodeStatusUnknown'))
       await this.#reportNode(name, true);
   }
 
-  async #serve(node: string): Promise<void> {
+  async #activateNode(node: string): Promise<void> {
     this.#liveNodes.add(node);
-    await this.#renew(node);
-    this.#noticeAll();
+    await this.#renewLease(node);
+    this.#syncAllPods();
   }
 
-  async #renew(name: string): Promise<void> {
+  async #renewLease(name: string): Promise<void> {
     const spec = { holderIdentity: name, leaseDurationSeconds: 40, renewTime: microTimestamp(Date.now()) };
     await this.#api.must({
       method: 'PATCH',
@@ -109,13 +109,13 @@ export class ScriptedKubelet {
     });
   }
 
-  #noticeAll(): void {
-    for (const object of this.#mirror.objects()) this.#notice(object);
+  #syncAllPods(): void {
+    for (const object of this.#mirror.objects()) this.#schedulePodSync(object);
   }
 
-  #notice(object: KubeObject): void {
+  #schedulePodSync(object: KubeObject): void {
     if (!isPod(object) || !this.#needsWork(object)) return;
-    void sleep(reactionMs).then(() =>
+    void sleep(reactionDelayMs).then(() =>
       this.#enqueueForPod(object.metadata, async (pod) => {
         if (pod.metadata.uid !== object.metadata.uid || !this.#needsWork(pod)) return;
         await (pod.metadata.deletionTimestamp === undefined ? this.#start(pod) : this.#remove(pod));
@@ -145,24 +145,24 @@ export class ScriptedKubelet {
     for (const { image = '' } of pod.spec?.containers ?? []) {
       const [name, tag] = image.split(':');
       const state = podStates.find((known) => known === name);
-      if (state !== undefined) return this.#report(pod, { state, exitCode: Number(tag) || 1 });
+      if (state !== undefined) return this.#reportPodStatus(pod, { state, exitCode: Number(tag) || 1 });
     }
-    return this.#report(pod, { state: 'ready' });
+    return this.#reportPodStatus(pod, { state: 'ready' });
   }
 
   async #remove(pod: Pod): Promise<void> {
     const { uid, finalizers = [] } = pod.metadata;
     // Reports a final phase first. The Job controller keeps its finalizer until it sees one.
     if (finalizers.length > 0 && !isFinished(pod))
-      await this.#report(pod, { state: 'failed', exitCode: 137 });
+      await this.#reportPodStatus(pod, { state: 'failed', exitCode: 137 });
     const body = { gracePeriodSeconds: 0, preconditions: { uid } };
     await this.#api.must({ method: 'DELETE', path: podPath(pod.metadata), headers, body }, staleCodes);
   }
 
-  async #report(pod: Pod, report: PodReport): Promise<void> {
-    this.#addresses += 1;
+  async #reportPodStatus(pod: Pod, report: PodReport): Promise<void> {
+    this.#addressCount += 1;
     const address =
-      pod.status?.podIP ?? `10.244.${(this.#addresses >> 7) % 256}.${(this.#addresses % 128) + 1}`;
+      pod.status?.podIP ?? `10.244.${(this.#addressCount >> 7) % 256}.${(this.#addressCount % 128) + 1}`;
     const body = { status: podStatus(pod, report, address) };
     await this.#api.must({ ...asPatch, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
   }

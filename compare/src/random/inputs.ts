@@ -1,13 +1,13 @@
 import { things } from '../scenarios/api/custom.js';
-import { define, free, lines, thing, version } from '../scenarios/registry/parts.js';
-import type { Pick } from './pick.js';
+import { anyFields, define, lines, thing, version } from '../scenarios/registry/parts.js';
+import type { RandomChoice } from './pick.js';
 
 /* Generated patches and selectors, as scripts. No step changes anything, so they need no shrinking. */
 
 const inputCount = 150;
-const times = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
+const repeat = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
 
-export function patchScript(pick: Pick): string {
+export function patchScript(pick: RandomChoice): string {
   const key = () =>
     pick('a', 'b', 'none', 'a~1b', '~', '~0', '', '0', '1', '-', '-1', '-3', '-4', '3', '01', '+1');
   const path = () =>
@@ -23,16 +23,16 @@ export function patchScript(pick: Pick): string {
   });
   const patch = () =>
     pick(true, true, true, false)
-      ? `JSON ${things}/a?dryRun=All ${JSON.stringify(times(pick(1, 1, 2), operation))}`
+      ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), operation))}`
       : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, value(), value()) } } })}`;
   return `
-    ${define(version('v1', `d: {${free}}`))}
+    ${define(version('v1', `d: {${anyFields}}`))}
     POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
     MERGE ${things}/a {metadata: {managedFields: [{}]}}
-    ${lines(times(inputCount, patch))}`;
+    ${lines(repeat(inputCount, patch))}`;
 }
 
-export function selectorScript(pick: Pick): string {
+export function selectorScript(pick: RandomChoice): string {
   const word = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
   const noise = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
   const label = () =>
@@ -40,7 +40,7 @@ export function selectorScript(pick: Pick): string {
     pick(
       '',
       pick('=', '==', '!=', '>', '<', ' = ') + word(),
-      `${pick(' in ', ' notin')}(${times(pick(1, 2, 3, 4), word)}${pick(')', ')', ')', '')}`,
+      `${pick(' in ', ' notin')}(${repeat(pick(1, 2, 3, 4), word)}${pick(')', ')', ')', '')}`,
     );
   const field = () =>
     pick('metadata.name', 'metadata.name', 'type', 'a!b', '') +
@@ -53,10 +53,10 @@ export function selectorScript(pick: Pick): string {
       ['labelSelector', label],
       ['fieldSelector', field],
     );
-    return `GET v1/secrets?${name}=${encodeURIComponent(times(pick(1, 1, 2), () => term() + noise()).join(','))}`;
+    return `GET v1/secrets?${name}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + noise()).join(','))}`;
   };
   return `
     POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}
     POST v1/secrets {metadata: {name: b, labels: {a: in, b: '2', a.io/c: a}}}
-    ${lines(times(2 * inputCount, query))}`;
+    ${lines(repeat(2 * inputCount, query))}`;
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '@kubelab/api';
 import type { PatchType, Session } from '../contract.js';
-import type { Pick } from './pick.js';
+import type { RandomChoice } from './pick.js';
 
 /** One step of a random sequence. It is valid in any state, so shrinking can drop any step. */
 export interface Operation {
@@ -11,15 +11,15 @@ export interface Operation {
 /** An object, and the changes that users make to it. */
 interface Subject {
   readonly target: string;
-  object(pick: Pick): object;
-  change(pick: Pick): object;
+  object(pick: RandomChoice): object;
+  change(pick: RandomChoice): object;
 }
 
 const template = (app: string, image: string, more: object = {}) => ({
   metadata: { labels: { app } },
   spec: { containers: [{ name: 'main', image, ports: [{ name: 'http', containerPort: 80 }] }], ...more },
 });
-const newImage = (pick: Pick) => ({
+const newImage = (pick: RandomChoice) => ({
   template: { spec: { containers: [{ name: 'main', image: pick('app:1', 'app:2', 'app:3', 'unready') }] } },
 });
 const workload = (kind: string, name: string, spec: object) => ({
@@ -28,7 +28,7 @@ const workload = (kind: string, name: string, spec: object) => ({
   metadata: { name },
   spec: { selector: { matchLabels: { app: name } }, template: template(name, 'app:1'), ...spec },
 });
-const scaled = (pick: Pick) => ({ replicas: pick(0, 1, 2, 3) });
+const scaled = (pick: RandomChoice) => ({ replicas: pick(0, 1, 2, 3) });
 
 const workloads: readonly [Subject, ...Subject[]] = [
   {
@@ -125,7 +125,7 @@ const companions: readonly [Subject, ...Subject[]] = [
 ];
 
 /** Returns operations on one workload, its pods, and one object that selects them. */
-export function randomOperations(pick: Pick, length: number): Operation[] {
+export function randomOperations(pick: RandomChoice, length: number): Operation[] {
   const [main, companion] = [pick(...workloads), pick(...companions)];
   const change = (subject: Subject) => () =>
     patch(subject.target, { spec: subject.change(pick) }, 'strategic');
@@ -137,7 +137,7 @@ export function randomOperations(pick: Pick, length: number): Operation[] {
     const subject = pick(main, companion);
     return [remove(subject.target, pick('Background', 'Orphan')), create(subject.object(pick))];
   };
-  const onPod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
+  const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
   const operations = [create(main.object(pick)), create(companion.object(pick))];
   while (operations.length < length) {
     const next = pick<() => Operation | Operation[]>(
@@ -145,8 +145,8 @@ export function randomOperations(pick: Pick, length: number): Operation[] {
       change(main),
       change(main),
       change(companion),
-      onPod,
-      onPod,
+      changePod,
+      changePod,
       label,
       replace,
     );

@@ -1,9 +1,9 @@
 import { createSimulation } from '@kubelab/world';
 
-export type Pick = <T>(...choices: readonly [T, ...T[]]) => T;
+export type RandomChoice = <T>(...choices: readonly [T, ...T[]]) => T;
 
 /** Returns a function that makes the same random choices for the same seed. */
-export function picker(seed: number): Pick {
+export function seededChoice(seed: number): RandomChoice {
   const { random } = createSimulation({ seed });
   return (...choices) => choices[random.int(choices.length)] ?? choices[0];
 }

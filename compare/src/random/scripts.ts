@@ -1,22 +1,22 @@
 import type { Scenario } from '../contract.js';
 import { things } from '../scenarios/api/custom.js';
-import { idle } from '../scenarios/api/script.js';
+import { idleSpec } from '../scenarios/api/script.js';
 import {
-  byWebhook,
+  crdPath,
   define,
-  definition,
+  deleteCrd,
   lines,
-  redefine,
+  patchCrd,
   renameAddress,
-  specOf,
-  storeAs,
+  setStorageVersion,
+  specPointer,
   thing,
-  undefine,
   version,
+  webhookConversion,
 } from '../scenarios/registry/parts.js';
 import { head } from '../scenarios/usage/parts.js';
 import { withWebhook } from '../scenarios/usage/webhooks.js';
-import type { Pick } from './pick.js';
+import type { RandomChoice } from './pick.js';
 
 /** The parts of a random script. A step is valid in any state, so shrinking can drop any step. */
 export interface ScriptMaker {
@@ -34,7 +34,7 @@ export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readon
 }
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
-export function definitionScript(pick: Pick): ScriptMaker {
+export function crdScript(pick: RandomChoice): ScriptMaker {
   const fields = (name: string) =>
     `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
   const target = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
@@ -53,41 +53,41 @@ export function definitionScript(pick: Pick): ScriptMaker {
       `tags, value: {type: array, items: {type: string}, ${pick('', 'maxItems: 1', 'x-kubernetes-list-type: set')}}`,
     );
   const change = () =>
-    redefine(
-      `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specOf(pick(0, 1))}/properties/${property()}}`,
+    patchCrd(
+      `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specPointer(pick(0, 1))}/properties/${property()}}`,
     );
-  const both = (step: (name: string) => string) => lines(['a', 'b'].map(step));
+  const forBothObjects = (step: (name: string) => string) => lines(['a', 'b'].map(step));
   const migrate = lines([
-    storeAs('v2'),
-    both((name) => `MERGE $NS.io/v2/things/${name} {}`),
-    `MERGE ${definition}/status quiet {status: {storedVersions: [v2]}}`,
-    redefine('{op: remove, path: /spec/versions/1}, {op: remove, path: /spec/conversion}'),
+    setStorageVersion('v2'),
+    forBothObjects((name) => `MERGE $NS.io/v2/things/${name} {}`),
+    `MERGE ${crdPath}/status quiet {status: {storedVersions: [v2]}}`,
+    patchCrd('{op: remove, path: /spec/versions/1}, {op: remove, path: /spec/conversion}'),
   ]);
   return {
     respond: renameAddress,
     before: lines([
       define(
         `${version('v2', fields('host'))}, ${version('v1', fields('address'))}`,
-        pick(byWebhook, byWebhook, ''),
+        pick(webhookConversion, webhookConversion, ''),
       ),
       `POST ${things} {${thing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,
       `POST ${things} {${thing('b')}, spec: {address: b}}`,
       // Field managers in versions that lack a field differ on purpose (docs/reference/differences.md).
-      both((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
+      forBothObjects((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
     ]),
     step: () =>
       lines([
-        pick(change(), change(), change(), storeAs(pick('v1', 'v2')), pick(write(), migrate)),
+        pick(change(), change(), change(), setStorageVersion(pick('v1', 'v2')), pick(write(), migrate)),
         write(),
-        both((name) => `GET $NS.io/v2/things/${name}`),
+        forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
       ]),
-    after: undefine,
+    after: deleteCrd,
   };
 }
 
 /** Registers, duplicates, breaks and removes webhooks. An object's label `answer` selects their response. */
-export function webhookScript(pick: Pick): ScriptMaker {
-  const patching = (operation: object) => ({
+export function webhookScript(pick: RandomChoice): ScriptMaker {
+  const patchResponse = (operation: object) => ({
     allowed: true,
     patchType: 'JSONPatch',
     patch: btoa(JSON.stringify([operation])),
@@ -105,7 +105,9 @@ export function webhookScript(pick: Pick): ScriptMaker {
       ['Validating', '$NS-c'],
     );
     const path = `/apis/admissionregistration.k8s.io/v1/${type.toLowerCase()}webhookconfigurations/${name}`;
-    const hooks = (type === 'Mutating' ? pick(['a'], ['a', 'b']) : ['c']).map((own) => hook(type, own));
+    const hooks = (type === 'Mutating' ? pick(['a'], ['a', 'b']) : ['c']).map((hookName) =>
+      hook(type, hookName),
+    );
     const object = `{${head('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
     return pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a quiet ${object}` : `DELETE ${path}`;
   };
@@ -122,11 +124,11 @@ export function webhookScript(pick: Pick): ScriptMaker {
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
       const responses: Record<string, object> = {
-        count: patching({ op: 'add', path: '/metadata/labels/calls', value: String(Number(calls) + 1) }),
+        count: patchResponse({ op: 'add', path: '/metadata/labels/calls', value: String(Number(calls) + 1) }),
         deny: { allowed: false, status: { code: 409, reason: 'Conflict' } },
-        misplaced: patching({ op: 'remove', path: '/a/b' }),
+        misplaced: patchResponse({ op: 'remove', path: '/a/b' }),
         stranger: { allowed: true, uid: 'other' },
-        untyped: { ...patching({}), patchType: undefined },
+        untyped: { ...patchResponse({}), patchType: undefined },
       };
       return responses[answer] ?? { allowed: true, warnings: ['seen'] };
     },
@@ -135,7 +137,7 @@ export function webhookScript(pick: Pick): ScriptMaker {
 }
 
 /** Gives the cluster no, one or several default classes, and tries an object without a class. */
-export function classScript(pick: Pick): ScriptMaker {
+export function classScript(pick: RandomChoice): ScriptMaker {
   const step = () => {
     const [name, isDefault] = [`$NS-${pick('a', 'b', 'c')}`, pick('true', 'true', 'true', 'false')];
     const [group, kind, fields, resource, spec] = pick(
@@ -153,11 +155,11 @@ export function classScript(pick: Pick): ScriptMaker {
         'networking.k8s.io/v1/ingresses',
         'defaultBackend: {resource: {kind: A, name: a}}',
       ],
-      ['scheduling', 'PriorityClass', `value: 1, globalDefault: ${isDefault}`, 'v1/pods', idle],
+      ['scheduling', 'PriorityClass', `value: 1, globalDefault: ${isDefault}`, 'v1/pods', idleSpec],
     );
     const path = `/apis/${group}.k8s.io/v1/${kind?.toLowerCase()}es/${name}`;
-    const mark = `${kind?.toLowerCase()}${pick('', '', '', '.beta')}.kubernetes.io/is-default-class: '${isDefault}'`;
-    const object = `{apiVersion: ${group}.k8s.io/v1, kind: ${kind}, metadata: {name: ${name}, annotations: {${mark}}}, ${fields}}`;
+    const annotation = `${kind?.toLowerCase()}${pick('', '', '', '.beta')}.kubernetes.io/is-default-class: '${isDefault}'`;
+    const object = `{apiVersion: ${group}.k8s.io/v1, kind: ${kind}, metadata: {name: ${name}, annotations: {${annotation}}}, ${fields}}`;
     return lines([
       pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a ${object}` : `DELETE ${path}`,
       'settle',
@@ -168,7 +170,7 @@ export function classScript(pick: Pick): ScriptMaker {
 }
 
 /** Three managers apply and patch overlapping parts of an object, in several spellings. */
-export function managerScript(pick: Pick): ScriptMaker {
+export function managerScript(pick: RandomChoice): ScriptMaker {
   const maybe = (field: string) => pick('', `${field}, `);
   const container = (name: string) =>
     `{${maybe(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybe(`args: [${pick('', 'a')}]`)}` +

@@ -4,10 +4,10 @@ import type { Scenario } from '../contract.js';
 import { scripted } from '../scenarios/api/script.js';
 import { patchScript, selectorScript } from './inputs.js';
 import { type Operation, randomOperations } from './operations.js';
-import { type Pick, picker } from './pick.js';
+import { type RandomChoice, seededChoice } from './pick.js';
 import {
   classScript,
-  definitionScript,
+  crdScript,
   managerScript,
   type ScriptMaker,
   scenarioOfScript,
@@ -30,7 +30,7 @@ interface Sequence {
   scenario(name: string, retained: readonly number[]): Scenario;
 }
 
-function workloads(pick: Pick): Sequence {
+function workloadSequence(pick: RandomChoice): Sequence {
   const all = randomOperations(pick, sequenceLength);
   return {
     texts: all.map(({ text }) => text),
@@ -42,7 +42,7 @@ function workloads(pick: Pick): Sequence {
   };
 }
 
-function ofScript(maker: ScriptMaker): Sequence {
+function scriptSequence(maker: ScriptMaker): Sequence {
   const texts = Array.from({ length: sequenceLength }, maker.step);
   return {
     texts,
@@ -55,23 +55,26 @@ function ofScript(maker: ScriptMaker): Sequence {
   };
 }
 
-const ofInputs = (script: string): Sequence => ({ texts: [], scenario: (name) => scripted(name, script) });
+const fixedSequence = (script: string): Sequence => ({
+  texts: [],
+  scenario: (name) => scripted(name, script),
+});
 
 export interface Subject {
   readonly name: string;
   /** Its objects affect the whole cluster, so its sequences run one at a time. */
   readonly isSerial?: boolean;
-  sequence(pick: Pick): Sequence;
+  sequence(pick: RandomChoice): Sequence;
 }
 
 export const subjects: readonly [Subject, ...Subject[]] = [
-  { name: 'workloads', sequence: workloads },
-  { name: 'definitions', sequence: (pick) => ofScript(definitionScript(pick)) },
-  { name: 'webhooks', sequence: (pick) => ofScript(webhookScript(pick)) },
-  { name: 'classes', isSerial: true, sequence: (pick) => ofScript(classScript(pick)) },
-  { name: 'managers', sequence: (pick) => ofScript(managerScript(pick)) },
-  { name: 'patches', sequence: (pick) => ofInputs(patchScript(pick)) },
-  { name: 'selectors', sequence: (pick) => ofInputs(selectorScript(pick)) },
+  { name: 'workloads', sequence: workloadSequence },
+  { name: 'definitions', sequence: (pick) => scriptSequence(crdScript(pick)) },
+  { name: 'webhooks', sequence: (pick) => scriptSequence(webhookScript(pick)) },
+  { name: 'classes', isSerial: true, sequence: (pick) => scriptSequence(classScript(pick)) },
+  { name: 'managers', sequence: (pick) => scriptSequence(managerScript(pick)) },
+  { name: 'patches', sequence: (pick) => fixedSequence(patchScript(pick)) },
+  { name: 'selectors', sequence: (pick) => fixedSequence(selectorScript(pick)) },
 ];
 
 export interface Finding {
@@ -86,7 +89,7 @@ export async function searchSeed(
   seed: number,
   run: (scenario: Scenario) => Promise<Outcome>,
 ): Promise<Finding> {
-  const { texts, scenario } = subject.sequence(picker(seed));
+  const { texts, scenario } = subject.sequence(seededChoice(seed));
   let attempts = 0;
   const attempt = async (retained: readonly number[]) => {
     attempts += 1;

@@ -2,7 +2,7 @@ import { type AuthorityPem, createAuthority, issueCertificate } from '@kubelab/p
 
 const validity = (nowMs: number) => ({ nowMs, days: 1, serialNumber: Uint8Array.of(1) });
 
-export const newAuthority = (name: string) => createAuthority(name, validity(Date.now()));
+export const createCa = (name: string) => createAuthority(name, validity(Date.now()));
 
 export function certificateFor(
   authority: AuthorityPem,

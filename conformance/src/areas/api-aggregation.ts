@@ -4,7 +4,7 @@ import { at, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { credentialsFor } from '../webhook-server.js';
 
-const area = areaOf('api-machinery');
+const check = areaOf('api-machinery');
 
 /** An API server with one kind, whose objects are in memory. Each object records who created it. */
 const program = `const flunders = new Map();
@@ -53,7 +53,7 @@ async function startApiServer(lab: Lab, group: string): Promise<string> {
 }
 
 export const aggregation: readonly Behaviour[] = [
-  area(
+  check(
     'an API server in a pod serves a group of its own',
     async (lab) => {
       const group = `${lab.id}.example.com`;
@@ -76,8 +76,10 @@ export const aggregation: readonly Behaviour[] = [
       await lab.until('apiservices', `v1.${group}`, { status: { conditions: available } });
       expect(at(await lab.request('GET', '/apis'), 'groups'), including({ name: group }));
       const path = `/apis/${group}/v1/namespaces/${lab.id}/flunders`;
-      const me = await lab.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', { body: {} });
-      const user = at(me, 'status.userInfo.username');
+      const selfReview = await lab.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
+        body: {},
+      });
+      const user = at(selfReview, 'status.userInfo.username');
       for (const name of ['one', 'two'])
         expect(await lab.request('POST', path, { body: { metadata: { name } } }), {
           metadata: { name },

@@ -1,19 +1,19 @@
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
-import { anything, define, definition, established, groupOf, object } from '../custom.js';
+import { anySchema, crdManifest, define, groupOf, object, untilEstablished } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
-import type { Thing } from '../thing.js';
+import type { ApiObject } from '../thing.js';
 import { condition } from '../verbs.js';
 
 const check = areaOf('api-machinery');
-const definitions = 'customresourcedefinitions';
+const crds = 'customresourcedefinitions';
 
 /** Puts a schema into the CRD's only version. */
-function setSchema(lab: Lab, openAPIV3Schema: object): Promise<Thing> {
+function setSchema(lab: Lab, openAPIV3Schema: object): Promise<ApiObject> {
   const path = '/spec/versions/0/schema/openAPIV3Schema';
   const patch = [{ op: 'replace', path, value: openAPIV3Schema }];
-  return lab.patch(definitions, `labs.${groupOf(lab)}`, patch, { type: 'json' });
+  return lab.patch(crds, `labs.${groupOf(lab)}`, patch, { type: 'json' });
 }
 
 export const customResources: readonly Behaviour[] = [
@@ -28,41 +28,41 @@ export const customResources: readonly Behaviour[] = [
   }),
   check('a definition is established and deleted', async (lab) => {
     const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
-    await lab.remove(definitions, name);
-    await lab.gone(definitions, name);
+    await lab.remove(crds, name);
+    await lab.gone(crds, name);
   }),
   check('a definition takes conditions at /status', async (lab) => {
     const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
-    const place = { sub: 'status' };
-    const has = { status: { conditions: including({ type: condition.type }) } };
-    const put = (current: Thing) => {
+    const subresource = { sub: 'status' };
+    const withCondition = { status: { conditions: including({ type: condition.type }) } };
+    const put = (current: ApiObject) => {
       const status = propertiesOf(current.status);
       return { ...current, status: { ...status, conditions: [...listOf(status.conditions), condition] } };
     };
-    expect(await lab.replace(definitions, name, put, place), has);
-    expect(await lab.read(definitions, name, place), has);
+    expect(await lab.replace(crds, name, put, subresource), withCondition);
+    expect(await lab.read(crds, name, subresource), withCondition);
     const changed = { ...condition, message: 'patched' };
     const type = 'json' as const;
     const patch = [{ op: 'add', path: '/status/conditions/-', value: { ...changed, type: 'LabPatched' } }];
-    expect(await lab.patch(definitions, name, patch, { ...place, type }), {
+    expect(await lab.patch(crds, name, patch, { ...subresource, type }), {
       status: { conditions: including({ type: 'LabPatched', message: 'patched' }) },
     });
   }),
   check('definitions are listed and deleted by label', async (lab) => {
     const plurals = ['labs', 'tools', 'cups'];
     for (const plural of plurals) {
-      const draft = definition(lab, [{ name: 'v1' }], {}, plural);
+      const manifest = crdManifest(lab, [{ name: 'v1' }], {}, plural);
       const group = plural === 'cups' ? 'stays' : 'goes';
-      const crd = await lab.create(definitions, {
-        ...draft,
-        metadata: { ...draft.metadata, labels: { lab: lab.id, group } },
+      const crd = await lab.create(crds, {
+        ...manifest,
+        metadata: { ...manifest.metadata, labels: { lab: lab.id, group } },
       });
-      await established(lab, crd.metadata.name);
+      await untilEstablished(lab, crd.metadata.name);
     }
     const labelSelector = `lab=${lab.id},group=goes`;
-    expect((await lab.list(definitions, { labelSelector })).items, [{}, {}]);
-    await lab.removeAll(definitions, labelSelector);
-    await lab.untilList(definitions, `lab=${lab.id}`, [{ metadata: { name: `cups.${groupOf(lab)}` } }]);
+    expect((await lab.list(crds, { labelSelector })).items, [{}, {}]);
+    await lab.removeAll(crds, labelSelector);
+    await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${groupOf(lab)}` } }]);
   }),
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {
     const schema = (fields: object) => object({ ...fields, b: { type: 'string' } });
@@ -92,10 +92,10 @@ export const customResources: readonly Behaviour[] = [
 
 const strict = { fieldValidation: 'Strict', fieldManager: 'lab', force: 'true' };
 
-function applied(lab: Lab, name: string, body: object | string): Promise<Thing> {
+function applyStrictly(lab: Lab, name: string, body: object | string): Promise<ApiObject> {
   const head = { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab' };
-  const whole = typeof body === 'string' ? body : { ...head, metadata: { name }, ...body };
-  return lab.patch('labs', name, whole, { type: 'apply', query: strict });
+  const manifest = typeof body === 'string' ? body : { ...head, metadata: { name }, ...body };
+  return lab.patch('labs', name, manifest, { type: 'apply', query: strict });
 }
 
 function badDeployment(metadata: object, spec: string): string {
@@ -115,15 +115,15 @@ function badDeployment(metadata: object, spec: string): string {
 export const strictness: readonly Behaviour[] = [
   check('strict apply takes any field without a schema', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
-    expect(await applied(lab, 'one', { spec: { any: 'thing' } }), { spec: { any: 'thing' } });
+    expect(await applyStrictly(lab, 'one', { spec: { any: 'thing' } }), { spec: { any: 'thing' } });
   }),
   check('strict apply takes what the schema has', async (lab) => {
     await define(lab, [{ name: 'v1', schema: object({ size: { type: 'integer' } }) }]);
-    expect(await applied(lab, 'one', { size: 1 }), { size: 1 });
+    expect(await applyStrictly(lab, 'one', { size: 1 }), { size: 1 });
   }),
   check('strict apply refuses an unknown field', async (lab) => {
     await define(lab, [{ name: 'v1', schema: object({ size: { type: 'integer' } }) }]);
-    const request = applied(lab, 'one', { size: 1, unknownField: 'a' });
+    const request = applyStrictly(lab, 'one', { size: 1, unknownField: 'a' });
     // Kubernetes returns 500 without a reason.
     const isRefusal = (code: unknown) => code === 400 || code === 500;
     await lab.refused(isRefusal, /\.unknownField: field not declared in schema/, request);
@@ -131,7 +131,7 @@ export const strictness: readonly Behaviour[] = [
   check('strict apply refuses a key that is there twice', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const head = `apiVersion: ${groupOf(lab)}/v1\nkind: Lab\nmetadata:\n  name: one\n`;
-    const request = applied(lab, 'one', `${head}spec:\n  foo: a\n  foo: b\n`);
+    const request = applyStrictly(lab, 'one', `${head}spec:\n  foo: a\n  foo: b\n`);
     await lab.refused(400, /line \d+: key "foo" already set in map/, request);
   }),
   check('strict creation names unknown and duplicate fields', async (lab) => {
@@ -144,12 +144,12 @@ export const strictness: readonly Behaviour[] = [
     expect(message, /duplicate field "spec\.replicas"/);
   }),
   check('strict apply refuses unknown metadata, also of an embedded object', async (lab) => {
-    const embedded = { ...anything, 'x-kubernetes-embedded-resource': true };
+    const embedded = { ...anySchema, 'x-kubernetes-embedded-resource': true };
     await define(lab, [{ name: 'v1', schema: object({ template: embedded }) }]);
     const template = (metadata: object) => ({ template: { apiVersion: 'v1', kind: 'Any', metadata } });
-    await applied(lab, 'one', template({ name: 'inner' }));
+    await applyStrictly(lab, 'one', template({ name: 'inner' }));
     const refused = async (body: object) => {
-      const response = await applied(lab, 'one', body).then(
+      const response = await applyStrictly(lab, 'one', body).then(
         () => 'accepted',
         (error: Error) => error.message,
       );

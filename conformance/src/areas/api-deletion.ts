@@ -2,104 +2,109 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
-import type { Thing } from '../thing.js';
+import type { ApiObject } from '../thing.js';
 import { condition } from '../verbs.js';
 
 const check = areaOf('api-machinery');
 /** No scheduler picks up these pods, so the check needs no node. */
-const unplaced = { schedulerName: 'none' };
+const unscheduled = { schedulerName: 'none' };
 const app = 'app=web';
 
-function exactly(count: number) {
+function hasLength(count: number) {
   return (items: unknown) => Array.isArray(items) && items.length === count;
 }
 
-async function controller(lab: Lab, name = 'web', replicas = 2): Promise<Thing> {
+async function createController(lab: Lab, name = 'web', replicas = 2): Promise<ApiObject> {
   const created = await lab.create('replicationcontrollers', {
     metadata: { name },
-    spec: { replicas, selector: { app: name }, template: template(name, unplaced) },
+    spec: { replicas, selector: { app: name }, template: template(name, unscheduled) },
   });
-  await lab.untilList('pods', `app=${name}`, exactly(replicas));
+  await lab.untilList('pods', `app=${name}`, hasLength(replicas));
   return created;
 }
 
-async function deployment(lab: Lab): Promise<void> {
-  const { spec } = workload('web', { replicas: 2 }, unplaced);
+async function createDeployment(lab: Lab): Promise<void> {
+  const { spec } = workload('web', { replicas: 2 }, unscheduled);
   await lab.create('deployments', { metadata: { name: 'web' }, spec });
-  await lab.untilList('pods', app, exactly(2));
+  await lab.untilList('pods', app, hasLength(2));
 }
 
-async function pod(lab: Lab, name: string, ownerReferences: object[] = [], finalizers: string[] = []) {
-  const { spec } = { spec: { ...unplaced, terminationGracePeriodSeconds: 0, containers: [idleContainer] } };
+async function createPod(lab: Lab, name: string, ownerReferences: object[] = [], finalizers: string[] = []) {
+  const { spec } = {
+    spec: { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
+  };
   return lab.create('pods', {
     metadata: { name, labels: { app: 'web' }, ownerReferences, finalizers },
     spec,
   });
 }
 
-function owner({ apiVersion = 'v1', kind, metadata: { name, uid } }: Thing, more: object = {}): object {
+function ownerReference(
+  { apiVersion = 'v1', kind, metadata: { name, uid } }: ApiObject,
+  more: object = {},
+): object {
   return { apiVersion, kind, name, uid, ...more };
 }
 
 /** Deletes a namespace with an object in it, recreates the namespace, and checks that the object is gone. */
-async function checkNamespaceEmptied(lab: Lab, plural: string, draft: object): Promise<void> {
+async function checkNamespaceEmptied(lab: Lab, plural: string, fields: object): Promise<void> {
   const name = `${lab.id}-again`;
-  const place = { namespace: name };
+  const options = { namespace: name };
   await lab.create('namespaces', { metadata: { name } });
-  await lab.create(plural, { metadata: { name: 'one' }, ...draft }, place);
+  await lab.create(plural, { metadata: { name: 'one' }, ...fields }, options);
   await lab.remove('namespaces', name);
   await lab.gone('namespaces', name, 60_000);
   await lab.create('namespaces', { metadata: { name } });
-  expect((await lab.list(plural, {}, place)).items, []);
+  expect((await lab.list(plural, {}, options)).items, []);
 }
 
 export const garbage: readonly Behaviour[] = [
   check('a Deployment deleted in the background takes all along', async (lab) => {
-    await deployment(lab);
+    await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Background' });
     await lab.untilList('replicasets', app, []);
     await lab.untilList('pods', app, []);
   }),
   check('a ReplicationController deleted in the background takes its pods along', async (lab) => {
-    await controller(lab);
+    await createController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Background' });
     await lab.untilList('pods', app, []);
   }),
   check('a ReplicationController deleted in the foreground goes after its pods', async (lab) => {
-    await controller(lab);
+    await createController(lab);
     const [first] = (await lab.list('pods')).items;
     const { name = '' } = first?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { finalizers: ['example.com/lab'] } });
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Foreground' });
-    await lab.untilList('pods', app, exactly(1));
+    await lab.untilList('pods', app, hasLength(1));
     const waiting = { metadata: { deletionTimestamp: /./, finalizers: ['foregroundDeletion'] } };
     expect(await lab.read('replicationcontrollers', 'web'), waiting);
     await lab.patch('pods', name, { metadata: { finalizers: null } });
     await lab.gone('replicationcontrollers', 'web');
   }),
   check('pods that own each other in a ring go together', async (lab) => {
-    const pods = [await pod(lab, 'a'), await pod(lab, 'b'), await pod(lab, 'c')];
+    const pods = [await createPod(lab, 'a'), await createPod(lab, 'b'), await createPod(lab, 'c')];
     for (const [index, { metadata }] of pods.entries()) {
       const previous = pods[(index + 2) % 3];
       if (previous !== undefined)
-        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [owner(previous)] } });
+        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReference(previous)] } });
     }
     await lab.remove('pods', 'a');
     await lab.untilList('pods', app, []);
   }),
   check('a pod with a second owner stays', async (lab) => {
-    const goes = await controller(lab, 'goes', 1);
-    const stays = await controller(lab, 'stays', 0);
+    const deletedOwner = await createController(lab, 'goes', 1);
+    const remainingOwner = await createController(lab, 'stays', 0);
     const blocking = { blockOwnerDeletion: true };
-    await pod(lab, 'shared', [owner(goes, blocking), owner(stays)]);
+    await createPod(lab, 'shared', [ownerReference(deletedOwner, blocking), ownerReference(remainingOwner)]);
     await lab.remove('replicationcontrollers', 'goes', { propagationPolicy: 'Foreground' });
     await lab.gone('replicationcontrollers', 'goes');
     expect(await lab.read('pods', 'shared'), {
-      metadata: { deletionTimestamp: absent, ownerReferences: [{ uid: stays.metadata.uid }] },
+      metadata: { deletionTimestamp: absent, ownerReferences: [{ uid: remainingOwner.metadata.uid }] },
     });
   }),
   check('a Deployment that orphans leaves its ReplicaSet and pods', async (lab) => {
-    await deployment(lab);
+    await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Orphan' });
     await lab.gone('deployments', 'web');
     await lab.untilList('replicasets', app, [{ metadata: { ownerReferences: absent } }]);
@@ -107,18 +112,18 @@ export const garbage: readonly Behaviour[] = [
     expect((await lab.list('pods')).items, [{}, {}]);
   }),
   check('a ReplicationController that orphans leaves its pods', async (lab) => {
-    await controller(lab);
+    await createController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Orphan' });
     await lab.gone('replicationcontrollers', 'web');
-    const alone = { metadata: { ownerReferences: absent } };
-    await lab.untilList('pods', app, [alone, alone]);
+    const orphan = { metadata: { ownerReferences: absent } };
+    await lab.untilList('pods', app, [orphan, orphan]);
   }),
 ];
 
 export const namespaces: readonly Behaviour[] = [
   check('a namespace takes finalizers at /finalize', async (lab) => {
-    const place = { sub: 'finalize' };
-    const path = lab.path('namespaces', lab.id, place);
+    const options = { sub: 'finalize' };
+    const path = lab.path('namespaces', lab.id, options);
     const put = async (change: (finalizers: string[]) => string[]) => {
       const current = await lab.read('namespaces');
       const finalizers = change((at(current, 'spec.finalizers') ?? []) as string[]);
@@ -131,7 +136,7 @@ export const namespaces: readonly Behaviour[] = [
   }),
   check('a namespace is labelled by PUT', async (lab) => {
     const metadata = { labels: { step: 'put' } };
-    const put = (current: Thing) => ({ ...current, metadata: { ...current.metadata, ...metadata } });
+    const put = (current: ApiObject) => ({ ...current, metadata: { ...current.metadata, ...metadata } });
     expect(await lab.replace('namespaces', lab.id, put), { metadata });
   }),
   check('a namespace is labelled by PATCH', async (lab) => {
@@ -140,17 +145,17 @@ export const namespaces: readonly Behaviour[] = [
     expect(await lab.read('namespaces'), change);
   }),
   check('a namespace takes conditions and annotations at /status', async (lab) => {
-    const place = { sub: 'status' };
-    expect(await lab.read('namespaces', lab.id, place), { status: { phase: 'Active' } });
+    const options = { sub: 'status' };
+    expect(await lab.read('namespaces', lab.id, options), { status: { phase: 'Active' } });
     const change = { metadata: { annotations: { step: 'patch' } }, status: { conditions: [condition] } };
-    expect(await lab.patch('namespaces', lab.id, change, place), change);
+    expect(await lab.patch('namespaces', lab.id, change, options), change);
     const status = { phase: 'Active', conditions: [{ ...condition, status: 'False' }] };
-    const put = (current: Thing) => ({ ...current, status });
-    expect(await lab.replace('namespaces', lab.id, put, place), { status });
+    const put = (current: ApiObject) => ({ ...current, status });
+    expect(await lab.replace('namespaces', lab.id, put, options), { status });
   }),
   check('a namespace that is made again has no pods', (lab) =>
     checkNamespaceEmptied(lab, 'pods', {
-      spec: { ...unplaced, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
+      spec: { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
     }),
   ),
   check('a namespace that is made again has no Services', (lab) =>
@@ -160,7 +165,7 @@ export const namespaces: readonly Behaviour[] = [
     'a namespace loses its pods first',
     async (lab) => {
       await lab.create('configmaps', { metadata: { name: 'waits', finalizers: ['example.com/lab'] } });
-      await pod(lab, 'held', [], ['example.com/lab']);
+      await createPod(lab, 'held', [], ['example.com/lab']);
       lab.later(() => lab.patch('configmaps', 'waits', { metadata: { finalizers: null } }));
       lab.later(() => lab.patch('pods', 'held', { metadata: { finalizers: null } }));
       await lab.remove('namespaces');

@@ -9,7 +9,9 @@ import type { ThingList } from '../thing.js';
 const check = areaOf('api-machinery');
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
-async function groups(lab: Lab): Promise<{ name: string; versions: unknown[]; preferredVersion: unknown }[]> {
+async function listGroups(
+  lab: Lab,
+): Promise<{ name: string; versions: unknown[]; preferredVersion: unknown }[]> {
   const found = at(await lab.request('GET', '/apis'), 'groups');
   if (!Array.isArray(found) || found.length === 0) throw new Error('/apis lists no groups');
   return found;
@@ -29,7 +31,7 @@ function hasResource(group: string | undefined, version: string, resource: strin
   });
 }
 
-async function customInList(lab: Lab, accept: string): Promise<void> {
+async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
   await define(lab, [{ name: 'v1' }]);
   await lab.wait(async () => {
     const list = await discover(lab, '/apis', accept);
@@ -40,7 +42,7 @@ async function customInList(lab: Lab, accept: string): Promise<void> {
 const clientAccept = `${aggregated},application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json`;
 
 /** Pages of a list, each of which must have the first one's resourceVersion. */
-async function pages(lab: Lab, plural: string, limit: number): Promise<ThingList[]> {
+async function listPages(lab: Lab, plural: string, limit: number): Promise<ThingList[]> {
   const found: ThingList[] = [];
   let token: string | undefined;
   do {
@@ -54,7 +56,7 @@ async function pages(lab: Lab, plural: string, limit: number): Promise<ThingList
 export const discovery: readonly Behaviour[] = [
   check('webhook configurations are in discovery', async (lab) => {
     const names = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
-    expect(await groups(lab), including({ name: 'admissionregistration.k8s.io' }));
+    expect(await listGroups(lab), including({ name: 'admissionregistration.k8s.io' }));
     const list = await lab.request('GET', '/apis/admissionregistration.k8s.io/v1');
     for (const name of names) expect(at(list, 'resources'), including({ name }));
   }),
@@ -62,10 +64,10 @@ export const discovery: readonly Behaviour[] = [
     expect(await discover(lab, '/api', clientAccept), hasResource(undefined, 'v1', 'pods'));
     const list = await discover(lab, '/apis', clientAccept);
     // Other checks create and delete custom resources concurrently.
-    for (const { name } of await groups(lab))
+    for (const { name } of await listGroups(lab))
       if (!name.endsWith('.example.com')) expect(list, including({ metadata: { name } }), name);
   }),
-  check('a client discovers a new custom resource', (lab) => customInList(lab, clientAccept)),
+  check('a client discovers a new custom resource', (lab) => checkCrdIsDiscovered(lab, clientAccept)),
   check('aggregated discovery has the built-in resources', async (lab) => {
     expect(await discover(lab, '/api'), hasResource(undefined, 'v1', 'configmaps'));
     const list = await discover(lab, '/apis');
@@ -74,9 +76,9 @@ export const discovery: readonly Behaviour[] = [
       expect(list, hasResource(group, version, plural), plural);
     }
   }),
-  check('aggregated discovery has a new custom resource', (lab) => customInList(lab, aggregated)),
+  check('aggregated discovery has a new custom resource', (lab) => checkCrdIsDiscovered(lab, aggregated)),
   check('definitions of custom resources are in discovery', async (lab) => {
-    expect(await groups(lab), including({ name: 'apiextensions.k8s.io' }));
+    expect(await listGroups(lab), including({ name: 'apiextensions.k8s.io' }));
     expect(await lab.request('GET', '/apis/apiextensions.k8s.io'), {
       versions: including({ version: 'v1' }),
     });
@@ -84,7 +86,7 @@ export const discovery: readonly Behaviour[] = [
     expect(at(list, 'resources'), including({ name: 'customresourcedefinitions' }));
   }),
   check('every group lists resources in its preferred version', async (lab) => {
-    for (const { name, preferredVersion } of await groups(lab)) {
+    for (const { name, preferredVersion } of await listGroups(lab)) {
       const groupVersion = String(at(preferredVersion, 'groupVersion'));
       const response = await lab.call('GET', `/apis/${groupVersion}`);
       // Another check's custom resource may have been deleted meanwhile.
@@ -93,7 +95,7 @@ export const discovery: readonly Behaviour[] = [
     }
   }),
   check('a preferred version is one of its group', async (lab) => {
-    for (const { name } of await groups(lab)) {
+    for (const { name } of await listGroups(lab)) {
       const { body, code } = await lab.call('GET', `/apis/${name}`);
       if (code === 404 && name.endsWith('.example.com')) continue;
       const version = at(body, 'preferredVersion.version');
@@ -119,15 +121,15 @@ export const discovery: readonly Behaviour[] = [
           .slice(from, from + 20)
           .map((name) => lab.create('podtemplates', { metadata: { name }, template: template('one') })),
       );
-    const found = await pages(lab, 'podtemplates', 17);
+    const found = await listPages(lab, 'podtemplates', 17);
     const [first] = found;
-    let left = names.length;
+    let remaining = names.length;
     for (const { items, metadata } of found) {
-      left -= items.length;
-      expect(items.length, Math.min(17, items.length + left), 'items of a chunk');
+      remaining -= items.length;
+      expect(items.length, Math.min(17, items.length + remaining), 'items of a chunk');
       expect(metadata, {
         resourceVersion: first?.metadata.resourceVersion,
-        remainingItemCount: left || absent,
+        remainingItemCount: remaining || absent,
       });
     }
     const listed = found.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
@@ -142,19 +144,19 @@ export const discovery: readonly Behaviour[] = [
         await lab.create('podtemplates', { metadata: { name }, template: template('one') });
       const path = lab.path('podtemplates');
       const first = await lab.list('podtemplates', { limit: 1 });
-      const old = first.metadata.continue;
-      let fresh: unknown;
+      const oldToken = first.metadata.continue;
+      let newToken: unknown;
       await lab.wait(
         async () => {
           await lab.sleep(10_000);
-          const { code, body } = await lab.call('GET', path, { query: { limit: 1, continue: old } });
-          fresh = at(body, 'metadata.continue');
+          const { code, body } = await lab.call('GET', path, { query: { limit: 1, continue: oldToken } });
+          newToken = at(body, 'metadata.continue');
           return code === 410 ? undefined : `still ${code}`;
         },
         'the token',
         900_000,
       );
-      const rest = await lab.list('podtemplates', { continue: String(fresh) });
+      const rest = await lab.list('podtemplates', { continue: String(newToken) });
       expect(
         rest.items.map(({ metadata }) => metadata.name),
         ['b', 'c', 'd'],

@@ -1,8 +1,8 @@
 import { areaOf, type Behaviour } from '../contract.js';
-import { anything, define, groupOf, object } from '../custom.js';
+import { anySchema, define, groupOf, object } from '../custom.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
-import { expect, shown } from '../match.js';
+import { expect, formatValue } from '../match.js';
 
 const check = areaOf('api-machinery');
 const withKubectl = { needs: ['kubectl'] as const };
@@ -36,7 +36,7 @@ async function expectAccepted(lab: Lab, fields: object): Promise<void> {
 
 async function expectRefused(lab: Lab, fields: object, words: RegExp): Promise<void> {
   const { code, stderr } = await kubectl(lab, ['create', '-f', '-'], manifest(lab, fields));
-  if (code === 0 || !words.test(stderr)) throw new Error(`kubectl takes ${shown(fields)}: ${stderr}`);
+  if (code === 0 || !words.test(stderr)) throw new Error(`kubectl takes ${formatValue(fields)}: ${stderr}`);
 }
 
 const explainLimitMs = 6_000;
@@ -71,7 +71,7 @@ export const openapi: readonly Behaviour[] = [
   check(
     'kubectl takes any field where the root preserves them',
     async (lab) => {
-      await define(lab, [{ name: 'v1', schema: { ...anything, properties: { spec: { type: 'object' } } } }]);
+      await define(lab, [{ name: 'v1', schema: { ...anySchema, properties: { spec: { type: 'object' } } } }]);
       await expectAccepted(lab, { any: { thing: 1 } });
       await untilExplained(lab, `labs.${groupOf(lab)}`, [/KIND:\s+Lab/]);
     },
@@ -80,7 +80,7 @@ export const openapi: readonly Behaviour[] = [
   check(
     'kubectl takes any field of an object that preserves them',
     async (lab) => {
-      const schema = object({ spec: { ...anything, description: 'Holds a recipe' } });
+      const schema = object({ spec: { ...anySchema, description: 'Holds a recipe' } });
       await define(lab, [{ name: 'v1', schema }]);
       await expectAccepted(lab, { spec: { any: { thing: 1 } } });
       await untilExplained(lab, `labs.${groupOf(lab)}.spec`, [/Holds a recipe/]);
@@ -121,7 +121,7 @@ export const openapi: readonly Behaviour[] = [
     await define(lab, [{ name: 'v1' }]);
     const group = `${lab.id}-two.example.com`;
     const names = { plural: 'cups', singular: 'cup', kind: 'Cup', listKind: 'CupList' };
-    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: anything } }];
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: anySchema } }];
     await lab.create('customresourcedefinitions', {
       metadata: { name: `cups.${group}` },
       spec: { group, scope: 'Namespaced', names, versions },

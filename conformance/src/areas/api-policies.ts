@@ -2,19 +2,19 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { workload } from '../samples.js';
-import type { Draft } from '../thing.js';
+import type { Manifest } from '../thing.js';
 
 const check = areaOf('api-machinery');
 
 const rule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
 
-function deployment(name: string, replicas: number): Draft {
+function deployment(name: string, replicas: number): Manifest {
   const { spec } = workload('web', { replicas }, { schedulerName: 'none' });
   return { metadata: { name }, spec };
 }
 
 /** Creates a policy and a binding for the lab's namespace. */
-async function bind(lab: Lab, kind: 'mutating' | 'validating', spec: object): Promise<void> {
+async function installPolicy(lab: Lab, kind: 'mutating' | 'validating', spec: object): Promise<void> {
   const { id } = lab;
   const matchResources = { namespaceSelector: { matchLabels: { lab: id } } };
   await lab.create(`${kind}admissionpolicies`, {
@@ -30,18 +30,20 @@ async function bind(lab: Lab, kind: 'mutating' | 'validating', spec: object): Pr
 }
 
 /** Retries until the request is denied, because policies take effect with a delay. */
-async function untilRefused(lab: Lab, draft: Draft, words: RegExp): Promise<void> {
+async function untilRefused(lab: Lab, manifest: Manifest, messagePattern: RegExp): Promise<void> {
   await lab.wait(async () => {
     const response = await lab
-      .create('deployments', draft, { query: { dryRun: 'All' } })
+      .create('deployments', manifest, { query: { dryRun: 'All' } })
       .catch((error: Error) => error);
-    return response instanceof Error && words.test(response.message) ? undefined : `no refusal like ${words}`;
+    return response instanceof Error && messagePattern.test(response.message)
+      ? undefined
+      : `no refusal like ${messagePattern}`;
   }, 'the policy');
 }
 
 async function checkMutation(lab: Lab, expression: string, pattern: object): Promise<void> {
   const mutation = { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };
-  await bind(lab, 'mutating', { reinvocationPolicy: 'Never', mutations: [mutation] });
+  await installPolicy(lab, 'mutating', { reinvocationPolicy: 'Never', mutations: [mutation] });
   await lab.wait(
     async () => {
       const created = await lab.create('deployments', deployment('web', 1), { query: { dryRun: 'All' } });
@@ -58,7 +60,7 @@ async function checkMutation(lab: Lab, expression: string, pattern: object): Pro
 }
 
 /** A webhook configuration that applies to nothing. */
-function webhook(lab: Lab, matchConditions: object[]): Draft {
+function webhook(lab: Lab, matchConditions: object[]): Manifest {
   return {
     webhooks: [
       {
@@ -98,7 +100,7 @@ const conditionChecks = kinds.flatMap((kind) => [
 export const policies: readonly Behaviour[] = [
   ...conditionChecks,
   check('a policy validates with variables', async (lab) => {
-    await bind(lab, 'validating', {
+    await installPolicy(lab, 'validating', {
       variables: [
         { name: 'replicas', expression: 'object.spec.replicas' },
         { name: 'isOdd', expression: 'variables.replicas % 2 == 1' },
@@ -111,7 +113,7 @@ export const policies: readonly Behaviour[] = [
   }),
   check('a policy refuses with the message that it computes', async (lab) => {
     const messageExpression = "'wanted more than ' + string(object.spec.replicas)";
-    await bind(lab, 'validating', {
+    await installPolicy(lab, 'validating', {
       validations: [{ expression: 'object.spec.replicas > 1', messageExpression }],
     });
     await untilRefused(lab, deployment('one', 1), /wanted more than 1/);

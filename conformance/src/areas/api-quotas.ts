@@ -3,12 +3,12 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { idleContainer, sample, workload } from '../samples.js';
-import type { Draft } from '../thing.js';
+import type { Manifest } from '../thing.js';
 
 const check = areaOf('api-machinery');
 
 /** A pod that no scheduler places, so that it needs no node. */
-function storedPod(name: string, container: object = {}, spec: object = {}): Draft {
+function unscheduledPod(name: string, container: object = {}, spec: object = {}): Manifest {
   return {
     metadata: { name },
     spec: {
@@ -20,7 +20,7 @@ function storedPod(name: string, container: object = {}, spec: object = {}): Dra
   };
 }
 
-function quota(
+function createQuota(
   lab: Lab,
   hard: Record<string, string>,
   more: { readonly name?: string; readonly scopes?: string[] } = {},
@@ -35,7 +35,7 @@ function untilUsed(lab: Lab, amounts: Record<string, string>, name = 'quota') {
 
 /** Checks that a quota's usage tracks the creation and deletion of an object. */
 async function checkCounted(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
-  await quota(lab, { [resource]: hard });
+  await createQuota(lab, { [resource]: hard });
   const before = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
   const base = Number(valueAt(before.status, 'used', resource));
   await lab.create(plural, await sample(plural).draft(lab));
@@ -45,9 +45,13 @@ async function checkCounted(lab: Lab, resource: string, plural: string, hard = '
 }
 
 /** Checks that a pod is charged to only one of two quotas with opposite scopes. */
-async function scopes(lab: Lab, [first, second]: [string, string], pods: [Draft, Draft]): Promise<void> {
-  await quota(lab, { pods: '5' }, { name: 'first', scopes: [first] });
-  await quota(lab, { pods: '5' }, { name: 'second', scopes: [second] });
+async function checkScopes(
+  lab: Lab,
+  [first, second]: [string, string],
+  pods: [Manifest, Manifest],
+): Promise<void> {
+  await createQuota(lab, { pods: '5' }, { name: 'first', scopes: [first] });
+  await createQuota(lab, { pods: '5' }, { name: 'second', scopes: [second] });
   await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
   const names = ['first', 'second'];
   for (const [index, pod] of pods.entries()) {
@@ -73,7 +77,7 @@ export const quotas: readonly Behaviour[] = [
   ),
   check('a quota counts Services by type', async (lab) => {
     const hard = { services: '10', 'services.nodeports': '1', 'services.loadbalancers': '1' };
-    await quota(lab, hard);
+    await createQuota(lab, hard);
     const service = (name: string, type: string) =>
       lab.create('services', { metadata: { name }, spec: { type, ports: [{ port: 80 }] } });
     await untilUsed(lab, { services: '0' });
@@ -86,7 +90,7 @@ export const quotas: readonly Behaviour[] = [
   }),
   check('a quota counts pods and their requests, and refuses one too many', async (lab) => {
     const dongle = 'example.com/dongle';
-    await quota(lab, {
+    await createQuota(lab, {
       pods: '5',
       'requests.cpu': '500m',
       'requests.memory': '100Mi',
@@ -96,15 +100,15 @@ export const quotas: readonly Behaviour[] = [
     const resources = (cpu: string) => ({
       resources: { requests: { cpu, memory: '60Mi', [dongle]: '2' }, limits: { [dongle]: '2' } },
     });
-    await lab.create('pods', storedPod('fits', resources('300m')));
+    await lab.create('pods', unscheduledPod('fits', resources('300m')));
     await untilUsed(lab, {
       pods: '1',
       'requests.cpu': '300m',
       'requests.memory': '60Mi',
       [`requests.${dongle}`]: '2',
     });
-    await lab.refused(403, /exceeded quota/, lab.create('pods', storedPod('more', resources('300m'))));
-    const change = (pod: object) => ({ ...pod, spec: storedPod('fits', resources('400m')).spec });
+    await lab.refused(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', resources('300m'))));
+    const change = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', resources('400m')).spec });
     await lab.refused(422, /./, lab.replace('pods', 'fits', change));
     await lab.remove('pods', 'fits');
     await untilUsed(lab, {
@@ -115,18 +119,22 @@ export const quotas: readonly Behaviour[] = [
     });
   }),
   check('quota scopes BestEffort and NotBestEffort', (lab) =>
-    scopes(lab, ['BestEffort', 'NotBestEffort'], [storedPod('best'), storedPod('burst', requests)]),
+    checkScopes(
+      lab,
+      ['BestEffort', 'NotBestEffort'],
+      [unscheduledPod('best'), unscheduledPod('burst', requests)],
+    ),
   ),
   check('quota scopes Terminating and NotTerminating', (lab) =>
-    scopes(
+    checkScopes(
       lab,
       ['Terminating', 'NotTerminating'],
-      [storedPod('ends', {}, { activeDeadlineSeconds: 3600 }), storedPod('stays')],
+      [unscheduledPod('ends', {}, { activeDeadlineSeconds: 3600 }), unscheduledPod('stays')],
     ),
   ),
   check("a new quota's status is complete at once", async (lab) => {
     const hard = { configmaps: '10', pods: '5', resourcequotas: '1', secrets: '10', services: '10' };
-    await quota(lab, hard);
+    await createQuota(lab, hard);
     await lab.until('resourcequotas', 'quota', {
       status: {
         hard,
@@ -135,7 +143,7 @@ export const quotas: readonly Behaviour[] = [
     });
   }),
   check('a quota is changed by PUT, and deleted', async (lab) => {
-    await quota(lab, { cpu: '1', memory: '500Mi' });
+    await createQuota(lab, { cpu: '1', memory: '500Mi' });
     const spec = { hard: { cpu: '2', memory: '1Gi' } };
     await lab.replace('resourcequotas', 'quota', (object) => ({ ...object, spec }));
     expect(await lab.read('resourcequotas', 'quota'), { spec });
@@ -155,16 +163,16 @@ export const quotas: readonly Behaviour[] = [
     await lab.untilList('resourcequotas', undefined, []);
   }),
   check("a quota's status at /status is corrected by the controller", async (lab) => {
-    await quota(lab, { pods: '5' });
+    await createQuota(lab, { pods: '5' });
     await untilUsed(lab, { pods: '0' });
     const status = { hard: { pods: '7' } };
-    const place = { sub: 'status' };
-    expect(await lab.patch('resourcequotas', 'quota', { status }, place), {
+    const subresource = { sub: 'status' };
+    expect(await lab.patch('resourcequotas', 'quota', { status }, subresource), {
       status,
       spec: { hard: { pods: '5' } },
     });
     const put = (object: object) => ({ ...object, status });
-    expect(await lab.replace('resourcequotas', 'quota', put, place), {
+    expect(await lab.replace('resourcequotas', 'quota', put, subresource), {
       status,
       spec: { hard: { pods: '5' } },
     });
@@ -173,7 +181,7 @@ export const quotas: readonly Behaviour[] = [
     await lab.until('resourcequotas', 'quota', { status: { hard: { pods: '6' } } });
   }),
   check('a ReplicationController tells that a quota stops it', async (lab) => {
-    await quota(lab, { pods: '2' });
+    await createQuota(lab, { pods: '2' });
     await untilUsed(lab, { pods: '0' });
     const { spec } = workload('few', {}, { schedulerName: 'none' });
     const { template } = propertiesOf(spec);
@@ -181,11 +189,11 @@ export const quotas: readonly Behaviour[] = [
       metadata: { name: 'few' },
       spec: { replicas: 3, selector: { app: 'few' }, template },
     });
-    const failure = (value: unknown) => JSON.stringify(value ?? []).includes('ReplicaFailure');
-    await lab.until('replicationcontrollers', 'few', { status: { conditions: failure } });
+    const hasReplicaFailure = (value: unknown) => JSON.stringify(value ?? []).includes('ReplicaFailure');
+    await lab.until('replicationcontrollers', 'few', { status: { conditions: hasReplicaFailure } });
     await lab.patch('replicationcontrollers', 'few', { spec: { replicas: 2 } });
     await lab.until('replicationcontrollers', 'few', {
-      status: { conditions: (value: unknown) => !failure(value) },
+      status: { conditions: (value: unknown) => !hasReplicaFailure(value) },
     });
   }),
 ];

@@ -4,11 +4,11 @@ import { expect } from '../match.js';
 
 const check = areaOf('api-machinery');
 
-function configMap(lab: Lab, name: string, group = 'a') {
+function createConfigMap(lab: Lab, name: string, group = 'a') {
   return lab.create('configmaps', { metadata: { name, labels: { group } }, data: { step: '0' } });
 }
 
-async function step(lab: Lab, name: string, value: number): Promise<string> {
+async function setStep(lab: Lab, name: string, value: number): Promise<string> {
   return (await lab.patch('configmaps', name, { data: { step: String(value) } })).metadata.resourceVersion;
 }
 
@@ -17,11 +17,11 @@ const labelSelector = 'group in (a, b)';
 export const watches: readonly Behaviour[] = [
   check('a watch goes on from the last event seen', async (lab) => {
     const first = await lab.watch('configmaps', { labelSelector });
-    await configMap(lab, 'one');
-    await step(lab, 'one', 1);
+    await createConfigMap(lab, 'one');
+    await setStep(lab, 'one', 1);
     const { object } = await first.until({ type: 'MODIFIED', object: { data: { step: '1' } } });
     first.close();
-    await step(lab, 'one', 2);
+    await setStep(lab, 'one', 2);
     await lab.remove('configmaps', 'one');
     const { resourceVersion } = object.metadata;
     const second = await lab.watch('configmaps', { labelSelector, resourceVersion });
@@ -29,9 +29,9 @@ export const watches: readonly Behaviour[] = [
     expect(second.summary, ['MODIFIED one', 'DELETED one']);
   }),
   check('a watch from an older version tells what came after it', async (lab) => {
-    await configMap(lab, 'one');
-    const resourceVersion = await step(lab, 'one', 1);
-    await step(lab, 'one', 2);
+    await createConfigMap(lab, 'one');
+    const resourceVersion = await setStep(lab, 'one', 1);
+    await setStep(lab, 'one', 2);
     await lab.remove('configmaps', 'one');
     const watch = await lab.watch('configmaps', { labelSelector, resourceVersion });
     await watch.until({ type: 'DELETED' });
@@ -41,33 +41,33 @@ export const watches: readonly Behaviour[] = [
     ]);
   }),
   check('watches see the events of their labels only', async (lab) => {
-    const watching = (selector: string) => lab.watch('configmaps', { labelSelector: selector });
+    const startWatch = (selector: string) => lab.watch('configmaps', { labelSelector: selector });
     const [a, b, both] = [
-      await watching('group=a'),
-      await watching('group=b'),
-      await watching(labelSelector),
+      await startWatch('group=a'),
+      await startWatch('group=b'),
+      await startWatch(labelSelector),
     ];
-    await configMap(lab, 'one', 'a');
-    await step(lab, 'one', 1);
-    await configMap(lab, 'two', 'b');
+    await createConfigMap(lab, 'one', 'a');
+    await setStep(lab, 'one', 1);
+    await createConfigMap(lab, 'two', 'b');
     await lab.remove('configmaps', 'one');
     await lab.remove('configmaps', 'two');
-    const ofA = ['ADDED one', 'MODIFIED one', 'DELETED one'];
+    const eventsOfA = ['ADDED one', 'MODIFIED one', 'DELETED one'];
     await both.until({ type: 'DELETED', object: { metadata: { name: 'two' } } });
     await a.until({ type: 'DELETED' });
     await b.until({ type: 'DELETED' });
-    expect(a.summary, ofA);
+    expect(a.summary, eventsOfA);
     expect(b.summary, ['ADDED two', 'DELETED two']);
     expect(both.summary, ['ADDED one', 'MODIFIED one', 'ADDED two', 'DELETED one', 'DELETED two']);
   }),
   check('an object that leaves the selector is deleted for the watch', async (lab) => {
     const watch = await lab.watch('configmaps', { labelSelector: 'group=a' });
-    await configMap(lab, 'one');
-    const move = (group: string) => lab.patch('configmaps', 'one', { metadata: { labels: { group } } });
-    await move('b');
-    await step(lab, 'one', 1);
-    await move('a');
-    await step(lab, 'one', 2);
+    await createConfigMap(lab, 'one');
+    const setGroup = (group: string) => lab.patch('configmaps', 'one', { metadata: { labels: { group } } });
+    await setGroup('b');
+    await setStep(lab, 'one', 1);
+    await setGroup('a');
+    await setStep(lab, 'one', 2);
     await lab.remove('configmaps', 'one');
     await watch.until({ type: 'MODIFIED', object: { data: { step: '2' } } });
     await watch.until({ type: 'DELETED' });
@@ -76,12 +76,12 @@ export const watches: readonly Behaviour[] = [
   check('watches from different versions tell the same order', async (lab) => {
     const first = await lab.watch('configmaps', { labelSelector });
     const work = async (name: string) => {
-      await configMap(lab, name);
-      for (let value = 1; value < 6; value += 1) await step(lab, name, value);
+      await createConfigMap(lab, name);
+      for (let value = 1; value < 6; value += 1) await setStep(lab, name, value);
       await lab.remove('configmaps', name);
     };
     await Promise.all(['one', 'two', 'three'].map(work));
-    await configMap(lab, 'last');
+    await createConfigMap(lab, 'last');
     const last = { type: 'ADDED', object: { metadata: { name: 'last' } } };
     await first.until(last);
     const versions = first.events.map(({ object }) => object.metadata.resourceVersion);

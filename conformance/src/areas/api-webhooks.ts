@@ -10,7 +10,7 @@ import {
   type Verdict,
 } from '../admission.js';
 import { areaOf, type Behaviour } from '../contract.js';
-import { define, definition, groupOf, object, use } from '../custom.js';
+import { crdManifest, define, groupOf, object, useVersion } from '../custom.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
@@ -24,7 +24,7 @@ const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, r
 const responseByKind = { mutating: () => add('/data/hooked', 'yes'), validating: () => refuse() } as const;
 
 /** Waits until the webhook starts or stops (`isOn`) mutating or denying new ConfigMaps. */
-async function takesEffect(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
+async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Promise<void> {
   if (kind === 'mutating') return untilAdmittedWith(lab, { hooked: isOn ? 'yes' : absent });
   let count = 0;
   await lab.wait(async () => {
@@ -51,22 +51,22 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
       );
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
-      await takesEffect(lab, kind, true);
+      await untilWebhookApplies(lab, kind, true);
       await lab.removeAll(plural, labelSelector);
-      await takesEffect(lab, kind, false);
+      await untilWebhookApplies(lab, kind, false);
     }),
     check(`${kind} webhooks follow PUT and PATCH of their operations`, async (lab) => {
       await install(lab, kind, [{ answer: responseByKind[kind] }]);
-      await takesEffect(lab, kind, true);
+      await untilWebhookApplies(lab, kind, true);
       await lab.replace(plural, lab.id, (current) => {
         const changed = JSON.parse(JSON.stringify(current));
         changed.webhooks[0].rules[0].operations = ['UPDATE'];
         return changed;
       });
-      await takesEffect(lab, kind, false);
+      await untilWebhookApplies(lab, kind, false);
       const patch = [{ op: 'replace', path: '/webhooks/0/rules/0/operations', value: ['CREATE'] }];
       await lab.patch(plural, lab.id, patch, { type: 'json' });
-      await takesEffect(lab, kind, true);
+      await untilWebhookApplies(lab, kind, true);
     }),
   ];
 });
@@ -74,7 +74,7 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
 const slowMs = 2_500;
 
 /** Creates a ConfigMap while a webhook takes 2.5 s, and returns whether it worked and how long it took. */
-async function timed(lab: Lab, timeoutSeconds: number | undefined, failurePolicy: string) {
+async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefined, failurePolicy: string) {
   const slow = async (): Promise<Verdict> => {
     await lab.sleep(slowMs);
     return {};
@@ -96,7 +96,7 @@ function pod(name: string) {
   return { metadata: { name }, spec };
 }
 
-const refusals: readonly Behaviour[] = [
+const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse creation, change and deletion of custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const seen: AdmissionRequest[] = [];
@@ -108,15 +108,15 @@ const refusals: readonly Behaviour[] = [
     await install(lab, 'validating', [{ answer, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
-    const words = /the lab refuses this/;
-    await lab.refused(isRefusal, words, create('three', 'CREATE'));
-    await lab.refused(isRefusal, words, lab.patch('labs', 'two', { refuse: 'UPDATE' }));
+    const denial = /the lab refuses this/;
+    await lab.refused(isErrorCode, denial, create('three', 'CREATE'));
+    await lab.refused(isErrorCode, denial, lab.patch('labs', 'two', { refuse: 'UPDATE' }));
     await lab.refused(
-      isRefusal,
-      words,
+      isErrorCode,
+      denial,
       lab.replace('labs', 'two', (current) => ({ ...current, refuse: 'UPDATE' })),
     );
-    await lab.refused(isRefusal, words, lab.remove('labs', 'two'));
+    await lab.refused(isErrorCode, denial, lab.remove('labs', 'two'));
     expect(seen.at(-1), { operation: 'DELETE', oldObject: { metadata: { name: 'two' } } });
     await lab.patch('labs', 'two', { refuse: 'never' });
     await lab.remove('labs', 'two');
@@ -129,14 +129,14 @@ const refusals: readonly Behaviour[] = [
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
     await install(lab, 'validating', [{ answer, resources, operations, more: { timeoutSeconds: 1 } }]);
-    const words = /the lab refuses this/;
-    await lab.refused(isRefusal, words, lab.create('pods', pod('bad')));
-    await lab.refused(isRefusal, /timeout|deadline|timed out/i, lab.create('pods', pod('hangs')));
+    const denial = /the lab refuses this/;
+    await lab.refused(isErrorCode, denial, lab.create('pods', pod('bad')));
+    await lab.refused(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', pod('hangs')));
     await lab.gone('pods', 'hangs');
     await configMap(lab, 'good');
-    await lab.refused(isRefusal, words, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
+    await lab.refused(isErrorCode, denial, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
     const put = lab.replace('configmaps', 'good', (current) => ({ ...current, data: { bad: 'yes' } }));
-    await lab.refused(isRefusal, words, put);
+    await lab.refused(isErrorCode, denial, put);
     const namespace = `${lab.id}-free`;
     await lab.create('namespaces', { metadata: { name: namespace } });
     await lab.create('configmaps', { metadata: { name: 'bad' } }, { namespace });
@@ -157,14 +157,26 @@ const refusals: readonly Behaviour[] = [
     const more = { namespaceSelector: {}, objectSelector: { matchLabels: { lab: lab.id } } };
     const resources = ['apiextensions.k8s.io/v1/customresourcedefinitions'];
     await install(lab, 'validating', [{ answer: () => refuse(), resources, more }]);
-    const request = lab.create('customresourcedefinitions', definition(lab, [{ name: 'v1' }]));
-    await lab.refused(isRefusal, /the lab refuses this/, request);
+    const request = lab.create('customresourcedefinitions', crdManifest(lab, [{ name: 'v1' }]));
+    await lab.refused(isErrorCode, /the lab refuses this/, request);
   }),
   check('webhooks have time until their timeout', async (lab) => {
-    expect(await timed(lab, 1, 'Fail'), { isMade: false, tookMs: (ms: number) => ms < slowMs });
-    expect(await timed(lab, 1, 'Ignore'), { isMade: true, tookMs: (ms: number) => ms < slowMs });
-    expect(await timed(lab, 10, 'Fail'), { isMade: true, tookMs: (ms: number) => ms >= slowMs });
-    expect(await timed(lab, undefined, 'Fail'), { isMade: true, tookMs: (ms: number) => ms >= slowMs });
+    expect(await createWithSlowWebhook(lab, 1, 'Fail'), {
+      isMade: false,
+      tookMs: (ms: number) => ms < slowMs,
+    });
+    expect(await createWithSlowWebhook(lab, 1, 'Ignore'), {
+      isMade: true,
+      tookMs: (ms: number) => ms < slowMs,
+    });
+    expect(await createWithSlowWebhook(lab, 10, 'Fail'), {
+      isMade: true,
+      tookMs: (ms: number) => ms >= slowMs,
+    });
+    expect(await createWithSlowWebhook(lab, undefined, 'Fail'), {
+      isMade: true,
+      tookMs: (ms: number) => ms >= slowMs,
+    });
   }),
   check('webhook configurations are exempt from webhooks', async (lab) => {
     const plurals = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
@@ -200,13 +212,13 @@ const refusals: readonly Behaviour[] = [
   }),
 ];
 
-function isRefusal(code: unknown): boolean {
+function isErrorCode(code: unknown): boolean {
   return typeof code === 'number' && code >= 400;
 }
 
 const string = { type: 'string' };
 
-const changes: readonly Behaviour[] = [
+const mutationChecks: readonly Behaviour[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
     const second = ({ object: sent }: AdmissionRequest): Verdict =>
       propertiesOf(sent?.data).first === 'yes' ? add('/data/second', 'yes') : {};
@@ -236,7 +248,7 @@ const changes: readonly Behaviour[] = [
     const patch = [storage(0, false), storage(1, true)];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     expect(await lab.patch('labs', 'old', { size: 1 }), { size: 1, hooked: 'yes' });
-    use(lab, 'v2');
+    useVersion(lab, 'v2');
     expect(await lab.read('labs', 'old'), { apiVersion: `${groupOf(lab)}/v2`, size: 1, hooked: 'yes' });
   }),
   check('fields that webhooks add are pruned by the schema', async (lab) => {
@@ -289,16 +301,16 @@ function conversion(lab: Lab): object {
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
-function twoVersions(more: object = {}, moreOfSecond: object = {}) {
+function twoVersions(more: object = {}, secondFields: object = {}) {
   const first = { name: 'v1', schema: object({ size: string }), ...more };
-  return [first, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...moreOfSecond }];
+  return [first, { name: 'v2', schema: object({ spec: object({ size: string }) }), ...secondFields }];
 }
 
 const conversions: readonly Behaviour[] = [
   check('a custom resource is converted by a webhook', async (lab) => {
     await define(lab, twoVersions(), { conversion: conversion(lab) });
     await lab.create('labs', { size: 'big' });
-    use(lab, 'v2');
+    useVersion(lab, 'v2');
     expect(await lab.read('labs'), { apiVersion: `${groupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
@@ -311,10 +323,10 @@ const conversions: readonly Behaviour[] = [
     });
     const patch = [storage(0, false), storage(1, true)];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
-    use(lab, 'v2');
+    useVersion(lab, 'v2');
     await lab.create('labs', { metadata: { name: 'two' }, spec: { size: 'two' } });
     expect((await lab.list('labs')).items, [{ spec: { size: 'one' } }, { spec: { size: 'two' } }]);
-    use(lab, 'v1');
+    useVersion(lab, 'v1');
     expect((await lab.list('labs')).items, [{ size: 'one' }, { size: 'two' }]);
   }),
   check('fields of converted custom resources can be selected by', async (lab) => {
@@ -326,7 +338,7 @@ const conversions: readonly Behaviour[] = [
     const names = including({ metadata: { name: 'one' } });
     const found = (await lab.list('labs', { fieldSelector: 'size=big' })).items;
     expect([found.length, names(found)], [1, true], 'v1');
-    use(lab, 'v2');
+    useVersion(lab, 'v2');
     const watch = await lab.watch('labs', { fieldSelector: 'spec.size=big' });
     const converted = (await lab.list('labs', { fieldSelector: 'spec.size=big' })).items;
     expect(converted, [{ metadata: { name: 'one' }, spec: { size: 'big' } }], 'v2');
@@ -335,4 +347,9 @@ const conversions: readonly Behaviour[] = [
   }),
 ];
 
-export const webhooks: readonly Behaviour[] = [...perKind, ...refusals, ...changes, ...conversions];
+export const webhooks: readonly Behaviour[] = [
+  ...perKind,
+  ...denialChecks,
+  ...mutationChecks,
+  ...conversions,
+];

@@ -2,36 +2,36 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
-import type { Draft, Thing } from '../thing.js';
+import type { ApiObject, Manifest } from '../thing.js';
 import { checkStatus, conditions } from '../verbs.js';
 
 const check = areaOf('apps');
 const needs = ['nodes'] as const;
 const withNodes = { needs };
 /** Pods are stored and stay Pending, so that the check needs no node. */
-const unplaced = { schedulerName: 'none' };
+const unscheduled = { schedulerName: 'none' };
 const missingImage = { containers: [{ name: 'main', image: 'lab.invalid/none:1' }] };
 
-function count(wanted: number) {
+function hasLength(wanted: number) {
   return (items: unknown) => Array.isArray(items) && items.length === wanted;
 }
 
-function create(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<Thing> {
+function create(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
   return lab.create(plural, {
     metadata: { name: 'web', labels: { lab: lab.id } },
     ...workload('web', spec, podSpec),
   });
 }
 
-function setTemplate(lab: Lab, plural: string, podSpec: object): Promise<Thing> {
+function setTemplate(lab: Lab, plural: string, podSpec: object): Promise<ApiObject> {
   return lab.patch(plural, 'web', { spec: { template: { spec: podSpec } } }, { type: 'strategic' });
 }
 
-function variable(value: string): object {
+function stepEnvPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }
 
-function replicationController(replicas: number, podSpec: object = unplaced): Draft {
+function replicationController(replicas: number, podSpec: object = unscheduled): Manifest {
   return {
     metadata: { name: 'web' },
     spec: { replicas, selector: { app: 'web' }, template: template('web', podSpec) },
@@ -39,25 +39,25 @@ function replicationController(replicas: number, podSpec: object = unplaced): Dr
 }
 
 /** Checks GET, PUT and PATCH of /scale. */
-async function scales(lab: Lab, plural: string): Promise<void> {
-  const place = { sub: 'scale' };
+async function checkScale(lab: Lab, plural: string): Promise<void> {
+  const subresource = { sub: 'scale' };
   const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 1 } };
-  expect(await lab.read(plural, 'web', place), scale);
-  const put = (current: Thing) => ({ ...current, spec: { replicas: 2 } });
-  expect(await lab.replace(plural, 'web', put, place), { spec: { replicas: 2 } });
+  expect(await lab.read(plural, 'web', subresource), scale);
+  const put = (current: ApiObject) => ({ ...current, spec: { replicas: 2 } });
+  expect(await lab.replace(plural, 'web', put, subresource), { spec: { replicas: 2 } });
   await lab.until(plural, 'web', { spec: { replicas: 2 }, status: { replicas: 2 } });
-  expect(await lab.patch(plural, 'web', { spec: { replicas: 3 } }, place), { spec: { replicas: 3 } });
+  expect(await lab.patch(plural, 'web', { spec: { replicas: 3 } }, subresource), { spec: { replicas: 3 } });
   await lab.until(plural, 'web', { spec: { replicas: 3 }, status: { replicas: 3 } });
 }
 
 /** A pod with the controller's labels is adopted; a pod that loses them is released and replaced. */
-async function adopts(lab: Lab, plural: string, draft: Draft, releases: boolean): Promise<void> {
-  const spec = { ...unplaced, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
+async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, releases: boolean): Promise<void> {
+  const spec = { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
   await lab.create('pods', { metadata: { name: 'orphan', labels: { app: 'web' } }, spec });
-  const { metadata } = await lab.create(plural, draft);
+  const { metadata } = await lab.create(plural, manifest);
   const owned = { metadata: { ownerReferences: [{ uid: metadata.uid, controller: true }] } };
   await lab.until('pods', 'orphan', owned);
-  await lab.untilList('pods', 'app=web', count(1));
+  await lab.untilList('pods', 'app=web', hasLength(1));
   if (!releases) return;
   await lab.patch('pods', 'orphan', { metadata: { labels: { app: 'other' } } });
   await lab.until('pods', 'orphan', { metadata: { ownerReferences: absent } });
@@ -66,41 +66,41 @@ async function adopts(lab: Lab, plural: string, draft: Draft, releases: boolean)
 
 export const replicas: readonly Behaviour[] = [
   check('Deployments are scaled at /scale', async (lab) => {
-    await create(lab, 'deployments', { replicas: 1 }, unplaced);
-    await scales(lab, 'deployments');
+    await create(lab, 'deployments', { replicas: 1 }, unscheduled);
+    await checkScale(lab, 'deployments');
   }),
   check('ReplicaSets are scaled at /scale', async (lab) => {
-    await create(lab, 'replicasets', { replicas: 1 }, unplaced);
-    await scales(lab, 'replicasets');
+    await create(lab, 'replicasets', { replicas: 1 }, unscheduled);
+    await checkScale(lab, 'replicasets');
   }),
   check('ReplicationControllers are scaled at /scale', async (lab) => {
     await lab.create('replicationcontrollers', replicationController(1));
-    await scales(lab, 'replicationcontrollers');
+    await checkScale(lab, 'replicationcontrollers');
   }),
   check('StatefulSets are scaled at /scale', async (lab) => {
     const spec = { replicas: 1, serviceName: 'web', podManagementPolicy: 'Parallel' };
-    await create(lab, 'statefulsets', spec, unplaced);
-    await scales(lab, 'statefulsets');
+    await create(lab, 'statefulsets', spec, unscheduled);
+    await checkScale(lab, 'statefulsets');
   }),
   check('ReplicaSets adopt and release pods', (lab) =>
-    adopts(
+    checkAdoption(
       lab,
       'replicasets',
-      { metadata: { name: 'web' }, ...workload('web', { replicas: 1 }, unplaced) },
+      { metadata: { name: 'web' }, ...workload('web', { replicas: 1 }, unscheduled) },
       true,
     ),
   ),
   check('ReplicationControllers adopt pods', (lab) =>
-    adopts(lab, 'replicationcontrollers', replicationController(1), false),
+    checkAdoption(lab, 'replicationcontrollers', replicationController(1), false),
   ),
   check('ReplicationControllers release pods', (lab) =>
-    adopts(lab, 'replicationcontrollers', replicationController(1), true),
+    checkAdoption(lab, 'replicationcontrollers', replicationController(1), true),
   ),
   check('ReplicaSets take a patch of replicas, labels and template', async (lab) => {
-    await create(lab, 'replicasets', { replicas: 1 }, unplaced);
+    await create(lab, 'replicasets', { replicas: 1 }, unscheduled);
     const change = { metadata: { labels: { step: 'two' } }, spec: { replicas: 2 } };
     await lab.patch('replicasets', 'web', change, { type: 'strategic' });
-    await setTemplate(lab, 'replicasets', variable('two'));
+    await setTemplate(lab, 'replicasets', stepEnvPatch('two'));
     const env = [{ name: 'STEP', value: 'two' }];
     await lab.until('replicasets', 'web', {
       ...change,
@@ -130,12 +130,12 @@ export const replicas: readonly Behaviour[] = [
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
 async function untilReplicaCounts(lab: Lab, wanted: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
-    const found = (items as Thing[]).map((set) => Number(at(set, 'spec.replicas'))).sort((a, b) => a - b);
+    const found = (items as ApiObject[]).map((set) => Number(at(set, 'spec.replicas'))).sort((a, b) => a - b);
     return found.join() === wanted.join();
   });
 }
 
-const complete = (replicas: number, more: object = {}) => ({
+const rolloutComplete = (replicas: number, more: object = {}) => ({
   status: { replicas, updatedReplicas: replicas, availableReplicas: replicas, ...more },
 });
 
@@ -145,11 +145,11 @@ export const deployments: readonly Behaviour[] = [
     async (lab) => {
       const strategy = { type: 'Recreate' };
       await create(lab, 'deployments', { replicas: 2, strategy });
-      await lab.until('deployments', 'web', complete(2));
+      await lab.until('deployments', 'web', rolloutComplete(2));
       const watch = await lab.watch('pods');
-      await setTemplate(lab, 'deployments', variable('two'));
-      await lab.until('deployments', 'web', complete(2, { observedGeneration: 2 }));
-      await lab.untilList('pods', 'app=web', count(2));
+      await setTemplate(lab, 'deployments', stepEnvPatch('two'));
+      await lab.until('deployments', 'web', rolloutComplete(2, { observedGeneration: 2 }));
+      await lab.untilList('pods', 'app=web', hasLength(2));
       const old = new Set<string>();
       for (const { type, object } of watch.events) {
         const isNew = at(object, 'spec.containers.0.env.0.value') === 'two';
@@ -186,8 +186,8 @@ export const deployments: readonly Behaviour[] = [
     'revisionHistoryLimit 0 leaves no old ReplicaSets',
     async (lab) => {
       await create(lab, 'deployments', { replicas: 1, revisionHistoryLimit: 0 });
-      await lab.until('deployments', 'web', complete(1));
-      await setTemplate(lab, 'deployments', variable('two'));
+      await lab.until('deployments', 'web', rolloutComplete(1));
+      await setTemplate(lab, 'deployments', stepEnvPatch('two'));
       await lab.untilList('replicasets', 'app=web', [{ status: { availableReplicas: 1 } }]);
     },
     withNodes,
@@ -197,7 +197,7 @@ export const deployments: readonly Behaviour[] = [
     async (lab) => {
       const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } };
       await create(lab, 'deployments', { replicas: 10, strategy });
-      await lab.until('deployments', 'web', complete(10));
+      await lab.until('deployments', 'web', rolloutComplete(10));
       await setTemplate(lab, 'deployments', missingImage);
       await untilReplicaCounts(lab, [5, 8]);
       await lab.patch('deployments', 'web', { spec: { replicas: 30 } });
@@ -209,16 +209,16 @@ export const deployments: readonly Behaviour[] = [
     'a rollout that hangs gives way to the next',
     async (lab) => {
       await create(lab, 'deployments', { replicas: 1 });
-      await lab.until('deployments', 'web', complete(1));
+      await lab.until('deployments', 'web', rolloutComplete(1));
       await setTemplate(lab, 'deployments', missingImage);
-      await lab.untilList('replicasets', 'app=web', count(2));
+      await lab.untilList('replicasets', 'app=web', hasLength(2));
       await setTemplate(lab, 'deployments', {
         containers: [{ ...idleContainer, env: [{ name: 'STEP', value: '3' }] }],
       });
       await lab.until(
         'deployments',
         'web',
-        complete(1, { observedGeneration: 3, unavailableReplicas: absent }),
+        rolloutComplete(1, { observedGeneration: 3, unavailableReplicas: absent }),
       );
       await untilReplicaCounts(lab, [0, 0, 1]);
     },
@@ -230,10 +230,10 @@ export const deployments: readonly Behaviour[] = [
       const watch = await lab.watch('deployments', { labelSelector: `lab=${lab.id}` });
       await create(lab, 'deployments', { replicas: 1 });
       await watch.until({ type: 'ADDED' });
-      await watch.until({ object: complete(1) });
+      await watch.until({ object: rolloutComplete(1) });
       await lab.patch('deployments', 'web', { spec: { replicas: 2 } });
-      await setTemplate(lab, 'deployments', variable('two'));
-      await watch.until({ object: complete(2) });
+      await setTemplate(lab, 'deployments', stepEnvPatch('two'));
+      await watch.until({ object: rolloutComplete(2) });
       await checkStatus(lab, 'deployments', 'web', conditions);
       await lab.removeAll('deployments', `lab=${lab.id}`);
       await watch.until({ type: 'DELETED' });
@@ -242,11 +242,11 @@ export const deployments: readonly Behaviour[] = [
   ),
 ];
 
-function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<Thing> {
+function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<ApiObject> {
   return create(lab, 'daemonsets', {}, podSpec);
 }
 
-async function untilOnEveryNode(lab: Lab, more: object = {}): Promise<Thing> {
+async function untilOnEveryNode(lab: Lab, more: object = {}): Promise<ApiObject> {
   const set = await lab.until('daemonsets', 'web', {
     status: { desiredNumberScheduled: (nodes: number) => nodes > 0, numberUnavailable: absent, ...more },
   });
@@ -260,12 +260,13 @@ export const daemonSets: readonly Behaviour[] = [
     async (lab) => {
       await createDaemonSet(lab);
       const nodes = Number(at(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
-      const pods = await lab.untilList('pods', 'app=web', count(nodes));
+      const pods = await lab.untilList('pods', 'app=web', hasLength(nodes));
       expect(new Set(pods.map((pod) => at(pod, 'spec.nodeName'))).size, nodes, 'nodes with a pod');
       const { name, uid } = pods[0]?.metadata ?? { name: '', uid: '' };
       await lab.remove('pods', name);
-      const isOther = (items: unknown) => count(nodes)(items) && !including({ metadata: { uid } })(items);
-      await lab.untilList('pods', 'app=web', isOther);
+      const isReplaced = (items: unknown) =>
+        hasLength(nodes)(items) && !including({ metadata: { uid } })(items);
+      await lab.untilList('pods', 'app=web', isReplaced);
     },
     { needs: ['two nodes'] },
   ),
@@ -311,12 +312,12 @@ export const daemonSets: readonly Behaviour[] = [
     async (lab) => {
       await createDaemonSet(lab);
       await untilOnEveryNode(lab);
-      await setTemplate(lab, 'daemonsets', variable('two'));
+      await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
       await untilOnEveryNode(lab, { observedGeneration: 2 });
       const env = [{ name: 'STEP', value: 'two' }];
       const isNew = (pod: unknown) => hasEnv(pod, env);
       await lab.untilList('pods', 'app=web', (items: unknown) => Array.isArray(items) && items.every(isNew));
-      await lab.untilList('controllerrevisions', 'app=web', count(2));
+      await lab.untilList('controllerrevisions', 'app=web', hasLength(2));
     },
     { needs: ['two nodes'] },
   ),
@@ -352,7 +353,7 @@ export const daemonSets: readonly Behaviour[] = [
     ];
     const second = { name: 'second', labels: { app: 'web' }, ownerReferences };
     await lab.create('controllerrevisions', { metadata: second, revision: 2, data: first?.data });
-    await setTemplate(lab, 'daemonsets', variable('two'));
+    await setTemplate(lab, 'daemonsets', stepEnvPatch('two'));
     await lab.untilList('controllerrevisions', 'app=web', including({ revision: 3 }));
     await lab.remove('controllerrevisions', 'second').catch(() => undefined);
     await lab.gone('controllerrevisions', 'second');

@@ -3,13 +3,13 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
 import { busybox, template } from '../samples.js';
-import type { Draft, Thing } from '../thing.js';
+import type { ApiObject, Manifest } from '../thing.js';
 import { checkStatus, conditions } from '../verbs.js';
 
 const area = areaOf('apps');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
 
-function job(script: string, spec: object = {}, podSpec: object = {}): Draft {
+function job(script: string, spec: object = {}, podSpec: object = {}): Manifest {
   const containers = [{ name: 'main', image: busybox, command: ['sh', '-c', script] }];
   return {
     metadata: { name: 'job' },
@@ -18,7 +18,12 @@ function job(script: string, spec: object = {}, podSpec: object = {}): Draft {
 }
 
 /** Creates an Indexed Job; the script finds its index in JOB_COMPLETION_INDEX. */
-function indexed(lab: Lab, script: string, completions: number, spec: object = {}): Promise<Thing> {
+function createIndexedJob(
+  lab: Lab,
+  script: string,
+  completions: number,
+  spec: object = {},
+): Promise<ApiObject> {
   return lab.create(
     'jobs',
     job(script, { completionMode: 'Indexed', completions, parallelism: completions, ...spec }),
@@ -29,19 +34,19 @@ function finished(type: 'Complete' | 'Failed', reason?: string) {
   return { conditions: including({ type, status: 'True', ...(reason === undefined ? {} : { reason }) }) };
 }
 
-function until(lab: Lab, status: object): Promise<Thing> {
+function untilJobStatus(lab: Lab, status: object): Promise<ApiObject> {
   return lab.until('jobs', 'job', { status }, 45_000);
 }
 
-const oddFails = 'exit $((JOB_COMPLETION_INDEX % 2))';
-const firstEnds = 'test "$JOB_COMPLETION_INDEX" = 0 || sleep 3600';
-const exitCode = (action: string, values = [3]) => ({
+const failOddIndexes = 'exit $((JOB_COMPLETION_INDEX % 2))';
+const exitOnlyIndexZero = 'test "$JOB_COMPLETION_INDEX" = 0 || sleep 3600';
+const exitCodePolicy = (action: string, values = [3]) => ({
   rules: [{ action, onExitCodes: { operator: 'In', values } }],
 });
 
-async function succeeds(lab: Lab, rule: object, script = firstEnds): Promise<void> {
-  await indexed(lab, script, 2, { successPolicy: { rules: [rule] } });
-  const status = await until(lab, finished('Complete', 'SuccessPolicy'));
+async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndexZero): Promise<void> {
+  await createIndexedJob(lab, script, 2, { successPolicy: { rules: [rule] } });
+  const status = await untilJobStatus(lab, finished('Complete', 'SuccessPolicy'));
   expect(at(status, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
   await lab.untilList(
     'pods',
@@ -65,7 +70,7 @@ export const jobs: readonly Behaviour[] = [
     const podFailurePolicy = {
       rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
     };
-    await indexed(lab, 'sleep 3600', 1, { backoffLimit: 0, podFailurePolicy });
+    await createIndexedJob(lab, 'sleep 3600', 1, { backoffLimit: 0, podFailurePolicy });
     const [pod] = await lab.untilList('pods', 'app=job', [{ status: { phase: 'Running' } }]);
     const { name = '' } = pod?.metadata ?? {};
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
@@ -78,19 +83,19 @@ export const jobs: readonly Behaviour[] = [
       [{ metadata: { name: isNew }, status: { phase: 'Running' } }],
       45_000,
     );
-    await until(lab, { active: 1, failed: absent, conditions: absent });
+    await untilJobStatus(lab, { active: 1, failed: absent, conditions: absent });
   }),
   check('a Job fails at once on a chosen exit code', async (lab) => {
-    await lab.create('jobs', job('exit 3', { backoffLimit: 6, podFailurePolicy: exitCode('FailJob') }));
-    await until(lab, { ...finished('Failed', 'PodFailurePolicy'), failed: 1 });
+    await lab.create('jobs', job('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }));
+    await untilJobStatus(lab, { ...finished('Failed', 'PodFailurePolicy'), failed: 1 });
   }),
   area('Jobs take conditions and annotations at /status', async (lab) => {
     await lab.create('jobs', job('true', { suspend: true }));
     await checkStatus(lab, 'jobs', 'job', conditions);
   }),
   check('pods of an Indexed Job know their index', async (lab) => {
-    await indexed(lab, 'echo "index $JOB_COMPLETION_INDEX"', 2);
-    await until(lab, { ...finished('Complete'), succeeded: 2, completedIndexes: '0,1' });
+    await createIndexedJob(lab, 'echo "index $JOB_COMPLETION_INDEX"', 2);
+    await untilJobStatus(lab, { ...finished('Complete'), succeeded: 2, completedIndexes: '0,1' });
     const key = 'batch.kubernetes.io/job-completion-index';
     for (const pod of (await lab.list('pods')).items) {
       const index = pod.metadata.annotations?.[key];
@@ -101,14 +106,14 @@ export const jobs: readonly Behaviour[] = [
   }),
   check('a deleted Job takes its pods along', async (lab) => {
     await lab.create('jobs', job('sleep 3600', { parallelism: 2, completions: 2 }));
-    await until(lab, { active: 2 });
+    await untilJobStatus(lab, { active: 2 });
     await lab.remove('jobs', 'job', { propagationPolicy: 'Foreground' });
     await lab.gone('jobs', 'job');
     await lab.untilList('pods', 'app=job', []);
   }),
   check('a Job with a limit for each index finishes the others', async (lab) => {
-    await indexed(lab, oddFails, 4, { backoffLimitPerIndex: 1 });
-    await until(lab, {
+    await createIndexedJob(lab, failOddIndexes, 4, { backoffLimitPerIndex: 1 });
+    await untilJobStatus(lab, {
       ...finished('Failed'),
       failedIndexes: '1,3',
       completedIndexes: '0,2',
@@ -123,20 +128,28 @@ export const jobs: readonly Behaviour[] = [
     });
     const change = { metadata: { labels: { step: 'patched' } } };
     expect(await lab.patch('jobs', 'job', change), change);
-    const put = (current: Thing) => ({ ...current, spec: { ...propertiesOf(current.spec), suspend: false } });
+    const put = (current: ApiObject) => ({
+      ...current,
+      spec: { ...propertiesOf(current.spec), suspend: false },
+    });
     await lab.replace('jobs', 'job', put);
-    await until(lab, { active: 1 });
+    await untilJobStatus(lab, { active: 1 });
     expect((await lab.listAll('jobs', { labelSelector: `lab=${lab.id}` })).items.length, 1);
     await lab.removeAll('jobs', `lab=${lab.id}`, { propagationPolicy: 'Background' });
     await lab.gone('jobs', 'job');
   }),
   check('an index fails at its first failure on a chosen exit code', async (lab) => {
-    const podFailurePolicy = exitCode('FailIndex');
-    await indexed(lab, 'test "$JOB_COMPLETION_INDEX" = 0 || exit 3', 2, {
+    const podFailurePolicy = exitCodePolicy('FailIndex');
+    await createIndexedJob(lab, 'test "$JOB_COMPLETION_INDEX" = 0 || exit 3', 2, {
       backoffLimitPerIndex: 3,
       podFailurePolicy,
     });
-    await until(lab, { ...finished('Failed'), failedIndexes: '1', completedIndexes: '0', failed: 1 });
+    await untilJobStatus(lab, {
+      ...finished('Failed'),
+      failedIndexes: '1',
+      completedIndexes: '0',
+      failed: 1,
+    });
   }),
   check('a container is restarted in its pod until it succeeds', async (lab) => {
     const script = 'if test -e /lab/tried; then exit 0; fi; touch /lab/tried; exit 1';
@@ -147,15 +160,15 @@ export const jobs: readonly Behaviour[] = [
       { name: 'main', image: busybox, command, volumeMounts: [{ name: 'lab', mountPath: '/lab' }] },
     ];
     await lab.create('jobs', job('', {}, { ...volumes, containers }));
-    await until(lab, { ...finished('Complete'), succeeded: 1 });
+    await untilJobStatus(lab, { ...finished('Complete'), succeeded: 1 });
     const [pod] = (await lab.list('pods')).items;
     expect(at(pod, 'status.containerStatuses.0.restartCount'), 1);
   }),
   check('too many failed indexes end a Job', async (lab) => {
     const script = 'test "$JOB_COMPLETION_INDEX" = 3 && sleep 3600; exit 1';
-    await indexed(lab, script, 4, { backoffLimitPerIndex: 0, maxFailedIndexes: 1 });
+    await createIndexedJob(lab, script, 4, { backoffLimitPerIndex: 0, maxFailedIndexes: 1 });
     const reason = 'MaxFailedIndexesExceeded';
-    const { status } = await until(lab, finished('Failed', reason));
+    const { status } = await untilJobStatus(lab, finished('Failed', reason));
     expect(propertiesOf(status).conditions, including({ type: 'FailureTarget', reason }));
     await lab.untilList(
       'pods',
@@ -164,10 +177,10 @@ export const jobs: readonly Behaviour[] = [
     );
   }),
   check('a Job succeeds with all indexes of a rule', (lab) =>
-    succeeds(lab, { succeededIndexes: '0-1' }, 'true'),
+    checkSuccessPolicy(lab, { succeededIndexes: '0-1' }, 'true'),
   ),
-  check('a Job succeeds with enough indexes', (lab) => succeeds(lab, { succeededCount: 1 })),
-  check('a Job succeeds with chosen indexes', (lab) => succeeds(lab, { succeededIndexes: '0' })),
+  check('a Job succeeds with enough indexes', (lab) => checkSuccessPolicy(lab, { succeededCount: 1 })),
+  check('a Job succeeds with chosen indexes', (lab) => checkSuccessPolicy(lab, { succeededIndexes: '0' })),
 ];
 
 const minuteMs = 60_000;
@@ -176,7 +189,7 @@ const minuteMs = 60_000;
  * Creates a CronJob that was due a minute ago, so that its first Job starts at once, and the second at the
  * next full minute.
  */
-async function everyMinute(lab: Lab, concurrencyPolicy: string, more: object = {}): Promise<void> {
+async function createCronJob(lab: Lab, concurrencyPolicy: string, more: object = {}): Promise<void> {
   const { spec } = job('sleep 3600');
   await lab.create('cronjobs', {
     metadata: { name: 'cron' },
@@ -187,38 +200,38 @@ async function everyMinute(lab: Lab, concurrencyPolicy: string, more: object = {
 }
 
 /** Waits until a few seconds after the next full minute. */
-function nextMinute(lab: Lab, marginMs = 3_000): Promise<void> {
+function sleepUntilNextMinute(lab: Lab, marginMs = 3_000): Promise<void> {
   return lab.sleep(minuteMs - (Date.now() % minuteMs) + marginMs);
 }
 
-const cron = (title: string, run: (lab: Lab) => Promise<void>) =>
+const cronCheck = (title: string, run: (lab: Lab) => Promise<void>) =>
   area(title, run, { needs: ['nodes'], limitMs: 110_000 });
 
 export const cronJobs: readonly Behaviour[] = [
-  cron('a suspended CronJob starts nothing', async (lab) => {
-    await everyMinute(lab, 'Allow', { suspend: true });
-    await nextMinute(lab);
+  cronCheck('a suspended CronJob starts nothing', async (lab) => {
+    await createCronJob(lab, 'Allow', { suspend: true });
+    await sleepUntilNextMinute(lab);
     expect((await lab.list('jobs')).items, []);
     expect(await lab.read('cronjobs', 'cron'), { status: { active: absent } });
   }),
-  cron('CronJob Forbid waits for its Job', async (lab) => {
-    await everyMinute(lab, 'Forbid');
+  cronCheck('CronJob Forbid waits for its Job', async (lab) => {
+    await createCronJob(lab, 'Forbid');
     const [first] = await lab.untilList('jobs', undefined, [{}]);
-    await nextMinute(lab);
+    await sleepUntilNextMinute(lab);
     expect((await lab.list('jobs')).items, [{ metadata: { uid: first?.metadata.uid } }]);
   }),
-  cron('CronJob Replace ends its Job for the next', async (lab) => {
-    await everyMinute(lab, 'Replace');
+  cronCheck('CronJob Replace ends its Job for the next', async (lab) => {
+    await createCronJob(lab, 'Replace');
     const [first] = await lab.untilList('jobs', undefined, [{}]);
-    await nextMinute(lab, 0);
+    await sleepUntilNextMinute(lab, 0);
     await lab.untilList('jobs', undefined, [
       { metadata: { uid: (uid: string) => uid !== first?.metadata.uid } },
     ]);
   }),
-  cron('CronJob Allow runs Jobs side by side', async (lab) => {
-    await everyMinute(lab, 'Allow');
+  cronCheck('CronJob Allow runs Jobs side by side', async (lab) => {
+    await createCronJob(lab, 'Allow');
     await lab.until('cronjobs', 'cron', { status: { active: [{}] } });
-    await nextMinute(lab, 0);
+    await sleepUntilNextMinute(lab, 0);
     await lab.until('cronjobs', 'cron', { status: { active: [{}, {}] } });
   }),
 ];

@@ -4,14 +4,14 @@ import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { busybox, workload } from '../samples.js';
-import type { Thing } from '../thing.js';
+import type { ApiObject } from '../thing.js';
 import { startServer } from './network.js';
 
 const area = areaOf('apps');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
 
 /** Pods are ready while the file /lab/ready is there. */
-const gated = {
+const readyOnFile = {
   containers: [
     {
       name: 'main',
@@ -28,14 +28,14 @@ const gated = {
   volumes: [{ name: 'lab', emptyDir: {} }],
 };
 
-function stateful(lab: Lab, spec: object = {}, podSpec: object = {}): Promise<Thing> {
+function createStatefulSet(lab: Lab, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
   return lab.create('statefulsets', {
     metadata: { name: 'web', labels: { lab: lab.id } },
     ...workload('web', { serviceName: 'web', replicas: 3, ...spec }, podSpec),
   });
 }
 
-function ready(replicas: number, more: object = {}, limitMs = 45_000) {
+function untilReady(replicas: number, more: object = {}, limitMs = 45_000) {
   return (lab: Lab) =>
     lab.until(
       'statefulsets',
@@ -45,7 +45,7 @@ function ready(replicas: number, more: object = {}, limitMs = 45_000) {
     );
 }
 
-function setStep(lab: Lab, value: string | null, more: object = {}): Promise<Thing> {
+function setStep(lab: Lab, value: string | null, more: object = {}): Promise<ApiObject> {
   const annotations = { step: value };
   return lab.patch('statefulsets', 'web', { spec: { template: { metadata: { annotations } }, ...more } });
 }
@@ -73,24 +73,24 @@ async function untilSteps(lab: Lab, wanted: readonly unknown[]): Promise<void> {
 const sets: readonly Behaviour[] = [
   check('a StatefulSet starts and ends pods in order', async (lab) => {
     const watch = await lab.watch('pods');
-    await stateful(lab);
-    await ready(3)(lab);
+    await createStatefulSet(lab);
+    await untilReady(3)(lab);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 0 } }, { sub: 'scale' });
     await lab.untilList('pods', undefined, []);
     await watch.until({ type: 'DELETED', object: { metadata: { name: 'web-0' } } });
     const names = ['web-0', 'web-1', 'web-2'];
-    const ends = [...names].reverse().map((name) => `DELETED ${name}`);
+    const deletions = [...names].reverse().map((name) => `DELETED ${name}`);
     const changes = watch.summary.filter((line) => !line.startsWith('MODIFIED'));
-    expect(changes, [...names.map((name) => `ADDED ${name}`), ...ends]);
+    expect(changes, [...names.map((name) => `ADDED ${name}`), ...deletions]);
   }),
   check('a StatefulSet waits for a pod that is not ready', async (lab) => {
-    await stateful(lab, { replicas: 2 }, gated);
+    await createStatefulSet(lab, { replicas: 2 }, readyOnFile);
     await lab.until('pods', 'web-0', { status: { phase: 'Running' } });
     await lab.sleep(1_500);
     expect((await lab.list('pods')).items, [{ metadata: { name: 'web-0' } }]);
   }),
   check('a parallel StatefulSet does not wait', async (lab) => {
-    await stateful(lab, { replicas: 2, podManagementPolicy: 'Parallel' }, gated);
+    await createStatefulSet(lab, { replicas: 2, podManagementPolicy: 'Parallel' }, readyOnFile);
     const running = { status: { phase: 'Running' } };
     await lab.untilList('pods', undefined, [running, running]);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 4 } }, { sub: 'scale' });
@@ -104,17 +104,17 @@ const sets: readonly Behaviour[] = [
     const nodeName = at(await untilRunning(lab, 'first'), 'spec.nodeName');
     const containers = [{ name: 'main', image: busybox, command: ['sleep', '3600'], ports }];
     const watch = await lab.watch('pods', { labelSelector: 'app=web' });
-    await stateful(lab, { replicas: 1 }, { nodeName, containers });
+    await createStatefulSet(lab, { replicas: 1 }, { nodeName, containers });
     await watch.until({ object: { status: { phase: 'Failed' } } });
     await watch.until({ type: 'DELETED' });
     await lab.remove('pods', 'first');
-    await ready(1)(lab);
+    await untilReady(1)(lab);
   }),
   check('a StatefulSet is patched and deleted by label', async (lab) => {
-    await stateful(lab, { replicas: 1 });
-    await ready(1)(lab);
+    await createStatefulSet(lab, { replicas: 1 });
+    await untilReady(1)(lab);
     await setStep(lab, 'two', { replicas: 2 });
-    await ready(2, { updatedReplicas: 2 })(lab);
+    await untilReady(2, { updatedReplicas: 2 })(lab);
     await lab.removeAll('statefulsets', `lab=${lab.id}`);
     await lab.gone('statefulsets', 'web');
   }),
@@ -122,32 +122,32 @@ const sets: readonly Behaviour[] = [
     const updateStrategy = (partition: number) => ({
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition } },
     });
-    await stateful(lab, updateStrategy(2));
-    await ready(3)(lab);
+    await createStatefulSet(lab, updateStrategy(2));
+    await untilReady(3)(lab);
     await setStep(lab, 'two');
     await untilSteps(lab, [undefined, undefined, 'two']);
     await lab.remove('pods', 'web-0');
     await lab.sleep(300);
-    await ready(3)(lab);
+    await untilReady(3)(lab);
     expect(await stepsOf(lab), [absent, absent, 'two'], 'after a deletion');
     await lab.patch('statefulsets', 'web', { spec: updateStrategy(0) });
     await untilSteps(lab, ['two', 'two', 'two']);
   }),
   check('a StatefulSet updates its pods and goes back', async (lab) => {
-    await stateful(lab);
-    const { status } = await ready(3)(lab);
+    await createStatefulSet(lab);
+    const { status } = await untilReady(3)(lab);
     const first = at(status, 'currentRevision');
     await setStep(lab, 'two');
     await untilSteps(lab, ['two', 'two', 'two']);
-    const second = await ready(3, { currentRevision: (revision: unknown) => revision !== first })(lab);
+    const second = await untilReady(3, { currentRevision: (revision: unknown) => revision !== first })(lab);
     expect(at(second, 'status.updateRevision'), at(second, 'status.currentRevision'));
     await setStep(lab, null);
     await untilSteps(lab, [undefined, undefined, undefined]);
-    await ready(3, { currentRevision: first, updateRevision: first })(lab);
+    await untilReady(3, { currentRevision: first, updateRevision: first })(lab);
   }),
 ];
 
-async function budget(lab: Lab, minAvailable: number): Promise<void> {
+async function createBudget(lab: Lab, minAvailable: number): Promise<void> {
   const selector = { matchLabels: { app: 'pod' } };
   await lab.create('poddisruptionbudgets', {
     metadata: { name: 'budget' },
@@ -159,7 +159,7 @@ const budgets: readonly Behaviour[] = [
   check('a PodDisruptionBudget blocks an eviction', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
-    await budget(lab, 1);
+    await createBudget(lab, 1);
     await lab.until('poddisruptionbudgets', 'budget', {
       status: { currentHealthy: 1, disruptionsAllowed: 0 },
     });
@@ -172,7 +172,7 @@ const budgets: readonly Behaviour[] = [
     await lab.gone('pods', 'pod');
   }),
   check("a PodDisruptionBudget's status follows its pods", async (lab) => {
-    await budget(lab, 1);
+    await createBudget(lab, 1);
     await lab.until('poddisruptionbudgets', 'budget', { status: { expectedPods: 0, disruptionsAllowed: 0 } });
     for (const name of ['a', 'b']) await startPod(lab, { metadata: { name, labels: { app: 'pod' } } });
     await lab.until('poddisruptionbudgets', 'budget', {
@@ -180,25 +180,27 @@ const budgets: readonly Behaviour[] = [
     });
   }),
   area('a PodDisruptionBudget takes disrupted pods at /status', async (lab) => {
-    await budget(lab, 1);
+    await createBudget(lab, 1);
     await lab.until('poddisruptionbudgets', 'budget', { status: { observedGeneration: 1 } });
     const disruptedPods = { pod: '2026-01-02T03:04:05Z' };
-    const place = { sub: 'status' };
-    const put = (current: Thing) => ({
+    const subresource = { sub: 'status' };
+    const put = (current: ApiObject) => ({
       ...current,
       status: { ...propertiesOf(current.status), disruptedPods },
     });
-    expect(await lab.replace('poddisruptionbudgets', 'budget', put, place), { status: { disruptedPods } });
+    expect(await lab.replace('poddisruptionbudgets', 'budget', put, subresource), {
+      status: { disruptedPods },
+    });
     const patch = { status: { disruptedPods: null } };
-    const none = (value: unknown) => value === undefined || Object.keys(propertiesOf(value)).length === 0;
-    expect(await lab.patch('poddisruptionbudgets', 'budget', patch, place), {
-      status: { disruptedPods: none },
+    const isEmpty = (value: unknown) => value === undefined || Object.keys(propertiesOf(value)).length === 0;
+    expect(await lab.patch('poddisruptionbudgets', 'budget', patch, subresource), {
+      status: { disruptedPods: isEmpty },
     });
   }),
 ];
 
 /** Checks that each pod of a controller responds with its own name through the apiserver's proxy. */
-const serving = (['replicasets', 'replicationcontrollers'] as const).map((plural) =>
+const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((plural) =>
   check(
     `pods of ${plural === 'replicasets' ? 'ReplicaSets' : 'ReplicationControllers'} answer through the proxy`,
     async (lab) => {
@@ -206,7 +208,7 @@ const serving = (['replicasets', 'replicationcontrollers'] as const).map((plural
       const container = propertiesOf(valueAt(spec, 'containers', 0));
       const env = [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }];
       const { volumeMounts: _, ...withoutMounts } = container;
-      const draft = workload(
+      const manifest = workload(
         'web',
         { replicas: 2 },
         { containers: [{ ...withoutMounts, name: 'main', env }] },
@@ -214,7 +216,7 @@ const serving = (['replicasets', 'replicationcontrollers'] as const).map((plural
       const selector = plural === 'replicasets' ? {} : { selector: { app: 'web' } };
       await lab.create(plural, {
         metadata: { name: 'web' },
-        spec: { ...propertiesOf(draft.spec), ...selector },
+        spec: { ...propertiesOf(manifest.spec), ...selector },
       });
       const isReady = { status: { conditions: including({ type: 'Ready', status: 'True' }) } };
       for (const { metadata } of await lab.untilList('pods', 'app=web', [isReady, isReady])) {
@@ -228,4 +230,4 @@ const serving = (['replicasets', 'replicationcontrollers'] as const).map((plural
   ),
 );
 
-export const statefulSets: readonly Behaviour[] = [...sets, ...budgets, ...serving];
+export const statefulSets: readonly Behaviour[] = [...sets, ...budgets, ...proxyChecks];

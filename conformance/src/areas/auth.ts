@@ -2,9 +2,9 @@ import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including, shown } from '../match.js';
-import { exec, output, startPod, storePod, untilRunning } from '../pods.js';
-import type { Thing } from '../thing.js';
+import { absent, at, expect, formatValue, including } from '../match.js';
+import { createUnscheduledPod, exec, output, startPod, untilRunning } from '../pods.js';
+import type { ApiObject } from '../thing.js';
 import { condition } from '../verbs.js';
 
 const check = areaOf('auth');
@@ -15,14 +15,14 @@ const tokenFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
 const certificateRequest =
   'LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlISk1IQUNBUUF3RGpFTU1Bb0dBMVVFQXd3RGJHRmlNRmt3RXdZSEtvWkl6ajBDQVFZSUtvWkl6ajBEQVFjRApRZ0FFOVlvT1duNjNDMEVpa2RRQ1BSM2E1Y0tGTTBzeEt5MmQrditsR0FHMjdTK0Q4eEhwR0hrZU5yZXdSSC9TCnQ4VG5mK1NxenlCaDdtUjkvYXVIbE96a2RLQUFNQW9HQ0NxR1NNNDlCQU1DQTBrQU1FWUNJUUQ4SGQrZ1h3UkYKL2o0NWlYWmVlQkNQdmFvakNBcEY1OWtOZjVyV0JqdmxVUUloQU5SaWNESktNM1lrTFVFT3VSUlBBaTdpY3NLUgpYMjZ0UFdtZnZheklXQ2JBCi0tLS0tRU5EIENFUlRJRklDQVRFIFJFUVVFU1QtLS0tLQo=';
 
-async function tokenOf(lab: Lab, spec: object = {}): Promise<string> {
+async function requestToken(lab: Lab, spec: object = {}): Promise<string> {
   const { apiVersion, kind } = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest' };
   await lab.until('serviceaccounts', 'default', {});
   const path = lab.path('serviceaccounts', 'default', { sub: 'token' });
   return String(at(await lab.request('POST', path, { body: { apiVersion, kind, spec } }), 'status.token'));
 }
 
-function partOf(token: string, index: number): unknown {
+function decodeJwtPart(token: string, index: number): unknown {
   return JSON.parse(Buffer.from(token.split('.')[index] ?? '', 'base64url').toString());
 }
 
@@ -31,13 +31,13 @@ async function review(lab: Lab, group: string, plural: string, body: object): Pr
 }
 
 function withCondition(type: string) {
-  return (current: Thing) => ({
+  return (current: ApiObject) => ({
     ...current,
     status: { ...propertiesOf(current.status), conditions: [{ ...condition, type }] },
   });
 }
 
-async function signingRequest(lab: Lab): Promise<void> {
+async function checkCsrSubresources(lab: Lab): Promise<void> {
   const plural = 'certificatesigningrequests';
   const spec = { request: certificateRequest, signerName: 'example.com/lab', usages: ['digital signature'] };
   const watch = await lab.watch(plural, { labelSelector: `lab=${lab.id}` });
@@ -68,19 +68,19 @@ const automount = [undefined, true, false].flatMap((account) =>
 );
 
 export const auth: readonly Behaviour[] = [
-  check('certificate requests take approvals and status', signingRequest),
+  check('certificate requests take approvals and status', checkCsrSubresources),
   check('the keys of tokens are published', async (lab) => {
-    const token = await tokenOf(lab);
+    const token = await requestToken(lab);
     const headers = { Authorization: `Bearer ${token}` };
     const configuration = await lab.request('GET', '/.well-known/openid-configuration');
-    expect(configuration, { issuer: at(partOf(token, 1), 'iss'), jwks_uri: /^https:/ });
+    expect(configuration, { issuer: at(decodeJwtPart(token, 1), 'iss'), jwks_uri: /^https:/ });
     const keys = at(
       await lab.request('GET', new URL(String(at(configuration, 'jwks_uri'))).pathname, { headers }),
       'keys',
     );
-    const { kid, alg } = partOf(token, 0) as { kid: string; alg: string };
+    const { kid, alg } = decodeJwtPart(token, 0) as { kid: string; alg: string };
     const jwk = (keys as (JsonWebKey & { kid: string })[]).find((candidate) => candidate.kid === kid);
-    if (jwk === undefined) throw new Error(`no key ${kid} in ${shown(keys)}`);
+    if (jwk === undefined) throw new Error(`no key ${kid} in ${formatValue(keys)}`);
     const [head, body, signature = ''] = token.split('.');
     const key = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const };
     const isValid = verify(
@@ -97,7 +97,10 @@ export const auth: readonly Behaviour[] = [
       const choice = (automountServiceAccountToken?: boolean) =>
         automountServiceAccountToken === undefined ? {} : { automountServiceAccountToken };
       await lab.create('serviceaccounts', { metadata: { name }, ...choice(account) });
-      const created = await storePod(lab, { name, spec: { serviceAccountName: name, ...choice(pod) } });
+      const created = await createUnscheduledPod(lab, {
+        name,
+        spec: { serviceAccountName: name, ...choice(pod) },
+      });
       const hasToken = JSON.stringify(at(created, 'spec.containers.0.volumeMounts') ?? []).includes(
         tokenFolder,
       );
@@ -106,7 +109,7 @@ export const auth: readonly Behaviour[] = [
   }),
   check('a token is authenticated by a TokenReview', async (lab) => {
     const reviewed = await review(lab, 'authentication', 'tokenreviews', {
-      spec: { token: await tokenOf(lab) },
+      spec: { token: await requestToken(lab) },
     });
     const username = `system:serviceaccount:${lab.id}:default`;
     expect(reviewed, { status: { authenticated: true, user: { username } } });
@@ -130,7 +133,7 @@ export const auth: readonly Behaviour[] = [
       const read = async (file: string) => (await exec(lab, ['cat', `${tokenFolder}/${file}`])).out;
       expect(await read('namespace'), lab.id);
       expect(await read('ca.crt'), /BEGIN CERTIFICATE/);
-      expect(partOf(await read('token'), 1), { sub: `system:serviceaccount:${lab.id}:default` });
+      expect(decodeJwtPart(await read('token'), 1), { sub: `system:serviceaccount:${lab.id}:default` });
     },
     { needs },
   ),
@@ -144,7 +147,7 @@ export const auth: readonly Behaviour[] = [
         container: { volumeMounts },
         spec: { volumes },
       });
-      expect(partOf(token, 1), { aud: ['lab'] });
+      expect(decodeJwtPart(token, 1), { aud: ['lab'] });
     },
     { needs },
   ),
@@ -168,9 +171,9 @@ export const auth: readonly Behaviour[] = [
       const isSame = (value: unknown) => Boolean(at(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
       await lab.wait(async () => {
-        const whole = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
+        const clusterWide = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
         const local = await lab.request('POST', path, { body });
-        return isSame(whole) && isSame(local) ? undefined : `${resource}: not ${shown(allowed)}`;
+        return isSame(clusterWide) && isSame(local) ? undefined : `${resource}: not ${formatValue(allowed)}`;
       }, 'the reviews');
       const headers = { 'Impersonate-User': user };
       const { code } = await lab.call('GET', lab.path(resource), { headers });

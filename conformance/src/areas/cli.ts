@@ -6,16 +6,16 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, shown } from '../match.js';
-import { output, startPod, storePod, untilRunning } from '../pods.js';
+import { absent, at, expect, formatValue } from '../match.js';
+import { createUnscheduledPod, output, startPod, untilRunning } from '../pods.js';
 import { template } from '../samples.js';
 
 const area = areaOf('cli');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['kubectl'] });
-const onNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
+const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   area(title, run, { needs: ['kubectl', 'nodes'] });
 
-function controller(lab: Lab, replicas: number, podSpec: object = {}) {
+function createController(lab: Lab, replicas: number, podSpec: object = {}) {
   const spec = { replicas, selector: { app: 'web' }, template: template('web', podSpec) };
   return lab.create('replicationcontrollers', { metadata: { name: 'web', labels: { app: 'web' } }, spec });
 }
@@ -24,14 +24,18 @@ function running(count: number) {
   return Array.from({ length: count }, () => ({ status: { phase: 'Running' } }));
 }
 
-async function describes(lab: Lab, what: readonly string[], words: readonly RegExp[]): Promise<void> {
+async function checkDescribe(lab: Lab, what: readonly string[], patterns: readonly RegExp[]): Promise<void> {
   const text = await kubectlOutput(lab, ['describe', ...what]);
-  for (const word of words)
-    if (!word.test(text)) throw new Error(`describe ${what.join(' ')} has no ${word}`);
+  for (const pattern of patterns)
+    if (!pattern.test(text)) throw new Error(`describe ${what.join(' ')} has no ${pattern}`);
 }
 
 /** Starts `kubectl proxy`, waits until it prints its address, and asks it for /api. */
-async function proxies(lab: Lab, args: readonly string[], target: (line: string) => object): Promise<void> {
+async function checkProxy(
+  lab: Lab,
+  args: readonly string[],
+  target: (line: string) => object,
+): Promise<void> {
   const child = startKubectl(lab, ['proxy', ...args]);
   const line = await new Promise<string>((done, failed) => {
     child.stdout.setEncoding('utf8').once('data', done);
@@ -59,39 +63,42 @@ export const cli: readonly Behaviour[] = [
   check('kubectl cluster-info names the control plane', async (lab) => {
     expect(await kubectlOutput(lab, ['cluster-info']), /Kubernetes control plane.* is running at/);
   }),
-  onNodes('kubectl describe tells about pods, controllers, Services, nodes and namespaces', async (lab) => {
-    await controller(lab, 1);
-    const [pod] = await lab.untilList('pods', 'app=web', running(1));
-    await lab.create('services', {
-      metadata: { name: 'web' },
-      spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
-    });
-    const { name = '' } = pod?.metadata ?? {};
-    const node = String(at(pod, 'spec.nodeName'));
-    await describes(
-      lab,
-      ['pod', name],
-      [/Labels:\s+app=web/, /Status:\s+Running/, /Controlled By:\s+ReplicationController\/web/],
-    );
-    await describes(
-      lab,
-      ['rc', 'web'],
-      [/Selector:\s+app=web/, /Replicas:\s+1 current \/ 1 desired/, /1 Running/],
-    );
-    await describes(
-      lab,
-      ['service', 'web'],
-      [/Selector:\s+app=web/, /Type:\s+ClusterIP/, /IP:/, /Endpoints:/],
-    );
-    await describes(
-      lab,
-      ['node', node],
-      [/Labels:/, /Conditions:/, /Addresses:/, /Capacity:/, /Kubelet Version:/],
-    );
-    await describes(lab, ['namespace', lab.id], [/Labels:/, /Status:\s+Active/]);
-  }),
+  checkOnNodes(
+    'kubectl describe tells about pods, controllers, Services, nodes and namespaces',
+    async (lab) => {
+      await createController(lab, 1);
+      const [pod] = await lab.untilList('pods', 'app=web', running(1));
+      await lab.create('services', {
+        metadata: { name: 'web' },
+        spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
+      });
+      const { name = '' } = pod?.metadata ?? {};
+      const node = String(at(pod, 'spec.nodeName'));
+      await checkDescribe(
+        lab,
+        ['pod', name],
+        [/Labels:\s+app=web/, /Status:\s+Running/, /Controlled By:\s+ReplicationController\/web/],
+      );
+      await checkDescribe(
+        lab,
+        ['rc', 'web'],
+        [/Selector:\s+app=web/, /Replicas:\s+1 current \/ 1 desired/, /1 Running/],
+      );
+      await checkDescribe(
+        lab,
+        ['service', 'web'],
+        [/Selector:\s+app=web/, /Type:\s+ClusterIP/, /IP:/, /Endpoints:/],
+      );
+      await checkDescribe(
+        lab,
+        ['node', node],
+        [/Labels:/, /Conditions:/, /Addresses:/, /Capacity:/, /Kubelet Version:/],
+      );
+      await checkDescribe(lab, ['namespace', lab.id], [/Labels:/, /Status:\s+Active/]);
+    },
+  ),
   check('kubectl diff shows another image', async (lab) => {
-    const created = await storePod(lab);
+    const created = await createUnscheduledPod(lab);
     const container = propertiesOf(valueAt(created.spec, 'containers', 0));
     const { apiVersion, kind } = { apiVersion: 'v1', kind: 'Pod' };
     const spec = { ...propertiesOf(created.spec), containers: [{ ...container, image: 'busybox:other' }] };
@@ -103,8 +110,8 @@ export const cli: readonly Behaviour[] = [
     });
     expect([code, stdout], [1, /\+.*busybox:other/]);
   }),
-  onNodes('kubectl expose makes Services of a controller and of a Service', async (lab) => {
-    await controller(lab, 1);
+  checkOnNodes('kubectl expose makes Services of a controller and of a Service', async (lab) => {
+    await createController(lab, 1);
     await lab.untilList('pods', 'app=web', running(1));
     await kubectlOutput(lab, ['expose', 'rc', 'web', '--name=first', '--port=1234', '--target-port=6379']);
     await kubectlOutput(lab, [
@@ -120,14 +127,14 @@ export const cli: readonly Behaviour[] = [
     for (const name of ['first', 'second']) await lab.until('endpoints', name, { subsets });
   }),
   check('kubectl label sets and removes a label', async (lab) => {
-    await storePod(lab);
+    await createUnscheduledPod(lab);
     await kubectlOutput(lab, ['label', 'pod', 'pod', 'color=red']);
     expect(await kubectlOutput(lab, ['get', 'pods', '-l', 'color=red', '-L', 'color']), /COLOR\s.*\bred\b/s);
     await kubectlOutput(lab, ['label', 'pod', 'pod', 'color-']);
     expect(await lab.read('pods', 'pod'), { metadata: { labels: { color: absent } } });
   }),
   check('kubectl patch annotates the pods of a controller', async (lab) => {
-    await controller(lab, 2, { schedulerName: 'none' });
+    await createController(lab, 2, { schedulerName: 'none' });
     const pods = await lab.untilList('pods', 'app=web', [{}, {}]);
     const patch = JSON.stringify({ metadata: { annotations: { x: 'y' } } });
     for (const { metadata } of pods) await kubectlOutput(lab, ['patch', 'pod', metadata.name, '-p', patch]);
@@ -135,14 +142,14 @@ export const cli: readonly Behaviour[] = [
     expect((await lab.list('pods')).items, [annotated, annotated]);
   }),
   check('kubectl patch with a dry run changes nothing', async (lab) => {
-    await storePod(lab);
+    await createUnscheduledPod(lab);
     const patch = JSON.stringify({ spec: { containers: [{ name: 'main', image: 'busybox:other' }] } });
     expect(await kubectlOutput(lab, ['patch', 'pod', 'pod', '-p', patch, '--dry-run=server']), /patched/);
     expect(await lab.read('pods', 'pod'), {
       spec: { containers: [{ image: (name: string) => name !== 'busybox:other' }] },
     });
   }),
-  onNodes("kubectl replace changes a running pod's image", async (lab) => {
+  checkOnNodes("kubectl replace changes a running pod's image", async (lab) => {
     await kubectlOutput(lab, [
       'run',
       'pod',
@@ -172,16 +179,16 @@ export const cli: readonly Behaviour[] = [
   check('kubectl proxy listens on a Unix socket', async (lab) => {
     const socketPath = join(tmpdir(), `${lab.id}.sock`);
     lab.later(() => rm(socketPath, { force: true }));
-    await proxies(lab, [`--unix-socket=${socketPath}`], () => ({ socketPath }));
+    await checkProxy(lab, [`--unix-socket=${socketPath}`], () => ({ socketPath }));
   }),
   check('kubectl proxy picks a port', (lab) =>
-    proxies(lab, ['--port=0'], (line) => {
+    checkProxy(lab, ['--port=0'], (line) => {
       const [, port] = /127\.0\.0\.1:(\d+)/.exec(line) ?? [];
-      if (port === undefined) throw new Error(`no port in ${shown(line)}`);
+      if (port === undefined) throw new Error(`no port in ${formatValue(line)}`);
       return { host: '127.0.0.1', port: Number(port) };
     }),
   ),
-  onNodes('kubectl makes and ends a controller with two pods', async (lab) => {
+  checkOnNodes('kubectl makes and ends a controller with two pods', async (lab) => {
     await lab.until('serviceaccounts', 'default', {});
     const spec = { replicas: 2, selector: { app: 'web' }, template: template('web') };
     const manifest = { apiVersion: 'v1', kind: 'ReplicationController', metadata: { name: 'web' }, spec };
@@ -190,14 +197,14 @@ export const cli: readonly Behaviour[] = [
     await kubectlOutput(lab, ['delete', '--grace-period=0', '--force', '-f', '-'], manifest);
     await lab.untilList('pods', 'app=web', []);
   }),
-  onNodes('kubectl scales a controller down and up', async (lab) => {
-    await controller(lab, 2);
+  checkOnNodes('kubectl scales a controller down and up', async (lab) => {
+    await createController(lab, 2);
     for (const count of [2, 1, 2]) {
       await kubectlOutput(lab, ['scale', 'rc', 'web', `--replicas=${count}`, '--timeout=30s']);
       await lab.untilList('pods', 'app=web', running(count));
     }
   }),
-  onNodes('kubectl logs cuts the log', async (lab) => {
+  checkOnNodes('kubectl logs cuts the log', async (lab) => {
     await output(lab, ['sh', '-c', 'echo one; echo two']);
     const logs = (...args: string[]) => kubectlOutput(lab, ['logs', 'pod', ...args]);
     expect(await logs('--tail=1'), 'two\n');

@@ -1,6 +1,6 @@
 import { areaOf, type Behaviour, type BehaviourOptions } from '../contract.js';
 import { sample } from '../samples.js';
-import { deletedTogether, everyVerb } from '../verbs.js';
+import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 
 type Row = readonly [area: string, plural: string, title: string, options?: BehaviourOptions];
 
@@ -82,7 +82,7 @@ const withDeletion: readonly Row[] = [
   ['node', 'podtemplates', 'PodTemplates are deleted together by label'],
 ];
 
-function rows(list: readonly Row[], check: typeof everyVerb): Behaviour[] {
+function rows(list: readonly Row[], check: typeof checkEveryVerb): Behaviour[] {
   return list.map(([area, plural, title, options]) =>
     areaOf(area)(title, (lab) => check(lab, sample(plural)), options),
   );
@@ -90,6 +90,6 @@ function rows(list: readonly Row[], check: typeof everyVerb): Behaviour[] {
 
 /** Checks that run the same collection requests against each kind. */
 export const collections: readonly Behaviour[] = [
-  ...rows(withEveryVerb, everyVerb),
-  ...rows(withDeletion, deletedTogether),
+  ...rows(withEveryVerb, checkEveryVerb),
+  ...rows(withDeletion, checkDeleteCollection),
 ];

@@ -2,23 +2,28 @@ import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
-import type { Thing } from '../thing.js';
-import { endpointsOf, respondingNames, responds, service, startServer } from './network.js';
+import type { ApiObject } from '../thing.js';
+import { respondingNames, service, startServer, untilEndpoints, untilResponds } from './network.js';
 
 const area = areaOf('network');
-const onNodes = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
+  area(title, run, { needs: ['nodes'] });
 
-const node = { image: 'node:22-alpine', command: undefined };
+const nodeJsContainer = { image: 'node:22-alpine', command: undefined };
 
 /** Responds to datagrams with the name of the pod. */
-const echo = `const socket = require('dgram').createSocket('udp4');
+const udpEchoScript = `const socket = require('dgram').createSocket('udp4');
 socket.on('message', (_, from) => socket.send(process.env.NAME, from.port, from.address));
 socket.bind(8080, process.env.POD_IP, () => console.log('listens'));`;
 
-async function startEcho(lab: Lab, name: string, spec: object, port: object = {}): Promise<Thing> {
+async function startEcho(lab: Lab, name: string, spec: object, port: object = {}): Promise<ApiObject> {
   const env = [{ name: 'NAME', value: name }];
   const ports = [{ containerPort: 8_080, protocol: 'UDP', ...port }];
-  await startPod(lab, { name, spec, container: { ...node, args: ['-e', echo], env, ports } });
+  await startPod(lab, {
+    name,
+    spec,
+    container: { ...nodeJsContainer, args: ['-e', udpEchoScript], env, ports },
+  });
   return untilRunning(lab, name);
 }
 
@@ -30,11 +35,11 @@ const end = (text) => { console.log(text); process.exit(0); };
 socket.on('message', (text) => end(String(text))).on('error', () => {});
 setInterval(() => socket.send('?', Number(port), host, () => {}), 200);
 setTimeout(end, 5000, 'nothing');`;
-  const container = { ...node, args: ['-e', script, to] };
+  const container = { ...nodeJsContainer, args: ['-e', script, to] };
   return (await output(lab, [], { name: client, container, spec })).trim();
 }
 
-async function readyNodes(lab: Lab): Promise<Thing[]> {
+async function readyNodes(lab: Lab): Promise<ApiObject[]> {
   const { items } = await lab.list('nodes');
   return items.filter(
     ({ spec, status }) =>
@@ -44,7 +49,7 @@ async function readyNodes(lab: Lab): Promise<Thing[]> {
   );
 }
 
-function addressOf(node: Thing | undefined): string {
+function addressOf(node: ApiObject | undefined): string {
   const addresses = at(node, 'status.addresses') as { readonly type: string; readonly address: string }[];
   return addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
 }
@@ -53,14 +58,14 @@ function addressOf(node: Thing | undefined): string {
 async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: object): Promise<void> {
   const nodes = (await readyNodes(lab)).slice(0, 3);
   const from = { nodeName: nodes[0]?.metadata.name, ...client };
-  const reaches = async ({ metadata }: Thing, index: number) => {
+  const reaches = async ({ metadata }: ApiObject, index: number) => {
     const [name, caller, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
       const ip = at(await startEcho(lab, name, spec), 'status.podIP');
       expect(await datagramResponse(lab, caller, `${ip}:8080`, from), name);
     } else {
       const ip = at(await startServer(lab, name, { app: name }, spec), 'status.podIP');
-      await responds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), caller, from);
+      await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), caller, from);
     }
   };
   await Promise.all(nodes.map(reaches));
@@ -68,7 +73,7 @@ async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: obje
 
 const hostNetwork = { hostNetwork: true };
 
-async function sharedHostPort(lab: Lab): Promise<void> {
+async function checkSharedHostPort(lab: Lab): Promise<void> {
   const [first] = await readyNodes(lab);
   const spec = { nodeName: first?.metadata.name };
   const hostPort = 54_323;
@@ -81,15 +86,15 @@ async function sharedHostPort(lab: Lab): Promise<void> {
   ]);
   const fromNode = { ...spec, ...hostNetwork };
   const [, , datagram] = await Promise.all([
-    responds(lab, `http://127.0.0.1:${hostPort}/`, /^local /, 'first-client', fromNode),
-    responds(lab, `http://${address}:${hostPort}/`, /^outer /, 'second-client', fromNode),
+    untilResponds(lab, `http://127.0.0.1:${hostPort}/`, /^local /, 'first-client', fromNode),
+    untilResponds(lab, `http://${address}:${hostPort}/`, /^outer /, 'second-client', fromNode),
     datagramResponse(lab, 'third-client', `${address}:${hostPort}`, fromNode),
   ]);
   expect(datagram, 'datagrams');
 }
 
 /** Checks a Service that serves both TCP and UDP on port 80. */
-async function twoProtocols(lab: Lab): Promise<void> {
+async function checkTcpAndUdp(lab: Lab): Promise<void> {
   const port = (protocol: string) => ({
     name: protocol.toLowerCase(),
     protocol,
@@ -100,25 +105,28 @@ async function twoProtocols(lab: Lab): Promise<void> {
   await startPod(lab, {
     name: 'both',
     container: {
-      ...node,
+      ...nodeJsContainer,
       env: [{ name: 'NAME', value: 'both' }],
-      args: ['-e', `${echo}require('http').createServer((_, answer) => answer.end('both')).listen(8080);`],
+      args: [
+        '-e',
+        `${udpEchoScript}require('http').createServer((_, answer) => answer.end('both')).listen(8080);`,
+      ],
     },
   });
   await untilRunning(lab, 'both');
   const to = `${at(created, 'spec.clusterIP')}:80`;
   const [datagram] = await Promise.all([
     datagramResponse(lab, 'first-client', to),
-    responds(lab, `http://${to}/`, /^both/, 'second-client'),
+    untilResponds(lab, `http://${to}/`, /^both/, 'second-client'),
   ]);
   expect(datagram, 'both');
   await lab.patch('services', 'web', { spec: { ports: [port('TCP')] } });
   await lab.sleep(1_000);
   expect(await datagramResponse(lab, 'third-client', to), 'nothing', 'without the port for datagrams');
-  await responds(lab, `http://${to}/`, /^both/, 'fourth-client');
+  await untilResponds(lab, `http://${to}/`, /^both/, 'fourth-client');
 }
 
-async function namedPorts(lab: Lab): Promise<void> {
+async function checkNamedPorts(lab: Lab): Promise<void> {
   const ports = ['one', 'two'].map((name, index) => ({ name, port: 80 + index, targetPort: name }));
   const created = await service(lab, { selector: { side: 'server' }, ports });
   const start = (name: string, port: string, containerPort: number) =>
@@ -127,19 +135,19 @@ async function namedPorts(lab: Lab): Promise<void> {
   const [first, second] = pods.map((pod) => at(pod, 'status.podIP'));
   const subset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });
-  await endpointsOf(lab, subset(first, 'one', 8_080));
-  await endpointsOf(lab, subset(second, 'two', 8_081));
+  await untilEndpoints(lab, subset(first, 'one', 8_080));
+  await untilEndpoints(lab, subset(second, 'two', 8_081));
   const ip = at(created, 'spec.clusterIP');
   await Promise.all([
-    responds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),
-    responds(lab, `http://${ip}:81/`, /^second 8081/, 'second-client'),
+    untilResponds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),
+    untilResponds(lab, `http://${ip}:81/`, /^second 8081/, 'second-client'),
   ]);
   await Promise.all([lab.remove('pods', 'first'), lab.remove('pods', 'second')]);
-  await endpointsOf(lab, absent);
+  await untilEndpoints(lab, absent);
 }
 
 /** Sends requests to the node port of each node, and checks sessionAffinity there. */
-async function nodePorts(lab: Lab): Promise<void> {
+async function checkNodePorts(lab: Lab): Promise<void> {
   const created = await service(lab, {
     type: 'NodePort',
     selector: { app: 'web' },
@@ -147,13 +155,13 @@ async function nodePorts(lab: Lab): Promise<void> {
     ports: [{ port: 80, targetPort: 8_080 }],
   });
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
-  await endpointsOf(lab, [{ addresses: [{}, {}] }]);
+  await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
   const port = at(created, 'spec.ports.0.nodePort');
   const nodes = await readyNodes(lab);
   const requested = nodes
     .slice(0, 3)
     .map((node, index) =>
-      responds(lab, `http://${addressOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
+      untilResponds(lab, `http://${addressOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
     );
   await Promise.all(requested);
   const first = `${addressOf(nodes[0])}:${port}`;
@@ -171,12 +179,16 @@ export const traffic: readonly Behaviour[] = [
     },
     { needs: ['nodes'] },
   ),
-  onNodes('pods reach those of every node by HTTP', (lab) => reachesEveryNode(lab, 'HTTP', {})),
-  onNodes('pods reach those of every node by UDP', (lab) => reachesEveryNode(lab, 'UDP', {})),
-  onNodes('nodes reach the pods of every node by HTTP', (lab) => reachesEveryNode(lab, 'HTTP', hostNetwork)),
-  onNodes('nodes reach the pods of every node by UDP', (lab) => reachesEveryNode(lab, 'UDP', hostNetwork)),
-  onNodes('one hostPort serves a pod for each address and protocol', sharedHostPort),
-  onNodes('a port of a Service takes connections and datagrams', twoProtocols),
-  onNodes('named ports of a Service lead to the pods that have them', namedPorts),
-  onNodes('a node port answers at every node, and keeps a client if asked to', nodePorts),
+  checkOnNodes('pods reach those of every node by HTTP', (lab) => reachesEveryNode(lab, 'HTTP', {})),
+  checkOnNodes('pods reach those of every node by UDP', (lab) => reachesEveryNode(lab, 'UDP', {})),
+  checkOnNodes('nodes reach the pods of every node by HTTP', (lab) =>
+    reachesEveryNode(lab, 'HTTP', hostNetwork),
+  ),
+  checkOnNodes('nodes reach the pods of every node by UDP', (lab) =>
+    reachesEveryNode(lab, 'UDP', hostNetwork),
+  ),
+  checkOnNodes('one hostPort serves a pod for each address and protocol', checkSharedHostPort),
+  checkOnNodes('a port of a Service takes connections and datagrams', checkTcpAndUdp),
+  checkOnNodes('named ports of a Service lead to the pods that have them', checkNamedPorts),
+  checkOnNodes('a node port answers at every node, and keeps a client if asked to', checkNodePorts),
 ];

@@ -1,18 +1,19 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including, shown } from '../match.js';
+import { absent, at, expect, formatValue, including } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import { sample } from '../samples.js';
-import type { Thing } from '../thing.js';
-import { checkStatus, condition, deletedTogether } from '../verbs.js';
+import type { ApiObject } from '../thing.js';
+import { checkDeleteCollection, checkStatus, condition } from '../verbs.js';
 
 const area = areaOf('network');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run);
-const onNodes = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
+  area(title, run, { needs: ['nodes'] });
 const sliceLabel = 'kubernetes.io/service-name';
 
-export function service(lab: Lab, spec: object = {}, name = 'web'): Promise<Thing> {
+export function service(lab: Lab, spec: object = {}, name = 'web'): Promise<ApiObject> {
   return lab.create('services', { metadata: { name }, spec: { ports: [{ port: 80 }], ...spec } });
 }
 
@@ -43,7 +44,7 @@ export async function startServer(
   labels: object = { app: 'web' },
   spec: object = {},
   port?: object,
-): Promise<Thing> {
+): Promise<ApiObject> {
   await startPod(lab, {
     name,
     spec,
@@ -61,7 +62,7 @@ export async function startServer(
 }
 
 /** Waits until a pod gets a response like `wanted` from an address. */
-export async function responds(
+export async function untilResponds(
   lab: Lab,
   url: string,
   wanted: RegExp,
@@ -78,17 +79,18 @@ ask();`;
   expect(await output(lab, [], { name, container, spec }), 'answered\n');
 }
 
-export function endpointsOf(lab: Lab, subsets: unknown, name = 'web'): Promise<Thing> {
+export function untilEndpoints(lab: Lab, subsets: unknown, name = 'web'): Promise<ApiObject> {
   return lab.until('endpoints', name, { subsets });
 }
 
 const endpoints: readonly Behaviour[] = [
   check("the API server's endpoints and slices agree", async (lab) => {
-    const place = { namespace: 'default' };
-    const { subsets } = await lab.read('endpoints', 'kubernetes', place);
+    const inDefault = { namespace: 'default' };
+    const { subsets } = await lab.read('endpoints', 'kubernetes', inDefault);
     const [subset] = subsets as { addresses: { ip: string }[]; ports: { port: number }[] }[];
-    const slices = (await lab.list('endpointslices', { labelSelector: `${sliceLabel}=kubernetes` }, place))
-      .items;
+    const slices = (
+      await lab.list('endpointslices', { labelSelector: `${sliceLabel}=kubernetes` }, inDefault)
+    ).items;
     const addresses = slices.flatMap((slice) =>
       (slice.endpoints as { addresses: string[] }[]).flatMap((endpoint) => endpoint.addresses),
     );
@@ -121,7 +123,7 @@ const endpoints: readonly Behaviour[] = [
   }),
   check('a Service without pods has empty Endpoints', async (lab) => {
     await service(lab, { selector: { app: 'none' } });
-    await endpointsOf(lab, absent);
+    await untilEndpoints(lab, absent);
     await lab.remove('services', 'web');
     await lab.gone('endpoints', 'web');
   }),
@@ -136,7 +138,7 @@ const endpoints: readonly Behaviour[] = [
     await lab.remove('endpoints', 'web');
     await lab.untilList('endpointslices', `${sliceLabel}=web`, []);
   }),
-  onNodes("a Service's slices list its pods", async (lab) => {
+  checkOnNodes("a Service's slices list its pods", async (lab) => {
     await service(lab, { selector: { app: 'pod' } });
     const { metadata } = await startPod(lab);
     const addresses = [at(await untilRunning(lab), 'status.podIP')];
@@ -145,22 +147,22 @@ const endpoints: readonly Behaviour[] = [
     await lab.remove('services', 'web');
     await lab.untilList('endpointslices', `${sliceLabel}=web`, []);
   }),
-  onNodes("a Service's Endpoints list its pods", async (lab) => {
+  checkOnNodes("a Service's Endpoints list its pods", async (lab) => {
     await service(lab, { selector: { app: 'pod' } });
     await startPod(lab);
     const ip = at(await untilRunning(lab), 'status.podIP');
-    await endpointsOf(lab, [{ addresses: [{ ip, targetRef: { name: 'pod' } }], ports: [{ port: 80 }] }]);
+    await untilEndpoints(lab, [{ addresses: [{ ip, targetRef: { name: 'pod' } }], ports: [{ port: 80 }] }]);
     await lab.remove('services', 'web');
     await lab.gone('endpoints', 'web');
   }),
-  onNodes('endpoints appear soon after their Service', async (lab) => {
+  checkOnNodes('endpoints appear soon after their Service', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
     const times: number[] = [];
     for (let index = 0; index < 20; index += 1) {
       const startedMs = performance.now();
       await service(lab, { selector: { app: 'pod' } }, `web-${index}`);
-      await endpointsOf(lab, [{ addresses: [{}] }], `web-${index}`);
+      await untilEndpoints(lab, [{ addresses: [{}] }], `web-${index}`);
       times.push(performance.now() - startedMs);
     }
     times.sort((a, b) => a - b);
@@ -180,7 +182,7 @@ const manualSlice = (name: string, ip: unknown, port: number) => ({
 });
 
 /** Checks that two manually created EndpointSlices route a Service's two ports to these pods. */
-async function slicesByHand(lab: Lab, names: readonly [string, string]): Promise<void> {
+async function checkManualSlices(lab: Lab, names: readonly [string, string]): Promise<void> {
   const servers = await Promise.all([...new Set(names)].map((name) => startServer(lab, name)));
   const addresses = servers.map((server) => at(server, 'status.podIP'));
   const servicePorts = [
@@ -193,16 +195,16 @@ async function slicesByHand(lab: Lab, names: readonly [string, string]): Promise
   await lab.create('endpointslices', manualSlice('two', second, 8_081));
   const ip = at(created, 'spec.clusterIP');
   await Promise.all([
-    responds(lab, `http://${ip}:80/`, new RegExp(`^${names[0]} 8080`), 'first-client'),
-    responds(lab, `http://${ip}:81/`, new RegExp(`^${names[1]} 8081`), 'second-client'),
+    untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${names[0]} 8080`), 'first-client'),
+    untilResponds(lab, `http://${ip}:81/`, new RegExp(`^${names[1]} 8081`), 'second-client'),
   ]);
 }
 
 /** Calls pods/web/proxy and services/web/proxy, with every method. */
-async function proxied(lab: Lab, path: string): Promise<void> {
+async function checkProxy(lab: Lab, path: string): Promise<void> {
   await startServer(lab);
   await service(lab, { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8_080 }] });
-  await endpointsOf(lab, [{ addresses: [{}] }]);
+  await untilEndpoints(lab, [{ addresses: [{}] }]);
   for (const base of [
     lab.path('pods', 'web:8080', { sub: 'proxy' }),
     lab.path('services', 'web:80', { sub: 'proxy' }),
@@ -210,33 +212,33 @@ async function proxied(lab: Lab, path: string): Promise<void> {
     for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']) {
       const { code, text } = await lab.call(method, `${base}${path}`);
       if (code !== 200 || !text.startsWith(`web 8080 ${method} ${path}`))
-        throw new Error(`${method} ${base}${path}: ${code} ${shown(text)}`);
+        throw new Error(`${method} ${base}${path}: ${code} ${formatValue(text)}`);
     }
 }
 
 const traffic: readonly Behaviour[] = [
-  area('slices made by hand lead to two pods', (lab) => slicesByHand(lab, ['web', 'other']), {
+  area('slices made by hand lead to two pods', (lab) => checkManualSlices(lab, ['web', 'other']), {
     needs: ['nodes'],
     since: 34,
   }),
-  area('slices made by hand lead to two ports of a pod', (lab) => slicesByHand(lab, ['web', 'web']), {
+  area('slices made by hand lead to two ports of a pod', (lab) => checkManualSlices(lab, ['web', 'web']), {
     needs: ['nodes'],
     since: 34,
   }),
-  onNodes('the proxy relays every method', async (lab) => {
-    await proxied(lab, '/');
+  checkOnNodes('the proxy relays every method', async (lab) => {
+    await checkProxy(lab, '/');
     const { code, headers } = await lab.call('GET', lab.path('pods', 'web:8080', { sub: 'proxy' }));
     expect([code, headers.location], [301, /\/proxy\/$/], 'without the last slash');
   }),
-  onNodes('the proxy relays every method to a path', (lab) => proxied(lab, '/some/path')),
-  onNodes('the proxy finds ports and rewrites links', async (lab) => {
+  checkOnNodes('the proxy relays every method to a path', (lab) => checkProxy(lab, '/some/path')),
+  checkOnNodes('the proxy finds ports and rewrites links', async (lab) => {
     await startServer(lab);
     const named = [
       { name: 'first', port: 80, targetPort: 'http' },
       { name: 'second', port: 81, targetPort: 'other' },
     ];
     await service(lab, { selector: { app: 'web' }, ports: named });
-    await endpointsOf(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
+    await untilEndpoints(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
     const request = async (plural: string, name: string, path = '/') =>
       (await lab.call('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))
         .text;
@@ -254,21 +256,21 @@ const traffic: readonly Behaviour[] = [
       'the link',
     );
   }),
-  onNodes('a Service leads to its pods while they come and go', async (lab) => {
+  checkOnNodes('a Service leads to its pods while they come and go', async (lab) => {
     const created = await service(lab, {
       selector: { app: 'web' },
       ports: [{ port: 80, targetPort: 8_080 }],
     });
     const url = `http://${at(created, 'spec.clusterIP')}/`;
     await startServer(lab, 'one');
-    await responds(lab, url, /^one /, 'first-client');
+    await untilResponds(lab, url, /^one /, 'first-client');
     await startServer(lab, 'two');
-    await endpointsOf(lab, [{ addresses: [{}, {}] }]);
+    await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
     await lab.remove('pods', 'one');
-    await endpointsOf(lab, [{ addresses: [{ targetRef: { name: 'two' } }] }]);
-    await responds(lab, url, /^two /, 'second-client');
+    await untilEndpoints(lab, [{ addresses: [{ targetRef: { name: 'two' } }] }]);
+    await untilResponds(lab, url, /^two /, 'second-client');
     await lab.remove('pods', 'two');
-    await endpointsOf(lab, absent);
+    await untilEndpoints(lab, absent);
   }),
 ];
 
@@ -281,7 +283,7 @@ export async function respondingNames(lab: Lab, address: unknown, name: string):
   return new Set((await output(lab, [], { name, container })).trim().split('\n'));
 }
 
-const affinity = onNodes('a Service keeps a client at one pod while it is asked to', async (lab) => {
+const affinity = checkOnNodes('a Service keeps a client at one pod while it is asked to', async (lab) => {
   const spec = {
     selector: { app: 'web' },
     ports: [{ port: 80, targetPort: 8_080 }],
@@ -289,7 +291,7 @@ const affinity = onNodes('a Service keeps a client at one pod while it is asked 
   };
   const address = at(await service(lab, spec), 'spec.clusterIP');
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
-  await endpointsOf(lab, [{ addresses: [{}, {}] }]);
+  await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
   await lab.sleep(1_000);
   expect((await respondingNames(lab, address, 'kept')).size, 1, 'pods with affinity');
   await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
@@ -297,9 +299,9 @@ const affinity = onNodes('a Service keeps a client at one pod while it is asked 
   expect((await respondingNames(lab, address, 'spread')).size, 2, 'pods without affinity');
 });
 
-async function changesType(lab: Lab, from: object, to: object, pattern: object): Promise<void> {
+async function checkTypeChange(lab: Lab, from: object, to: object, pattern: object): Promise<void> {
   await service(lab, { ...from, selector: { app: 'none' } });
-  const put = (current: Thing) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
+  const put = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
   expect(await lab.replace('services', 'web', put), { spec: pattern });
 }
 
@@ -310,22 +312,22 @@ const services: readonly Behaviour[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
     await service(lab, { type: 'LoadBalancer' });
     await checkStatus(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
-    const put = (current: Thing) => ({
+    const put = (current: ApiObject) => ({
       ...current,
       status: { ...propertiesOf(current.status), conditions: [condition] },
     });
     const wanted = { status: { conditions: [{ type: condition.type }] } };
     expect(await lab.replace('services', 'web', put, { sub: 'status' }), wanted);
   }),
-  check('Endpoints are deleted together by label', (lab) => deletedTogether(lab, sample('endpoints'))),
+  check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
   check('a Service gives its address back for an external name', (lab) =>
-    changesType(lab, {}, { ...external, ...noAddress }, { ...external, clusterIP: (ip: unknown) => !ip }),
+    checkTypeChange(lab, {}, { ...external, ...noAddress }, { ...external, clusterIP: (ip: unknown) => !ip }),
   ),
   check('a Service gets an address in place of its external name', (lab) =>
-    changesType(lab, external, { type: 'ClusterIP', externalName: '' }, { clusterIP: /^[\da-f.:]+$/ }),
+    checkTypeChange(lab, external, { type: 'ClusterIP', externalName: '' }, { clusterIP: /^[\da-f.:]+$/ }),
   ),
   check('a Service gets a node port in place of its external name', (lab) =>
-    changesType(
+    checkTypeChange(
       lab,
       external,
       { type: 'NodePort', externalName: '' },
@@ -333,7 +335,7 @@ const services: readonly Behaviour[] = [
     ),
   ),
   check('a Service gives its node port back for an external name', (lab) =>
-    changesType(
+    checkTypeChange(
       lab,
       { type: 'NodePort' },
       { ...external, ...noAddress, ports: [{ port: 80 }] },
@@ -356,10 +358,10 @@ const services: readonly Behaviour[] = [
 ];
 
 /** Looks names up in a pod, and checks the text that nslookup prints. */
-async function resolves(lab: Lab, name: string, wanted: RegExp, client = 'client'): Promise<void> {
+async function untilResolves(lab: Lab, name: string, wanted: RegExp, client = 'client'): Promise<void> {
   await lab.wait(async () => {
     const text = await output(lab, ['nslookup', name], { name: `${client}-${Date.now()}` }).catch(String);
-    return wanted.test(text) ? undefined : `${name} is ${shown(text)}`;
+    return wanted.test(text) ? undefined : `${name} is ${formatValue(text)}`;
   }, 'DNS');
 }
 
@@ -368,7 +370,7 @@ const withDns = (title: string, run: (lab: Lab) => Promise<void>) =>
 
 const dns: readonly Behaviour[] = [
   withDns("pods resolve the API server's name", (lab) =>
-    resolves(lab, 'kubernetes.default.svc.cluster.local', /Address.*\d/),
+    untilResolves(lab, 'kubernetes.default.svc.cluster.local', /Address.*\d/),
   ),
   withDns('pods resolve short names of Services', async (lab) => {
     const ip = String(at(await service(lab), 'spec.clusterIP'));
@@ -381,18 +383,18 @@ const dns: readonly Behaviour[] = [
   }),
   withDns('DNS resolves a Service to its address', async (lab) => {
     const ip = String(at(await service(lab), 'spec.clusterIP'));
-    await resolves(lab, `web.${lab.id}.svc.cluster.local`, new RegExp(ip.replaceAll('.', '\\.')));
+    await untilResolves(lab, `web.${lab.id}.svc.cluster.local`, new RegExp(ip.replaceAll('.', '\\.')));
   }),
   withDns('an external name is an alias in DNS, and then an address', async (lab) => {
     await service(lab, { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' });
     const name = `web.${lab.id}.svc.cluster.local`;
-    await resolves(lab, name, /kubernetes\.default/, 'alias');
-    const put = (current: Thing) => ({
+    await untilResolves(lab, name, /kubernetes\.default/, 'alias');
+    const put = (current: ApiObject) => ({
       ...current,
       spec: { ...propertiesOf(current.spec), type: 'ClusterIP', externalName: '', ports: [{ port: 80 }] },
     });
     const ip = String(at(await lab.replace('services', 'web', put), 'spec.clusterIP'));
-    await resolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')), 'address');
+    await untilResolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')), 'address');
   }),
   ...(['hostname', 'subdomain'] as const).map((part) =>
     withDns(`a pod's ${part} is in DNS`, async (lab) => {
@@ -400,7 +402,7 @@ const dns: readonly Behaviour[] = [
       await startPod(lab, { spec: { hostname: 'first', subdomain: 'web' } });
       const ip = String(at(await untilRunning(lab), 'status.podIP'));
       const name = `${part === 'hostname' ? 'first.' : ''}web.${lab.id}.svc.cluster.local`;
-      await resolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')));
+      await untilResolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')));
     }),
   ),
 ];

@@ -1,7 +1,7 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
-import { exec, logOf, output, startPod, storePod, untilRunning } from '../pods.js';
+import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 
 const area = areaOf('node');
@@ -12,7 +12,7 @@ function shell(script: string, more: object = {}): object {
 }
 
 /** Runs `env` in a container, and checks that its output has these lines. */
-async function environment(lab: Lab, container: object, lines: readonly (string | RegExp)[]): Promise<void> {
+async function expectEnv(lab: Lab, container: object, lines: readonly (string | RegExp)[]): Promise<void> {
   const text = await output(lab, ['env'], { container });
   const all = text.split('\n');
   for (const line of lines)
@@ -20,7 +20,7 @@ async function environment(lab: Lab, container: object, lines: readonly (string 
       throw new Error(`the environment has no ${line}`);
 }
 
-function from(kind: 'configMapRef' | 'secretRef', prefix?: string): object {
+function envFromSource(kind: 'configMapRef' | 'secretRef', prefix?: string): object {
   return { envFrom: [{ [kind]: { name: 'settings' }, ...(prefix === undefined ? {} : { prefix }) }] };
 }
 
@@ -42,22 +42,24 @@ const fromObjects: readonly Behaviour[] = sources.flatMap(({ plural, ref, keyRef
     check(`a variable comes from ${noun}`, async (lab) => {
       await create(lab, { color: 'red' });
       const env = [{ name: 'COLOR', valueFrom: { [keyRef]: { name: 'settings', key: 'color' } } }];
-      await environment(lab, { env }, ['COLOR=red']);
+      await expectEnv(lab, { env }, ['COLOR=red']);
     }),
     check(`all variables come from ${noun}`, async (lab) => {
       await create(lab, { color: 'red', size: 'big' });
-      const { envFrom } = from(ref) as { envFrom: object[] };
-      const prefixed = from(ref, 'p_') as { envFrom: object[] };
+      const { envFrom } = envFromSource(ref) as { envFrom: object[] };
+      const prefixed = envFromSource(ref, 'p_') as { envFrom: object[] };
       const wanted = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
-      await environment(lab, { envFrom: [...envFrom, ...prefixed.envFrom] }, wanted);
+      await expectEnv(lab, { envFrom: [...envFrom, ...prefixed.envFrom] }, wanted);
     }),
     area(
       `a prefix of variables from ${noun} can be odd`,
       async (lab) => {
         await create(lab, { color: 'red' });
         const prefixes = ['1-', '$_-', '#$%.'];
-        const envFrom = prefixes.flatMap((prefix) => (from(ref, prefix) as { envFrom: object[] }).envFrom);
-        await environment(
+        const envFrom = prefixes.flatMap(
+          (prefix) => (envFromSource(ref, prefix) as { envFrom: object[] }).envFrom,
+        );
+        await expectEnv(
           lab,
           { envFrom },
           prefixes.map((prefix) => `${prefix}color=red`),
@@ -78,33 +80,33 @@ function field(name: string, fieldPath: string): object {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
 }
 
-function amount(name: string, resource: string): object {
+function resourceEnv(name: string, resource: string): object {
   return { name, valueFrom: { resourceFieldRef: { resource } } };
 }
 
 const downward: readonly Behaviour[] = [
   check("variables have the container's resources", async (lab) => {
     const env = [
-      amount('CPU_LIMIT', 'limits.cpu'),
-      amount('MEMORY_LIMIT', 'limits.memory'),
-      amount('CPU_REQUEST', 'requests.cpu'),
-      amount('MEMORY_REQUEST', 'requests.memory'),
+      resourceEnv('CPU_LIMIT', 'limits.cpu'),
+      resourceEnv('MEMORY_LIMIT', 'limits.memory'),
+      resourceEnv('CPU_REQUEST', 'requests.cpu'),
+      resourceEnv('MEMORY_REQUEST', 'requests.memory'),
     ];
     const memory = [`MEMORY_LIMIT=${64 * megabyte}`, `MEMORY_REQUEST=${32 * megabyte}`];
-    await environment(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memory]);
+    await expectEnv(lab, { env, resources }, ['CPU_LIMIT=2', 'CPU_REQUEST=1', ...memory]);
   }),
   check("variables have the node's resources in place of limits", async (lab) => {
-    const env = [amount('CPU_LIMIT', 'limits.cpu'), amount('MEMORY_LIMIT', 'limits.memory')];
-    await environment(lab, { env }, [/^CPU_LIMIT=[1-9]\d*$/, /^MEMORY_LIMIT=[1-9]\d{6,}$/]);
+    const env = [resourceEnv('CPU_LIMIT', 'limits.cpu'), resourceEnv('MEMORY_LIMIT', 'limits.memory')];
+    await expectEnv(lab, { env }, [/^CPU_LIMIT=[1-9]\d*$/, /^MEMORY_LIMIT=[1-9]\d{6,}$/]);
   }),
   check("a variable has the host's address", async (lab) => {
-    await environment(lab, { env: [field('HOST', 'status.hostIP')] }, [/^HOST=[\da-f.:]+$/]);
+    await expectEnv(lab, { env: [field('HOST', 'status.hostIP')] }, [/^HOST=[\da-f.:]+$/]);
   }),
   check("a variable has the host's addresses", async (lab) => {
-    await environment(lab, { env: [field('HOSTS', 'status.hostIPs')] }, [/^HOSTS=[\da-f.:,]+$/]);
+    await expectEnv(lab, { env: [field('HOSTS', 'status.hostIPs')] }, [/^HOSTS=[\da-f.:,]+$/]);
   }),
   check("a variable has the pod's UID", async (lab) => {
-    await environment(lab, { env: [field('ID', 'metadata.uid')] }, [/^ID=[\da-f-]{36}$/]);
+    await expectEnv(lab, { env: [field('ID', 'metadata.uid')] }, [/^ID=[\da-f-]{36}$/]);
   }),
   check("variables have the pod's name, namespace and address", async (lab) => {
     const env = [
@@ -112,7 +114,7 @@ const downward: readonly Behaviour[] = [
       field('SPACE', 'metadata.namespace'),
       field('IP', 'status.podIP'),
     ];
-    await environment(lab, { env }, ['NAME=pod', `SPACE=${lab.id}`, /^IP=[\da-f.:]+$/]);
+    await expectEnv(lab, { env }, ['NAME=pod', `SPACE=${lab.id}`, /^IP=[\da-f.:]+$/]);
   }),
   check('variables can be used in later ones', async (lab) => {
     const env = [
@@ -120,7 +122,7 @@ const downward: readonly Behaviour[] = [
       { name: 'BAR', value: 'bar' },
       { name: 'BOTH', value: '$(FOO);;$(BAR)' },
     ];
-    await environment(lab, { env }, ['BOTH=foo;;bar']);
+    await expectEnv(lab, { env }, ['BOTH=foo;;bar']);
   }),
   check('variables can be used in arguments', async (lab) => {
     const env = [{ name: 'FOO', value: 'foo' }];
@@ -138,7 +140,7 @@ const downward: readonly Behaviour[] = [
     const ip = at(service, 'spec.clusterIP');
     // Kubelets learn of a Service a little later than clients.
     await lab.sleep(1_000);
-    await environment(lab, {}, [
+    await expectEnv(lab, {}, [
       `FOOSERVICE_SERVICE_HOST=${ip}`,
       'FOOSERVICE_SERVICE_PORT=8765',
       `FOOSERVICE_PORT=tcp://${ip}:8765`,
@@ -168,11 +170,11 @@ async function expectMessage(
   expect(at(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', wanted);
 }
 
-const orLog = { terminationMessagePolicy: 'FallbackToLogsOnError' };
+const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
 
-const ends: readonly Behaviour[] = [
+const terminationChecks: readonly Behaviour[] = [
   check('a container that succeeds has no message from its log', (lab) =>
-    expectMessage(lab, 'echo done', '', orLog),
+    expectMessage(lab, 'echo done', '', fallbackToLogs),
   ),
   check('a file has the termination message', (lab) =>
     expectMessage(lab, 'printf done > "$0"', 'done', { terminationMessagePath: '/dev/end-log' }, [
@@ -180,7 +182,7 @@ const ends: readonly Behaviour[] = [
     ]),
   ),
   check('the log has the termination message of a failure', (lab) =>
-    expectMessage(lab, 'printf done; exit 1', 'done', orLog),
+    expectMessage(lab, 'printf done; exit 1', 'done', fallbackToLogs),
   ),
   area(
     'another user than root writes a termination message',
@@ -261,7 +263,7 @@ function init(name: string, script: string): object {
 const initialized = (status: string, more: object = {}) =>
   including({ type: 'Initialized', status, ...more });
 
-async function initFails(lab: Lab, restartPolicy: string, status: object): Promise<void> {
+async function checkInitFailure(lab: Lab, restartPolicy: string, status: object): Promise<void> {
   const initContainers = [init('first', 'exit 1'), init('second', 'true')];
   await startPod(lab, { spec: { restartPolicy, initContainers } });
   const pod = await lab.until('pods', 'pod', { status });
@@ -288,10 +290,10 @@ const initContainers: readonly Behaviour[] = [
     }),
   ),
   check('a failed init container fails a pod that is never restarted', (lab) =>
-    initFails(lab, 'Never', { phase: 'Failed' }),
+    checkInitFailure(lab, 'Never', { phase: 'Failed' }),
   ),
   check('a failed init container is restarted and holds the others back', (lab) =>
-    initFails(lab, 'Always', {
+    checkInitFailure(lab, 'Always', {
       phase: 'Pending',
       initContainerStatuses: (list: unknown) => Number(at(list, '0.restartCount')) > 1,
     }),
@@ -355,14 +357,14 @@ const running: readonly Behaviour[] = [
   }),
   area('a pod with equal requests and limits is Guaranteed', async (lab) => {
     const equal = { resources: { requests: resources.requests, limits: resources.requests } };
-    expect(await storePod(lab, { container: equal }), { status: { qosClass: 'Guaranteed' } });
+    expect(await createUnscheduledPod(lab, { container: equal }), { status: { qosClass: 'Guaranteed' } });
   }),
 ];
 
 export const containers: readonly Behaviour[] = [
   ...fromObjects,
   ...downward,
-  ...ends,
+  ...terminationChecks,
   ...commands,
   ...initContainers,
   ...running,

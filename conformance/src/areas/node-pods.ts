@@ -2,17 +2,18 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, shown } from '../match.js';
-import { exec, logOf, output, startPod, storePod, untilRunning } from '../pods.js';
-import type { Thing } from '../thing.js';
+import { absent, at, expect, formatValue } from '../match.js';
+import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
+import type { ApiObject } from '../thing.js';
 import { checkStatus, condition } from '../verbs.js';
 
 const area = areaOf('node');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run);
-const onNodes = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
+  area(title, run, { needs: ['nodes'] });
 
 const objects: readonly Behaviour[] = [
-  onNodes('a watch tells a pod from creation to deletion', async (lab) => {
+  checkOnNodes('a watch tells a pod from creation to deletion', async (lab) => {
     const labelSelector = 'app=pod';
     const watch = await lab.watch('pods', { labelSelector });
     await startPod(lab, { spec: { terminationGracePeriodSeconds: 1 } });
@@ -24,8 +25,8 @@ const objects: readonly Behaviour[] = [
     expect((await lab.list('pods', { labelSelector })).items, []);
   }),
   check('a pod is selected by its new label', async (lab) => {
-    await storePod(lab);
-    const put = (current: Thing) => ({
+    await createUnscheduledPod(lab);
+    const put = (current: ApiObject) => ({
       ...current,
       metadata: { ...current.metadata, labels: { time: 'later' } },
     });
@@ -34,17 +35,17 @@ const objects: readonly Behaviour[] = [
   }),
   check('pods are deleted together by label', async (lab) => {
     const metadata = (name: string) => ({ name, labels: { group: name === 'c' ? 'stays' : 'goes' } });
-    for (const name of ['a', 'b', 'c']) await storePod(lab, { metadata: metadata(name) });
+    for (const name of ['a', 'b', 'c']) await createUnscheduledPod(lab, { metadata: metadata(name) });
     await lab.removeAll('pods', 'group=goes');
     await lab.untilList('pods', undefined, [{ metadata: { name: 'c' } }]);
   }),
   check("a pod's status takes a message", async (lab) => {
-    await storePod(lab);
+    await createUnscheduledPod(lab);
     const status = { message: 'from a client', reason: 'Checked' };
     expect(await lab.patch('pods', 'pod', { status }, { sub: 'status' }), { status });
   }),
   check('pods live from creation to deletion, with their status', async (lab) => {
-    await storePod(lab);
+    await createUnscheduledPod(lab);
     const change = {
       metadata: { labels: { lab: lab.id } },
       spec: { containers: [{ name: 'main', image: 'busybox:1.37' }] },
@@ -64,7 +65,10 @@ const generations: readonly Behaviour[] = [
       const metadata = { name: 'pod', generation: 100, finalizers: ['example.com/lab'] };
       lab.later(() => lab.patch('pods', 'pod', { metadata: { finalizers: null } }));
       expect(
-        await storePod(lab, { metadata, spec: { nodeName: 'none', terminationGracePeriodSeconds: 30 } }),
+        await createUnscheduledPod(lab, {
+          metadata,
+          spec: { nodeName: 'none', terminationGracePeriodSeconds: 30 },
+        }),
         {
           metadata: { generation: 1 },
         },
@@ -103,17 +107,17 @@ const runtimeClasses: readonly Behaviour[] = [
     await lab.remove('runtimeclasses');
     await lab.wait(async () => {
       const spec = { runtimeClassName: lab.id };
-      const response = await storePod(lab, { name: `try-${Date.now()}`, spec }).catch(
+      const response = await createUnscheduledPod(lab, { name: `try-${Date.now()}`, spec }).catch(
         (error: Error) => error,
       );
       return response instanceof Error && / 403 /.test(response.message) ? undefined : 'accepted';
     }, 'the pod');
   }),
   check('a pod with an unknown RuntimeClass is refused', async (lab) => {
-    await lab.refused(403, /./, storePod(lab, { spec: { runtimeClassName: 'none' } }));
+    await lab.refused(403, /./, createUnscheduledPod(lab, { spec: { runtimeClassName: 'none' } }));
   }),
   ...[undefined, { podFixed: { cpu: '10m', memory: '1Mi' } }].map((overhead) =>
-    onNodes(
+    checkOnNodes(
       `a pod with a RuntimeClass ${overhead === undefined ? 'without' : 'with'} overhead is scheduled`,
       async (lab) => {
         await lab.create('runtimeclasses', {
@@ -129,28 +133,31 @@ const runtimeClasses: readonly Behaviour[] = [
   ),
 ];
 
-const keepsDaemonsAway = { key: 'no-kubelet', effect: 'NoSchedule' };
+const noKubeletTaint = { key: 'no-kubelet', effect: 'NoSchedule' };
 
 /** Creates a Node without a kubelet, and pods on it that tolerate its taint for the given seconds. */
 async function createTaintedNode(lab: Lab, pods: Readonly<Record<string, number>>): Promise<void> {
-  await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [keepsDaemonsAway] } });
+  await lab.create('nodes', { metadata: { labels: { lab: lab.id } }, spec: { taints: [noKubeletTaint] } });
   for (const [name, tolerationSeconds] of Object.entries(pods)) {
     const toleration = { key: 'lab', operator: 'Exists', effect: 'NoExecute', tolerationSeconds };
     const others = ['not-ready', 'unreachable'].map((key) => ({
       key: `node.kubernetes.io/${key}`,
       operator: 'Exists',
     }));
-    await storePod(lab, { name, spec: { nodeName: lab.id, tolerations: [toleration, ...others] } });
+    await createUnscheduledPod(lab, {
+      name,
+      spec: { nodeName: lab.id, tolerations: [toleration, ...others] },
+    });
   }
-  await taint(lab, true);
+  await setTaint(lab, true);
 }
 
-async function taint(lab: Lab, isOn: boolean): Promise<void> {
-  const toleration = { key: 'lab', value: 'yes', effect: 'NoExecute' };
+async function setTaint(lab: Lab, isOn: boolean): Promise<void> {
+  const labTaint = { key: 'lab', value: 'yes', effect: 'NoExecute' };
   await lab.replace('nodes', lab.id, (node) => {
     const all = (at(node, 'spec.taints') ?? []) as { key: string }[];
     const others = all.filter(({ key }) => key !== 'lab');
-    return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...others, toleration] : others } };
+    return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...others, labTaint] : others } };
   });
 }
 
@@ -167,7 +174,7 @@ const evictions: readonly Behaviour[] = [
   check('a pod stays when the taint goes in time', async (lab) => {
     await createTaintedNode(lab, { stays: 3 });
     await lab.sleep(1_000);
-    await taint(lab, false);
+    await setTaint(lab, false);
     await lab.sleep(4_000);
     expect(await lab.read('pods', 'stays'), { metadata: { deletionTimestamp: absent } });
   }),
@@ -176,11 +183,11 @@ const evictions: readonly Behaviour[] = [
 const restarts = (test: (count: number) => boolean) => ({
   status: { containerStatuses: [{ restartCount: test }] },
 });
-const quick = { periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5 };
+const fastProbe = { periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5 };
 /** A passing probe is watched long enough for several failures to have occurred. */
 const watchedMs = 4_000;
 
-async function staysUp(lab: Lab, name = 'pod'): Promise<void> {
+async function expectNoRestart(lab: Lab, name = 'pod'): Promise<void> {
   await untilRunning(lab, name);
   await lab.sleep(watchedMs);
   expect(
@@ -190,7 +197,7 @@ async function staysUp(lab: Lab, name = 'pod'): Promise<void> {
 }
 
 /** Starts a pod, and waits until its container has restarted `count` times. */
-function restarted(lab: Lab, container: object, count = 1): Promise<Thing> {
+function startUntilRestarted(lab: Lab, container: object, count = 1): Promise<ApiObject> {
   return startPod(lab, { container }).then(() =>
     lab.until(
       'pods',
@@ -205,7 +212,7 @@ const web = (probe: object, script: string) => ({
   image: 'node:22-alpine',
   command: undefined,
   args: ['-e', `${script};process.on('SIGTERM', () => process.exit(0))`],
-  livenessProbe: { ...quick, initialDelaySeconds: 1, ...probe },
+  livenessProbe: { ...fastProbe, initialDelaySeconds: 1, ...probe },
 });
 /** Adds a startup probe, so that the liveness probe begins only when the server is up. */
 const webWithStartupProbe = (probe: object, script: string) => ({
@@ -223,36 +230,36 @@ const grpcServer = `require('http2').createServer().on('stream', (stream) => {
 }).listen(8080)`;
 
 const probes: readonly Behaviour[] = [
-  onNodes('a good HTTP probe restarts nothing', async (lab) => {
+  checkOnNodes('a good HTTP probe restarts nothing', async (lab) => {
     await startPod(lab, { container: webWithStartupProbe({ httpGet: { port: 8_080 } }, respondsWith(200)) });
-    await staysUp(lab);
+    await expectNoRestart(lab);
   }),
-  onNodes('a bad HTTP probe restarts the container', async (lab) => {
-    await restarted(lab, web({ httpGet: { port: 8_080 } }, respondsWith(500)));
+  checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
+    await startUntilRestarted(lab, web({ httpGet: { port: 8_080 } }, respondsWith(500)));
   }),
-  onNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
+  checkOnNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
     await startPod(lab, {
       container: webWithStartupProbe({ tcpSocket: { port: 8_080 } }, respondsWith(500)),
     });
-    await staysUp(lab);
+    await expectNoRestart(lab);
   }),
-  onNodes('a good gRPC probe restarts nothing', async (lab) => {
+  checkOnNodes('a good gRPC probe restarts nothing', async (lab) => {
     await startPod(lab, { container: webWithStartupProbe({ grpc: { port: 8_080 } }, grpcServer) });
-    await staysUp(lab);
+    await expectNoRestart(lab);
   }),
-  onNodes('a gRPC probe without a server restarts the container', async (lab) => {
-    await restarted(lab, web({ grpc: { port: 2_333 } }, respondsWith(200)));
+  checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
+    await startUntilRestarted(lab, web({ grpc: { port: 2_333 } }, respondsWith(200)));
   }),
-  onNodes('a good command as a probe restarts nothing', async (lab) => {
-    const livenessProbe = { ...quick, exec: { command: ['true'] } };
+  checkOnNodes('a good command as a probe restarts nothing', async (lab) => {
+    const livenessProbe = { ...fastProbe, exec: { command: ['true'] } };
     await startPod(lab, { container: { livenessProbe } });
-    await staysUp(lab);
+    await expectNoRestart(lab);
   }),
-  onNodes('a bad command as a probe restarts the container', async (lab) => {
-    await restarted(lab, { livenessProbe: { ...quick, exec: { command: ['false'] } } });
+  checkOnNodes('a bad command as a probe restarts the container', async (lab) => {
+    await startUntilRestarted(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
   }),
-  onNodes('the count of restarts only rises', async (lab) => {
-    await restarted(lab, { livenessProbe: { ...quick, exec: { command: ['false'] } } });
+  checkOnNodes('the count of restarts only rises', async (lab) => {
+    await startUntilRestarted(lab, { livenessProbe: { ...fastProbe, exec: { command: ['false'] } } });
     let last = 0;
     await lab.wait(
       async () => {
@@ -265,9 +272,9 @@ const probes: readonly Behaviour[] = [
       55_000,
     );
   }),
-  onNodes('a container is not ready before the delay of its probe', async (lab) => {
+  checkOnNodes('a container is not ready before the delay of its probe', async (lab) => {
     const initialDelaySeconds = 4;
-    const readinessProbe = { ...quick, initialDelaySeconds, exec: { command: ['true'] } };
+    const readinessProbe = { ...fastProbe, initialDelaySeconds, exec: { command: ['true'] } };
     await startPod(lab, { container: { readinessProbe } });
     const pod = await untilRunning(lab);
     const started = Date.parse(String(at(pod, 'status.containerStatuses.0.state.running.startedAt')));
@@ -275,8 +282,8 @@ const probes: readonly Behaviour[] = [
     const ready = Date.parse(conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
     expect(ready - started, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');
   }),
-  onNodes('a failing readiness probe restarts nothing', async (lab) => {
-    const readinessProbe = { ...quick, exec: { command: ['false'] } };
+  checkOnNodes('a failing readiness probe restarts nothing', async (lab) => {
+    const readinessProbe = { ...fastProbe, exec: { command: ['false'] } };
     await startPod(lab, { container: { readinessProbe } });
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
     await lab.sleep(watchedMs);
@@ -290,10 +297,10 @@ const emptyDir = { volumes: [{ name: 'lab', emptyDir: {} }] };
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
 
 /** A server that logs each request; hooks of other pods call it. */
-async function listener(lab: Lab): Promise<unknown> {
+async function startListener(lab: Lab): Promise<unknown> {
   const script = `require('http').createServer((q, a) => { console.log(q.url); a.end() }).listen(8080);process.on('SIGTERM', () => process.exit(0))`;
   const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script] };
-  const readinessProbe = { ...quick, tcpSocket: { port: 8_080 } };
+  const readinessProbe = { ...fastProbe, tcpSocket: { port: 8_080 } };
   await startPod(lab, { name: 'listener', container: { ...container, readinessProbe } });
   return at(await untilRunning(lab, 'listener'), 'status.podIP');
 }
@@ -301,25 +308,25 @@ async function listener(lab: Lab): Promise<unknown> {
 async function untilRequested(lab: Lab, path: string): Promise<void> {
   await lab.wait(async () => {
     const text = await logOf(lab, 'listener');
-    return text.includes(path) ? undefined : `heard ${shown(text)}`;
+    return text.includes(path) ? undefined : `heard ${formatValue(text)}`;
   }, path);
 }
 
 const hooks: readonly Behaviour[] = [
-  onNodes('a command runs after the start', async (lab) => {
+  checkOnNodes('a command runs after the start', async (lab) => {
     const lifecycle = { postStart: { exec: { command: ['touch', '/lab/started'] } } };
     await startPod(lab, { container: { lifecycle, volumeMounts }, spec: emptyDir });
     await untilRunning(lab);
     expect((await exec(lab, ['ls', '/lab/started'])).status, { status: 'Success' });
   }),
-  onNodes('a request is sent after the start', async (lab) => {
-    const host = await listener(lab);
+  checkOnNodes('a request is sent after the start', async (lab) => {
+    const host = await startListener(lab);
     const lifecycle = { postStart: { httpGet: { host, port: 8_080, path: '/started' } } };
     await startPod(lab, { container: { lifecycle } });
     await untilRequested(lab, '/started');
   }),
-  onNodes('a command runs before the end', async (lab) => {
-    const host = await listener(lab);
+  checkOnNodes('a command runs before the end', async (lab) => {
+    const host = await startListener(lab);
     const lifecycle = {
       preStop: { exec: { command: ['wget', '-q', '-O', '-', `http://${host}:8080/ends`] } },
     };
@@ -329,8 +336,8 @@ const hooks: readonly Behaviour[] = [
     await untilRequested(lab, '/ends');
     await lab.gone('pods', 'pod');
   }),
-  onNodes('a request is sent before the end', async (lab) => {
-    const host = await listener(lab);
+  checkOnNodes('a request is sent before the end', async (lab) => {
+    const host = await startListener(lab);
     const lifecycle = { preStop: { httpGet: { host, port: 8_080, path: '/ends' } } };
     await startPod(lab, { container: { lifecycle }, spec: { terminationGracePeriodSeconds: 5 } });
     await untilRunning(lab);
@@ -340,7 +347,11 @@ const hooks: readonly Behaviour[] = [
   }),
 ];
 
-async function resized(lab: Lab, send: (resources: object) => Promise<Thing>, cpu: string): Promise<void> {
+async function checkResize(
+  lab: Lab,
+  send: (resources: object) => Promise<ApiObject>,
+  cpu: string,
+): Promise<void> {
   const resources = (amount: string) => ({ requests: { cpu: amount }, limits: { cpu: amount } });
   await startPod(lab, { container: { resources: resources('2m') } });
   await untilRunning(lab);
@@ -352,37 +363,37 @@ async function resized(lab: Lab, send: (resources: object) => Promise<Thing>, cp
 
 const resize = (title: string, run: (lab: Lab) => Promise<void>) =>
   area(title, run, { needs: ['nodes'], since: 35 });
-const place = { sub: 'resize' };
+const subresource = { sub: 'resize' };
 
 const resizes: readonly Behaviour[] = [
   resize('a running container is resized', (lab) =>
-    resized(
+    checkResize(
       lab,
       (resources) =>
         lab.patch(
           'pods',
           'pod',
           { spec: { containers: [{ name: 'main', resources }] } },
-          { ...place, type: 'strategic' },
+          { ...subresource, type: 'strategic' },
         ),
       '20m',
     ),
   ),
   resize('the status shows a resize that changes nothing for the kernel', (lab) =>
-    resized(
+    checkResize(
       lab,
       (resources) =>
         lab.patch(
           'pods',
           'pod',
           { spec: { containers: [{ name: 'main', resources }] } },
-          { ...place, type: 'strategic' },
+          { ...subresource, type: 'strategic' },
         ),
       '1m',
     ),
   ),
   resize('a running container is resized by PUT', (lab) =>
-    resized(
+    checkResize(
       lab,
       (resources) =>
         lab.replace(
@@ -395,7 +406,7 @@ const resizes: readonly Behaviour[] = [
               containers: [{ ...propertiesOf(at(current, 'spec.containers.0')), resources }],
             },
           }),
-          place,
+          subresource,
         ),
       '20m',
     ),
@@ -404,7 +415,9 @@ const resizes: readonly Behaviour[] = [
     'a pod has resources of its own',
     async (lab) => {
       const amounts = { cpu: '100m', memory: '64Mi' };
-      const created = await storePod(lab, { spec: { resources: { requests: amounts, limits: amounts } } });
+      const created = await createUnscheduledPod(lab, {
+        spec: { resources: { requests: amounts, limits: amounts } },
+      });
       expect(created, { status: { qosClass: 'Guaranteed' } });
     },
     { since: 38 },
@@ -412,7 +425,7 @@ const resizes: readonly Behaviour[] = [
 ];
 
 const others: readonly Behaviour[] = [
-  onNodes('a log is read over a WebSocket', async (lab) => {
+  checkOnNodes('a log is read over a WebSocket', async (lab) => {
     await output(lab, ['echo', 'container is alive']);
     const url = lab.connection.url(lab.path('pods', 'pod', { sub: 'log' }));
     url.protocol = url.protocol.replace('http', 'ws');

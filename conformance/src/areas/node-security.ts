@@ -1,13 +1,13 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
-import { output, storePod } from '../pods.js';
+import { createUnscheduledPod, output } from '../pods.js';
 
 const area = areaOf('node');
 const isolated = { needs: ['nodes', 'isolated containers'] as const };
 
 /** Runs `id` with a security context. */
-async function user(
+async function expectUser(
   lab: Lab,
   where: 'container' | 'spec',
   securityContext: object,
@@ -16,26 +16,26 @@ async function user(
   expect(await output(lab, ['id'], { [where]: { securityContext } }), wanted);
 }
 
-const secured = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, isolated);
+const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, isolated);
 
 export const security: readonly Behaviour[] = [
-  secured('a container runs as user 65534', (lab) =>
-    user(lab, 'container', { runAsUser: 65_534 }, /uid=65534/),
+  checkIsolated('a container runs as user 65534', (lab) =>
+    expectUser(lab, 'container', { runAsUser: 65_534 }, /uid=65534/),
   ),
-  secured('a container has a user and a group', (lab) =>
-    user(lab, 'container', { runAsUser: 1_001, runAsGroup: 2_002 }, /uid=1001.* gid=2002/),
+  checkIsolated('a container has a user and a group', (lab) =>
+    expectUser(lab, 'container', { runAsUser: 1_001, runAsGroup: 2_002 }, /uid=1001.* gid=2002/),
   ),
-  secured('a pod has a user and a group', (lab) =>
-    user(lab, 'spec', { runAsUser: 1_001, runAsGroup: 2_002 }, /uid=1001.* gid=2002/),
+  checkIsolated('a pod has a user and a group', (lab) =>
+    expectUser(lab, 'spec', { runAsUser: 1_001, runAsGroup: 2_002 }, /uid=1001.* gid=2002/),
   ),
-  secured('an unprivileged container adds no network device', async (lab) => {
+  checkIsolated('an unprivileged container adds no network device', async (lab) => {
     const securityContext = { privileged: false };
     const text = await output(lab, ['sh', '-c', 'ip link add lab type dummy 2>&1 || true'], {
       container: { securityContext },
     });
     expect(text, /not permitted/);
   }),
-  secured('a container cannot gain privileges', async (lab) => {
+  checkIsolated('a container cannot gain privileges', async (lab) => {
     const securityContext = { runAsUser: 1_000, allowPrivilegeEscalation: false };
     const text = await output(lab, ['grep', 'NoNewPrivs', '/proc/self/status'], {
       container: { securityContext },
@@ -43,15 +43,18 @@ export const security: readonly Behaviour[] = [
     expect(text, /NoNewPrivs:\s+1/);
   }),
   ...[true, false].map((readOnlyRootFilesystem) =>
-    secured(`a container ${readOnlyRootFilesystem ? 'cannot' : 'can'} write to its root`, async (lab) => {
-      const container = { securityContext: { readOnlyRootFilesystem } };
-      const text = await output(lab, ['sh', '-c', 'touch /lab-file && echo written || echo refused'], {
-        container,
-      });
-      expect(text, readOnlyRootFilesystem ? /refused/ : /written/);
-    }),
+    checkIsolated(
+      `a container ${readOnlyRootFilesystem ? 'cannot' : 'can'} write to its root`,
+      async (lab) => {
+        const container = { securityContext: { readOnlyRootFilesystem } };
+        const text = await output(lab, ['sh', '-c', 'touch /lab-file && echo written || echo refused'], {
+          container,
+        });
+        expect(text, readOnlyRootFilesystem ? /refused/ : /written/);
+      },
+    ),
   ),
-  secured('a pod has its own kernel settings', async (lab) => {
+  checkIsolated('a pod has its own kernel settings', async (lab) => {
     const securityContext = { sysctls: [{ name: 'kernel.shm_rmid_forced', value: '1' }] };
     expect(
       await output(lab, ['cat', '/proc/sys/kernel/shm_rmid_forced'], { spec: { securityContext } }),
@@ -63,18 +66,18 @@ export const security: readonly Behaviour[] = [
     const { message } = await lab.refused(
       422,
       /foo-.*bar\.\./s,
-      storePod(lab, { spec: { securityContext: { sysctls } } }),
+      createUnscheduledPod(lab, { spec: { securityContext: { sysctls } } }),
     );
     expect(message.includes('kernel.shmmax'), false, 'whether the good one is named');
   }),
-  secured('/etc/hosts has aliases', async (lab) => {
+  checkIsolated('/etc/hosts has aliases', async (lab) => {
     const hostAliases = [{ ip: '123.45.67.89', hostnames: ['foo', 'bar'] }];
     expect(
       await output(lab, ['cat', '/etc/hosts'], { spec: { hostAliases } }),
       /123\.45\.67\.89\s+foo\s+bar/,
     );
   }),
-  secured('/etc/hosts is written by the kubelet', async (lab) => {
+  checkIsolated('/etc/hosts is written by the kubelet', async (lab) => {
     expect(await output(lab, ['cat', '/etc/hosts']), /^# Kubernetes-managed hosts file/);
     const hostsFile = await output(lab, ['cat', '/etc/hosts'], { name: 'host', spec: { hostNetwork: true } });
     expect(hostsFile.startsWith('# Kubernetes-managed hosts file.'), false, 'with hostNetwork');

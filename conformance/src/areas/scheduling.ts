@@ -1,7 +1,7 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
-import { startPod, storePod } from '../pods.js';
+import { createUnscheduledPod, startPod } from '../pods.js';
 
 const check = areaOf('scheduling');
 const scheduled = { spec: { nodeName: /./ } };
@@ -29,7 +29,7 @@ async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): P
 }
 
 /** The fields that place a pod on the lab's own node. */
-function place(lab: Lab, spec: object = {}): object {
+function onTestNode(lab: Lab, spec: object = {}): object {
   return { nodeSelector: { lab: lab.id }, tolerations: [{ key: 'lab', operator: 'Exists' }], ...spec };
 }
 
@@ -37,7 +37,7 @@ function cpu(amount: string): object {
   return { resources: { requests: { cpu: amount }, limits: { cpu: amount } } };
 }
 
-async function priorityClass(lab: Lab, value: number): Promise<string> {
+async function createPriorityClass(lab: Lab, value: number): Promise<string> {
   const name = `${lab.id}-${value}`;
   await lab.create('priorityclasses', { metadata: { name }, value });
   // Admission reads PriorityClasses from a cache, so a new class takes effect with a delay.
@@ -53,21 +53,29 @@ async function priorityClass(lab: Lab, value: number): Promise<string> {
  * A node with 4 CPUs runs pods of low and medium priority. A new pod that needs 2 CPUs must preempt the
  * low-priority pod.
  */
-async function preempts(
+async function checkPreemption(
   lab: Lab,
-  important: object,
+  preemptorSpec: object,
   namespace = lab.id,
   finalizers: string[] = [],
 ): Promise<void> {
   await createTestNode(lab);
   lab.later(() => lab.patch('pods', 'low', { metadata: { finalizers: null } }));
-  const low = { priorityClassName: await priorityClass(lab, 1) };
-  const middle = { priorityClassName: await priorityClass(lab, 100) };
-  await startPod(lab, { name: 'low', container: cpu('2'), spec: place(lab, low), metadata: { finalizers } });
-  await startPod(lab, { name: 'middle', container: cpu('2'), spec: place(lab, middle) });
+  const low = { priorityClassName: await createPriorityClass(lab, 1) };
+  const middle = { priorityClassName: await createPriorityClass(lab, 100) };
+  await startPod(lab, {
+    name: 'low',
+    container: cpu('2'),
+    spec: onTestNode(lab, low),
+    metadata: { finalizers },
+  });
+  await startPod(lab, { name: 'middle', container: cpu('2'), spec: onTestNode(lab, middle) });
   await lab.until('pods', 'low', scheduled);
   await lab.until('pods', 'middle', scheduled);
-  const spec = { containers: [{ name: 'main', image: 'busybox', ...cpu('2') }], ...place(lab, important) };
+  const spec = {
+    containers: [{ name: 'main', image: 'busybox', ...cpu('2') }],
+    ...onTestNode(lab, preemptorSpec),
+  };
   const metadata = { name: lab.id };
   lab.later(() => lab.remove('pods', lab.id, { gracePeriodSeconds: 0 }, { namespace }));
   await lab.create('pods', { metadata, spec: { terminationGracePeriodSeconds: 0, ...spec } }, { namespace });
@@ -94,12 +102,12 @@ function hostPort(hostIP?: string): object {
 
 export const scheduling: readonly Behaviour[] = [
   check('a LimitRange sets defaults and refuses the rest', async (lab) => {
-    const range = (most: string) => ({
+    const range = (maxCpu: string) => ({
       limits: [
         {
           type: 'Container',
           min: { cpu: '50m' },
-          max: { cpu: most },
+          max: { cpu: maxCpu },
           default: { cpu: '500m' },
           defaultRequest: { cpu: '100m' },
         },
@@ -107,29 +115,37 @@ export const scheduling: readonly Behaviour[] = [
     });
     await lab.create('limitranges', { spec: range('1') });
     await lab.wait(async () => {
-      const pod = await storePod(lab, { name: `try-${Date.now()}` });
+      const pod = await createUnscheduledPod(lab, { name: `try-${Date.now()}` });
       return at(pod, 'spec.containers.0.resources.requests.cpu') === '100m' ? undefined : 'has no defaults';
     }, 'a new pod');
     const resources = { requests: { cpu: '100m' }, limits: { cpu: '500m' } };
-    expect(await storePod(lab), { spec: { containers: [{ resources }] } });
-    await lab.refused(403, /minimum cpu usage/, storePod(lab, { name: 'small', container: cpu('10m') }));
-    await lab.refused(403, /maximum cpu usage/, storePod(lab, { name: 'large', container: cpu('2') }));
+    expect(await createUnscheduledPod(lab), { spec: { containers: [{ resources }] } });
+    await lab.refused(
+      403,
+      /minimum cpu usage/,
+      createUnscheduledPod(lab, { name: 'small', container: cpu('10m') }),
+    );
+    await lab.refused(
+      403,
+      /maximum cpu usage/,
+      createUnscheduledPod(lab, { name: 'large', container: cpu('2') }),
+    );
     await lab.replace('limitranges', lab.id, (current) => ({ ...current, spec: range('3') }));
     await lab.wait(async () => {
-      await storePod(lab, { name: 'larger', container: cpu('2') });
+      await createUnscheduledPod(lab, { name: 'larger', container: cpu('2') });
       return undefined;
     }, 'a pod within the new range');
   }),
   check('a pod that asks for too much stays Pending', async (lab) => {
     await createTestNode(lab);
-    await startPod(lab, { name: 'first', container: cpu('3'), spec: place(lab) });
+    await startPod(lab, { name: 'first', container: cpu('3'), spec: onTestNode(lab) });
     await lab.until('pods', 'first', scheduled);
-    await startPod(lab, { name: 'second', container: cpu('2'), spec: place(lab) });
+    await startPod(lab, { name: 'second', container: cpu('2'), spec: onTestNode(lab) });
     await lab.until('pods', 'second', unschedulable);
   }),
   check('a nodeSelector finds its node', async (lab) => {
     await createTestNode(lab);
-    await startPod(lab, { spec: place(lab) });
+    await startPod(lab, { spec: onTestNode(lab) });
     await lab.until('pods', 'pod', { spec: { nodeName: lab.id } });
   }),
   check('a nodeSelector without a node keeps the pod Pending', async (lab) => {
@@ -138,9 +154,9 @@ export const scheduling: readonly Behaviour[] = [
   }),
   check('a hostPort without a hostIP conflicts with the same port on 127.0.0.1', async (lab) => {
     await createTestNode(lab);
-    await startPod(lab, { name: 'first', container: hostPort(), spec: place(lab) });
+    await startPod(lab, { name: 'first', container: hostPort(), spec: onTestNode(lab) });
     await lab.until('pods', 'first', scheduled);
-    await startPod(lab, { name: 'second', container: hostPort('127.0.0.1'), spec: place(lab) });
+    await startPod(lab, { name: 'second', container: hostPort('127.0.0.1'), spec: onTestNode(lab) });
     await lab.until('pods', 'second', unschedulable);
   }),
   check('preemption evicts no more pods than needed', async (lab) => {
@@ -151,19 +167,19 @@ export const scheduling: readonly Behaviour[] = [
     });
     const counts = { 1: '2', 2: '1', 3: '1' };
     for (const [value, count] of Object.entries(counts)) {
-      const priorityClassName = await priorityClass(lab, Number(value));
+      const priorityClassName = await createPriorityClass(lab, Number(value));
       await startPod(lab, {
         name: `of-${value}`,
         container: requesting(count),
-        spec: place(lab, { priorityClassName }),
+        spec: onTestNode(lab, { priorityClassName }),
       });
       await lab.until('pods', `of-${value}`, scheduled);
     }
-    const priorityClassName = await priorityClass(lab, 4);
+    const priorityClassName = await createPriorityClass(lab, 4);
     await startPod(lab, {
       name: 'of-4',
       container: requesting('4'),
-      spec: place(lab, { priorityClassName }),
+      spec: onTestNode(lab, { priorityClassName }),
     });
     await lab.until('pods', 'of-4', scheduled);
     await Promise.all([lab.gone('pods', 'of-1'), lab.gone('pods', 'of-2')]);
@@ -178,12 +194,14 @@ export const scheduling: readonly Behaviour[] = [
     await lab.refused(422, /value/, lab.patch('priorityclasses', lab.id, { value: 8 }));
   }),
   check('a pod takes the place of the least important one', async (lab) => {
-    await preempts(lab, { priorityClassName: await priorityClass(lab, 1_000) });
+    await checkPreemption(lab, { priorityClassName: await createPriorityClass(lab, 1_000) });
   }),
   check('a critical pod takes the place of the least important one', (lab) =>
-    preempts(lab, { priorityClassName: 'system-cluster-critical' }, 'kube-system'),
+    checkPreemption(lab, { priorityClassName: 'system-cluster-critical' }, 'kube-system'),
   ),
   check('a preempted pod gets the condition DisruptionTarget', async (lab) => {
-    await preempts(lab, { priorityClassName: await priorityClass(lab, 1_000) }, lab.id, ['example.com/lab']);
+    await checkPreemption(lab, { priorityClassName: await createPriorityClass(lab, 1_000) }, lab.id, [
+      'example.com/lab',
+    ]);
   }),
 ];

@@ -1,8 +1,8 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import { expect } from '../match.js';
-import { storePod } from '../pods.js';
+import { createUnscheduledPod } from '../pods.js';
 import { sample } from '../samples.js';
-import { checkStatus, condition, everyVerb } from '../verbs.js';
+import { checkEveryVerb, checkStatus, condition } from '../verbs.js';
 
 const check = areaOf('storage');
 
@@ -36,10 +36,10 @@ export const storageObjects: readonly Behaviour[] = [
         containers: [{ name: 'main', image: 'busybox' }],
       },
     };
-    expect(await storePod(lab, { spec: { volumes } }), {
+    expect(await createUnscheduledPod(lab, { spec: { volumes } }), {
       spec: { volumes: (list: object[]) => 'csi' in (list[0] ?? {}) },
     });
-    await everyVerb(lab, { plural: 'pods', draft: () => draft });
+    await checkEveryVerb(lab, { plural: 'pods', draft: () => draft });
   }),
   check('volumes and claims take a status', async (lab) => {
     for (const plural of ['persistentvolumes', 'persistentvolumeclaims'])
@@ -58,10 +58,10 @@ export const storageObjects: readonly Behaviour[] = [
     const draft = await sample('volumeattachments').draft(lab);
     const isNotAttached = (attached: unknown) => attached !== true;
     expect(await lab.create('volumeattachments', draft), { status: { attached: isNotAttached } });
-    const place = { sub: 'status' };
+    const subresource = { sub: 'status' };
     const attached = (value: boolean) => ({ status: { attached: value } });
-    expect(await lab.patch('volumeattachments', lab.id, attached(true), place), attached(true));
+    expect(await lab.patch('volumeattachments', lab.id, attached(true), subresource), attached(true));
     const put = (current: object) => ({ ...current, ...attached(false) });
-    expect(await lab.replace('volumeattachments', lab.id, put, place), attached(false));
+    expect(await lab.replace('volumeattachments', lab.id, put, subresource), attached(false));
   }),
 ];

@@ -1,9 +1,9 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { at, expect, shown } from '../match.js';
+import { at, expect, formatValue } from '../match.js';
 import { exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
-import type { Draft } from '../thing.js';
+import type { Manifest } from '../thing.js';
 
 const area = areaOf('storage');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
@@ -14,13 +14,18 @@ const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
 /**
  * Runs a command with the volume at /lab. Each path is a separate argument, as the process runtime requires.
  */
-function inside(lab: Lab, volume: object, command: readonly string[], more: object = {}): Promise<string> {
+function runWithVolume(
+  lab: Lab,
+  volume: object,
+  command: readonly string[],
+  more: object = {},
+): Promise<string> {
   const volumes = [{ name: 'lab', ...volume }];
   return output(lab, command, { container: { volumeMounts, ...more }, spec: { volumes } });
 }
 
 function modeOf(lab: Lab, volume: object, path: string): Promise<string> {
-  return inside(lab, volume, ['stat', '-L', '-c', '%a', path]);
+  return runWithVolume(lab, volume, ['stat', '-L', '-c', '%a', path]);
 }
 
 /** Fields of a volume's source. */
@@ -30,14 +35,14 @@ interface Fields {
   readonly optional?: boolean;
 }
 
-interface Kind {
+interface VolumeType {
   readonly title: string;
   readonly plural: 'configmaps' | 'secrets';
   /** The volume with these fields of its source. */
   readonly volume: (name: string, fields?: Fields) => object;
 }
 
-const mounted: readonly Kind[] = [
+const volumeTypes: readonly VolumeType[] = [
   {
     title: 'a ConfigMap volume',
     plural: 'configmaps',
@@ -70,36 +75,36 @@ function projected(source: string, name: string, { defaultMode, ...fields }: Fie
   };
 }
 
-function data(plural: string, values: object): Draft {
+function data(plural: string, values: object): Manifest {
   return { metadata: { name: 'settings' }, [plural === 'secrets' ? 'stringData' : 'data']: values };
 }
 
 const updateLimitMs = 130_000;
 /** Kubelets refresh mounted ConfigMaps and Secrets once a minute. */
-const slowly = { needs: ['nodes'] as const, limitMs: 150_000 };
+const slowCheck = { needs: ['nodes'] as const, limitMs: 150_000 };
 
-async function follow(lab: Lab, path: string, wanted: string | RegExp): Promise<void> {
+async function untilFileHas(lab: Lab, path: string, wanted: string | RegExp): Promise<void> {
   await lab.wait(
     async () => {
       const { out } = await exec(lab, ['cat', path]);
       const isRight = typeof wanted === 'string' ? out === wanted : wanted.test(out);
-      return isRight ? undefined : `has ${shown(out)}, not ${wanted}`;
+      return isRight ? undefined : `has ${formatValue(out)}, not ${wanted}`;
     },
     path,
     updateLimitMs,
   );
 }
 
-async function runWith(lab: Lab, volumes: object[], more: object = {}): Promise<void> {
+async function startWithVolumes(lab: Lab, volumes: object[], more: object = {}): Promise<void> {
   await startPod(lab, { container: { volumeMounts }, spec: { volumes }, ...more });
   await untilRunning(lab);
 }
 
 const item = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
-const perKind: readonly Behaviour[] = mounted.flatMap(({ title, plural, volume }) => {
+const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
   const create = (lab: Lab) => lab.create(plural, data(plural, { color: 'red', size: 'big' }));
-  const nonRoot = (lab: Lab, fields: Fields, path: string) =>
+  const checkAsNonRoot = (lab: Lab, fields: Fields, path: string) =>
     create(lab).then(async () => {
       const spec = {
         volumes: [{ name: 'lab', ...volume('settings', fields) }],
@@ -114,7 +119,7 @@ const perKind: readonly Behaviour[] = mounted.flatMap(({ title, plural, volume }
   const all = [
     check(`${title} has a file for each key`, async (lab) => {
       await create(lab);
-      expect(await inside(lab, volume('settings'), ['cat', '/lab/color', '/lab/size']), 'redbig');
+      expect(await runWithVolume(lab, volume('settings'), ['cat', '/lab/color', '/lab/size']), 'redbig');
     }),
     check(`${title} takes a default mode`, async (lab) => {
       await create(lab);
@@ -122,7 +127,7 @@ const perKind: readonly Behaviour[] = mounted.flatMap(({ title, plural, volume }
     }),
     check(`${title} puts keys at chosen paths`, async (lab) => {
       await create(lab);
-      expect(await inside(lab, volume('settings', item), ['cat', '/lab/deep/er/hue']), 'red');
+      expect(await runWithVolume(lab, volume('settings', item), ['cat', '/lab/deep/er/hue']), 'red');
     }),
     check(`${title} takes a mode for each path`, async (lab) => {
       await create(lab);
@@ -141,25 +146,25 @@ const perKind: readonly Behaviour[] = mounted.flatMap(({ title, plural, volume }
     }),
     area(
       `${title} can be read by other users than root`,
-      (lab) => nonRoot(lab, { defaultMode: 0o440 }, '/lab/color'),
+      (lab) => checkAsNonRoot(lab, { defaultMode: 0o440 }, '/lab/color'),
       isolated,
     ),
     area(
       `${title} follows optional objects that come, change and go`,
       async (lab) => {
-        await runWith(lab, [{ name: 'lab', ...volume('settings', { optional: true }) }]);
+        await startWithVolumes(lab, [{ name: 'lab', ...volume('settings', { optional: true }) }]);
         await create(lab);
-        await follow(lab, '/lab/color', 'red');
+        await untilFileHas(lab, '/lab/color', 'red');
         await lab.replace(plural, 'settings', ({ data: _, ...rest }) => ({
           ...rest,
           ...data(plural, { color: 'blue' }),
           metadata: rest.metadata,
         }));
-        await follow(lab, '/lab/color', 'blue');
+        await untilFileHas(lab, '/lab/color', 'blue');
         await lab.remove(plural, 'settings');
-        await follow(lab, '/lab/color', '');
+        await untilFileHas(lab, '/lab/color', '');
       },
-      slowly,
+      slowCheck,
     ),
   ];
   if (plural === 'secrets') return all;
@@ -169,15 +174,15 @@ const perKind: readonly Behaviour[] = mounted.flatMap(({ title, plural, volume }
       `${title} follows changes`,
       async (lab) => {
         await create(lab);
-        await runWith(lab, [{ name: 'lab', ...volume('settings') }]);
+        await startWithVolumes(lab, [{ name: 'lab', ...volume('settings') }]);
         await lab.patch(plural, 'settings', { data: { color: 'blue' } });
-        await follow(lab, '/lab/color', 'blue');
+        await untilFileHas(lab, '/lab/color', 'blue');
       },
-      slowly,
+      slowCheck,
     ),
     area(
       `${title} with chosen paths can be read by other users than root`,
-      (lab) => nonRoot(lab, item, '/lab/deep/er/hue'),
+      (lab) => checkAsNonRoot(lab, item, '/lab/deep/er/hue'),
       isolated,
     ),
   ];
@@ -193,13 +198,13 @@ function downward(items: object[], isProjected: boolean, more: object = {}): obj
     : { downwardAPI: { items, ...more } };
 }
 
-const fromPods: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
+const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
   const title = isProjected ? 'a projected downward file' : 'a downward file';
   const amount = (resource: string, more: object = {}) => {
     const resourceFieldRef = { containerName: 'main', resource, ...more };
     return downward([{ path: 'amount', resourceFieldRef }], isProjected);
   };
-  const has = (
+  const resourceCheck = (
     name: string,
     resource: string,
     wanted: string | RegExp,
@@ -207,31 +212,31 @@ const fromPods: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
   ) =>
     check(`${title} has the ${name}`, async (lab) => {
       const volume = amount(resource, divisor === undefined ? {} : { divisor });
-      expect(await inside(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), wanted);
+      expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), wanted);
     });
   const named = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
-  const follows = (part: 'labels' | 'annotations') =>
+  const updateCheck = (part: 'labels' | 'annotations') =>
     area(
       `${title} follows the pod's ${part}`,
       async (lab) => {
         const volume = downward([{ path: part, fieldRef: { fieldPath: `metadata.${part}` } }], isProjected);
         const metadata = { name: 'pod', [part]: labels };
-        await runWith(lab, [{ name: 'lab', ...volume }], { metadata });
-        await follow(lab, `/lab/${part}`, /^color="red"$/m);
+        await startWithVolumes(lab, [{ name: 'lab', ...volume }], { metadata });
+        await untilFileHas(lab, `/lab/${part}`, /^color="red"$/m);
         await lab.patch('pods', 'pod', { metadata: { [part]: { color: 'blue' } } });
-        await follow(lab, `/lab/${part}`, /^color="blue"$/m);
+        await untilFileHas(lab, `/lab/${part}`, /^color="blue"$/m);
       },
-      slowly,
+      slowCheck,
     );
   return [
-    has('CPU limit', 'limits.cpu', '2'),
-    has('CPU request in thousandths', 'requests.cpu', '250', { divisor: '1m' }),
-    has('memory limit', 'limits.memory', String(64 * megabyte)),
-    has('memory request', 'requests.memory', String(32 * megabyte)),
-    has("node's CPUs in place of a limit", 'limits.cpu', /^[1-9]\d*$/, { limited: false }),
-    has("node's memory in place of a limit", 'limits.memory', /^[1-9]\d{6,}$/, { limited: false }),
+    resourceCheck('CPU limit', 'limits.cpu', '2'),
+    resourceCheck('CPU request in thousandths', 'requests.cpu', '250', { divisor: '1m' }),
+    resourceCheck('memory limit', 'limits.memory', String(64 * megabyte)),
+    resourceCheck('memory request', 'requests.memory', String(32 * megabyte)),
+    resourceCheck("node's CPUs in place of a limit", 'limits.cpu', /^[1-9]\d*$/, { limited: false }),
+    resourceCheck("node's memory in place of a limit", 'limits.memory', /^[1-9]\d{6,}$/, { limited: false }),
     check(`${title} has the pod's name`, async (lab) => {
-      expect(await inside(lab, downward(named, isProjected), ['cat', '/lab/name']), 'pod');
+      expect(await runWithVolume(lab, downward(named, isProjected), ['cat', '/lab/name']), 'pod');
     }),
     check(`${title} takes a default mode`, async (lab) => {
       expect(await modeOf(lab, downward(named, isProjected, { defaultMode: 0o400 }), '/lab/name'), '400\n');
@@ -243,8 +248,8 @@ const fromPods: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
       );
       expect(await modeOf(lab, volume, '/lab/name'), '400\n');
     }),
-    follows('labels'),
-    follows('annotations'),
+    updateCheck('labels'),
+    updateCheck('annotations'),
   ];
 });
 
@@ -264,15 +269,20 @@ const emptyDirs: readonly Behaviour[] = [
       const command = ['sh', '-c', script, '/lab/file'];
       return [
         check(`an emptyDir ${name} keeps a file of mode ${mode}`, async (lab) => {
-          expect(await inside(lab, { emptyDir }, command), `${mode}\nhello\n`);
+          expect(await runWithVolume(lab, { emptyDir }, command), `${mode}\nhello\n`);
         }),
         area(
           `an emptyDir ${name} keeps a file of mode ${mode} of another user than root`,
           async (lab) => {
             const securityContext = { runAsUser: 1001 };
-            const text = await inside(lab, { emptyDir }, ['sh', '-c', `id -u; ${script}`, '/lab/file'], {
-              securityContext,
-            });
+            const text = await runWithVolume(
+              lab,
+              { emptyDir },
+              ['sh', '-c', `id -u; ${script}`, '/lab/file'],
+              {
+                securityContext,
+              },
+            );
             expect(text, `1001\n${mode}\nhello\n`);
           },
           isolated,
@@ -293,12 +303,12 @@ const emptyDirs: readonly Behaviour[] = [
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
     await lab.wait(async () => {
       const text = await logOf(lab, 'pod', { container: 'reader' });
-      return text === 'hello\n' ? undefined : `the reader has ${shown(text)}`;
+      return text === 'hello\n' ? undefined : `the reader has ${formatValue(text)}`;
     }, 'the file');
   }),
 ];
 
-async function bySubPath(
+async function checkSubPath(
   lab: Lab,
   volume: object,
   key: string,
@@ -306,10 +316,10 @@ async function bySubPath(
   mountPath = '/lab/file',
 ): Promise<void> {
   const mounts = [{ name: 'lab', mountPath, subPath: key }];
-  expect(await inside(lab, volume, ['cat', mountPath], { volumeMounts: mounts }), wanted);
+  expect(await runWithVolume(lab, volume, ['cat', mountPath], { volumeMounts: mounts }), wanted);
 }
 
-const expanded = (subPathExpr: string, env: object[] = [{ name: 'FOLDER', value: 'inner' }]) => ({
+const withSubPathExpr = (subPathExpr: string, env: object[] = [{ name: 'FOLDER', value: 'inner' }]) => ({
   env,
   volumeMounts: [
     { name: 'lab', mountPath: '/lab', subPathExpr },
@@ -318,8 +328,8 @@ const expanded = (subPathExpr: string, env: object[] = [{ name: 'FOLDER', value:
 });
 const emptyDir = [{ name: 'lab', emptyDir: {} }];
 
-async function neverStarts(lab: Lab, value: string): Promise<void> {
-  const container = expanded('$(FOLDER)', [{ name: 'FOLDER', value }]);
+async function expectConfigError(lab: Lab, value: string): Promise<void> {
+  const container = withSubPathExpr('$(FOLDER)', [{ name: 'FOLDER', value }]);
   await startPod(lab, { container, spec: { volumes: emptyDir } });
   await lab.until('pods', 'pod', {
     status: { containerStatuses: [{ state: { waiting: { reason: 'CreateContainerConfigError' } } }] },
@@ -329,27 +339,27 @@ async function neverStarts(lab: Lab, value: string): Promise<void> {
 const subPaths: readonly Behaviour[] = [
   check('a key of a ConfigMap is mounted by subPath', async (lab) => {
     await lab.create('configmaps', data('configmaps', { color: 'red' }));
-    await bySubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red');
+    await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red');
   }),
   area(
     "a key of a ConfigMap is mounted over the image's file",
     async (lab) => {
       await lab.create('configmaps', data('configmaps', { color: 'red' }));
-      await bySubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red', '/etc/passwd');
+      await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red', '/etc/passwd');
     },
     { needs: ['nodes'] },
   ),
   check('a key of a Secret is mounted by subPath', async (lab) => {
     await lab.create('secrets', data('secrets', { color: 'red' }));
-    await bySubPath(lab, { secret: { secretName: 'settings' } }, 'color', 'red');
+    await checkSubPath(lab, { secret: { secretName: 'settings' } }, 'color', 'red');
   }),
   check('a downward file is mounted by subPath', async (lab) => {
     const items = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
-    await bySubPath(lab, { downwardAPI: { items } }, 'name', 'pod');
+    await checkSubPath(lab, { downwardAPI: { items } }, 'name', 'pod');
   }),
   check('a projected file is mounted by subPath', async (lab) => {
     await lab.create('configmaps', data('configmaps', { color: 'red' }));
-    await bySubPath(lab, projected('configMap', 'settings', {}), 'color', 'red');
+    await checkSubPath(lab, projected('configMap', 'settings', {}), 'color', 'red');
   }),
 ];
 
@@ -363,15 +373,15 @@ const expressions: readonly Behaviour[] = [
     async (lab) => {
       const command = ['sh', '-c', 'echo hello > "$0"; cat "$1"', '/lab/file', '/whole/inner/file'];
       const text = await output(lab, command, {
-        container: expanded('$(FOLDER)'),
+        container: withSubPathExpr('$(FOLDER)'),
         spec: { volumes: emptyDir },
       });
       expect(text, 'hello\n');
     },
     nodes,
   ),
-  nodeArea('subPathExpr cannot be absolute', (lab) => neverStarts(lab, '/tmp'), nodes),
-  nodeArea('subPathExpr cannot leave the volume', (lab) => neverStarts(lab, '..'), nodes),
+  nodeArea('subPathExpr cannot be absolute', (lab) => expectConfigError(lab, '/tmp'), nodes),
+  nodeArea('subPathExpr cannot leave the volume', (lab) => expectConfigError(lab, '..'), nodes),
   nodeArea(
     'subPathExpr is mended by an annotation',
     async (lab) => {
@@ -379,7 +389,11 @@ const expressions: readonly Behaviour[] = [
         { name: 'FOLDER', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['folder']" } } },
       ];
       const metadata = { name: 'pod', annotations: { folder: '/bad' } };
-      await startPod(lab, { metadata, container: expanded('$(FOLDER)', env), spec: { volumes: emptyDir } });
+      await startPod(lab, {
+        metadata,
+        container: withSubPathExpr('$(FOLDER)', env),
+        spec: { volumes: emptyDir },
+      });
       await lab.until('pods', 'pod', {
         status: { containerStatuses: [{ state: { waiting: { reason: /Error/ } } }] },
       });
@@ -395,7 +409,11 @@ const expressions: readonly Behaviour[] = [
         { name: 'FOLDER', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['folder']" } } },
       ];
       const metadata = { name: 'pod', annotations: { folder: 'first' } };
-      await startPod(lab, { metadata, container: expanded('$(FOLDER)', env), spec: { volumes: emptyDir } });
+      await startPod(lab, {
+        metadata,
+        container: withSubPathExpr('$(FOLDER)', env),
+        spec: { volumes: emptyDir },
+      });
       await untilRunning(lab);
       await lab.patch('pods', 'pod', { metadata: { annotations: { folder: 'second' } } });
       await exec(lab, ['sh', '-c', 'echo hello > "$0"', '/lab/file']);
@@ -413,14 +431,14 @@ const others: readonly Behaviour[] = [
       binaryData: { bytes: binary.toString('base64') },
     });
     const volume = { configMap: { name: 'settings' } };
-    expect(await inside(lab, volume, ['od', '-An', '-tx1', '/lab/bytes']), /de\s+ca\s+00\s+0a/);
+    expect(await runWithVolume(lab, volume, ['od', '-An', '-tx1', '/lab/bytes']), /de\s+ca\s+00\s+0a/);
   }),
   check('a Secret of another namespace does not show', async (lab) => {
     const namespace = `${lab.id}-other`;
     await lab.create('namespaces', { metadata: { name: namespace } });
     await lab.create('secrets', data('secrets', { color: 'blue' }), { namespace });
     await lab.create('secrets', data('secrets', { color: 'red' }));
-    expect(await inside(lab, { secret: { secretName: 'settings' } }, ['cat', '/lab/color']), 'red');
+    expect(await runWithVolume(lab, { secret: { secretName: 'settings' } }, ['cat', '/lab/color']), 'red');
   }),
   check('Secret and ConfigMap volumes do not disturb each other', async (lab) => {
     await lab.create('configmaps', data('configmaps', { color: 'red' }));
@@ -445,7 +463,7 @@ const others: readonly Behaviour[] = [
       { downwardAPI: { items } },
     ];
     const files = ['/lab/color', '/lab/size', '/lab/name'];
-    expect(await inside(lab, { projected: { sources } }, ['cat', ...files]), 'redbigpod');
+    expect(await runWithVolume(lab, { projected: { sources } }, ['cat', ...files]), 'redbigpod');
   }),
   check('pods mount fifty ConfigMaps', async (lab) => {
     const names = Array.from({ length: 50 }, (_, index) => `map-${index}`);
@@ -464,7 +482,7 @@ const others: readonly Behaviour[] = [
 
 export const volumes: readonly Behaviour[] = [
   ...perKind,
-  ...fromPods,
+  ...downwardApiChecks,
   ...emptyDirs,
   ...subPaths,
   ...expressions,

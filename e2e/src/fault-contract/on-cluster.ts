@@ -80,7 +80,7 @@ export async function heal({ kubelab }: FaultCluster, id: string): Promise<void>
 }
 
 /** The arguments with which kubectl runs peer-main.ts in a pod, whose first process is Node.js. */
-export const inPod = (pod: string, ...args: string[]): string[] => [
+export const peerExecArgs = (pod: string, ...args: string[]): string[] => [
   'exec',
   '-i',
   pod,
@@ -108,21 +108,21 @@ export async function checkRow(
     client: [
       kubectl.path,
       `--kubeconfig=${kubeconfig}`,
-      ...inPod('client', 'client', ...hosts.slice(0, row.hitsProxy ? 1 : 2)),
+      ...peerExecArgs('client', 'client', ...hosts.slice(0, row.hitsProxy ? 1 : 2)),
     ],
     inject: async () => {
       ({ id, injectedAtMs } = await inject(cluster, commandOf(row, { node, pod })));
     },
     heal: async () => {
-      const shows = async () => (await apiView(kubectl, { node, pod, injectedAtMs })) === row.api;
+      const apiMatches = async () => (await apiView(kubectl, { node, pod, injectedAtMs })) === row.api;
       const title = `${pod}: the API shows ${row.api}`;
       // The tab's test covers the heartbeat timeout in virtual time.
-      if (!isBrief || row.api !== 'nodeLost') await t.resolves(until(title, shows, waitOptions), title);
+      if (!isBrief || row.api !== 'nodeLost') await t.resolves(until(title, apiMatches, waitOptions), title);
       if (row.probes !== undefined) {
-        const claim = `${pod}: only the probes ${row.probes.join(', ')} fail`;
+        const probeTitle = `${pod}: only the probes ${row.probes.join(', ')} fail`;
         await t.resolves(
-          until(claim, () => probesMatch(kubectl, row), waitOptions),
-          claim,
+          until(probeTitle, () => probesMatch(kubectl, row), waitOptions),
+          probeTitle,
         );
       }
       await heal(cluster, id);
@@ -161,8 +161,8 @@ async function apiView(
 export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void> {
   const hosts = await startServer(cluster, 'measured', 'node-2');
   const request = async (pod: string, ...args: string[]) =>
-    JSON.parse(await cluster.kubectl(...inPod(pod, ...args)));
-  const under = async <T>(command: string, work: () => Promise<T>) => {
+    JSON.parse(await cluster.kubectl(...peerExecArgs(pod, ...args)));
+  const withFault = async <T>(command: string, work: () => Promise<T>) => {
     const { id } = await inject(cluster, command);
     return work().finally(() => heal(cluster, id));
   };
@@ -171,7 +171,7 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
     for (const host of hosts) results.push(await request('client', 'measure', host, protocol));
     return results;
   };
-  for (const timesMs of await under(
+  for (const timesMs of await withFault(
     'pod-link client measured --one-way --loss 50% --jitter 600ms',
     measure('udp'),
   )) {
@@ -179,8 +179,8 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
     t.ok(timesMs.length > 65 && timesMs.length < 135, `${timesMs.length} of 200 datagrams return`);
     t.ok((sorted.at(-10) ?? 0) - (sorted[10] ?? 0) > 250, 'their delays vary', { sorted });
   }
-  const withDelay = () => under('pod-delay client measured --delay 5ms', measure('tcp'));
-  for (const [timeMs = 0] of await under('pod-link client measured --bandwidth 100KB/s', withDelay)) {
+  const withDelay = () => withFault('pod-delay client measured --delay 5ms', measure('tcp'));
+  for (const [timeMs = 0] of await withFault('pod-link client measured --bandwidth 100KB/s', withDelay)) {
     t.ok(
       timeMs > 1_900 && timeMs < 15_000,
       `200 kB take ${Math.round(timeMs)} ms at 100 kB/s, with a second fault`,
@@ -188,7 +188,7 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
   }
   const reachApi = () => Promise.all(['measured', 'client'].map((pod) => request(pod, 'api')));
   t.strictSame(
-    await under('isolate server=measured --from api', reachApi),
+    await withFault('isolate server=measured --from api', reachApi),
     ['silent', 'works'],
     'one pod loses the API',
   );

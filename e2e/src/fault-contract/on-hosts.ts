@@ -18,8 +18,9 @@ const routerCommands: Readonly<Record<NonNullable<HostFailure['router']>, string
   hasNoRoute: `ip route add unreachable ${nets.server}.2`,
 };
 
-const enter = ({ pid }: ChildProcess) => `--net=/proc/${pid}/ns/net`;
-const shell = (host: ChildProcess, script: string) => mustRun('nsenter', [enter(host), 'sh', '-ec', script]);
+const netnsFlag = ({ pid }: ChildProcess) => `--net=/proc/${pid}/ns/net`;
+const shell = (host: ChildProcess, script: string) =>
+  mustRun('nsenter', [netnsFlag(host), 'sh', '-ec', script]);
 
 export async function observeOnHosts(row: ContractRow): Promise<PeerView | undefined> {
   const started: ChildProcess[] = [];
@@ -40,7 +41,7 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
       host,
       `ip link set eth0 up; ip addr add ${nets[side]}.2/24 dev eth0; ip route add default via ${nets[side]}.1 onlink dev eth0`,
     );
-    return ['nsenter', enter(host), process.execPath, ...peerArgs, side];
+    return ['nsenter', netnsFlag(host), process.execPath, ...peerArgs, side];
   };
   try {
     const router = await boot();

@@ -12,7 +12,7 @@ import type { Outcome } from './table.js';
 
 const port = 7_000;
 const probePort = 7_001;
-const lifeMs = 900_000;
+const lifetimeMs = 900_000;
 /** Node.js gives up after ten keepalive probes, one second apart. */
 const observeMs = 16_000;
 /** Longer than Linux's longest retransmission timeout. */
@@ -54,7 +54,7 @@ function server([marker]: string[]): void {
   );
 }
 
-async function established(host: string): Promise<Connection> {
+async function connectWithRetry(host: string): Promise<Connection> {
   for (;;) {
     const connection = new Connection(host);
     while (connection.state === 'hangs') await sleep(50);
@@ -67,7 +67,11 @@ async function established(host: string): Promise<Connection> {
 async function client(hosts: string[]): Promise<void> {
   const input = createInterface({ input: process.stdin }).on('close', () => process.exit());
   const paths = await Promise.all(
-    hosts.map(async (host) => ({ host, busy: await established(host), idle: await established(host) })),
+    hosts.map(async (host) => ({
+      host,
+      busy: await connectWithRetry(host),
+      idle: await connectWithRetry(host),
+    })),
   );
   for (const { busy, idle } of paths) {
     idle.socket.setKeepAlive(true, 1_000);
@@ -106,7 +110,7 @@ async function measure([host = '', protocol]: string[]): Promise<void> {
     }
     await sleep(2_000);
   } else {
-    const { socket } = await established(host);
+    const { socket } = await connectWithRetry(host);
     const startMs = performance.now();
     socket.write(Buffer.alloc(200_000));
     while (socket.bytesRead <= 200_000) await once(socket, 'data');
@@ -124,5 +128,5 @@ async function api(): Promise<void> {
 
 const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server, client, measure, api };
 const [role = '', ...args] = process.argv.slice(1);
-setTimeout(() => process.exit(1), lifeMs);
+setTimeout(() => process.exit(1), lifetimeMs);
 await roles[role]?.(args);

@@ -56,7 +56,7 @@ export interface ContractRow {
   readonly hitsProxy?: boolean;
 }
 
-const cut: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
+const disconnected: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
 const frozen: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
 const working: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
@@ -65,28 +65,28 @@ export const contract: readonly ContractRow[] = [
     name: 'power-off',
     command: 'power-off NODE',
     onHosts: { router: 'dropsAll', server: 'SIGKILL', reboots: true },
-    peer: { ...cut, healed: 'reset' },
+    peer: { ...disconnected, healed: 'reset' },
     api: 'nodeLost',
   },
   {
     name: 'isolate-node',
     command: 'isolate NODE',
     onHosts: { router: 'dropsAll' },
-    peer: cut,
+    peer: disconnected,
     api: 'nodeLost',
   },
   {
     name: 'partition',
     command: 'partition NODE / node-1,apiserver --whole-node',
     onHosts: { router: 'dropsAll' },
-    peer: cut,
+    peer: disconnected,
     api: 'nodeLost',
   },
   {
     name: 'one-way',
     command: 'partition NODE / node-1 --whole-node --one-way',
     onHosts: { router: 'dropsReplies' },
-    peer: cut,
+    peer: disconnected,
     api: 'unchanged',
   },
   {
@@ -124,7 +124,7 @@ export const contract: readonly ContractRow[] = [
     name: 'isolate-pod',
     command: 'isolate pod/POD',
     onHosts: { router: 'dropsAll' },
-    peer: cut,
+    peer: disconnected,
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'tcpSocket'],
   },
@@ -133,7 +133,7 @@ export const contract: readonly ContractRow[] = [
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
     onHosts: { router: 'dropsAll' },
-    peer: cut,
+    peer: disconnected,
     api: 'unchanged',
   },
   {

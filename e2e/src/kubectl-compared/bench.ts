@@ -8,7 +8,7 @@ import {
   parseManifests,
 } from '@kubelab/api';
 import { Client, isNotFound } from '@kubelab/client';
-import { overHttps, type Server } from '@kubelab/kubectl';
+import { createHttpsLink, type Server } from '@kubelab/kubectl';
 import type * as Library from 'kubelab';
 import { serverOf } from '../built-in-kubectl.js';
 import { files, widgetDefinition } from './objects.js';
@@ -31,7 +31,7 @@ const createdKinds = [
   'PriorityClass',
 ];
 
-function placed(object: KubeObject): KubeObject {
+function withDefaultNamespace(object: KubeObject): KubeObject {
   return kindOf(object.kind).namespaced
     ? { ...object, metadata: { namespace: 'default', ...object.metadata } }
     : object;
@@ -42,12 +42,12 @@ function ignoreMissing(error: unknown): undefined {
 }
 
 /** An embedded cluster that can report its changed objects, and undo the changes. */
-export class Bench {
+export class ResettableCluster {
   readonly cluster: Library.Cluster;
   readonly server: Server;
   readonly directory: string;
   readonly #client: Client;
-  readonly #first: readonly KubeObject[];
+  readonly #initialObjects: readonly KubeObject[];
   readonly #known = new Map<string, KubeObject>();
   /** Kinds with recent changes come first. */
   #kinds: string[];
@@ -57,9 +57,9 @@ export class Bench {
     this.cluster = cluster;
     this.server = serverOf(cluster.kubeconfig.path);
     this.directory = join(dirname(cluster.kubeconfig.path), 'files');
-    this.#client = new Client(overHttps(this.server).transport);
-    this.#first = manifests.flatMap((text) => parseManifests(text)).map(placed);
-    this.#kinds = [...new Set([...this.#first.map(({ kind }) => kind), ...createdKinds])];
+    this.#client = new Client(createHttpsLink(this.server).transport);
+    this.#initialObjects = manifests.flatMap((text) => parseManifests(text)).map(withDefaultNamespace);
+    this.#kinds = [...new Set([...this.#initialObjects.map(({ kind }) => kind), ...createdKinds])];
     const pems = { 'tls.crt': this.server.tls.certPem, 'tls.key': this.server.tls.keyPem };
     for (const [name, text] of Object.entries({ ...files, ...pems })) {
       mkdirSync(dirname(join(this.directory, name)), { recursive: true });
@@ -67,23 +67,26 @@ export class Bench {
     }
   }
 
-  static async start(options: Library.StartOptions, manifests: readonly string[]): Promise<Bench> {
+  static async start(
+    options: Library.StartOptions,
+    manifests: readonly string[],
+  ): Promise<ResettableCluster> {
     const { startCluster }: typeof Library = await import(
       new URL('../../../../dist/library.mjs', import.meta.url).href
     );
-    const bench = new Bench(
+    const fixture = new ResettableCluster(
       await startCluster({ ...options, crds: parseManifests(widgetDefinition), readyTimeoutMs: 120_000 }),
       manifests,
     );
-    for (const kind of bench.#kinds)
-      for (const object of await bench.#list(kind)) bench.#known.set(keyOf(object), object);
-    await bench.#refill();
-    return bench;
+    for (const kind of fixture.#kinds)
+      for (const object of await fixture.#list(kind)) fixture.#known.set(keyOf(object), object);
+    await fixture.#restoreInitialObjects();
+    return fixture;
   }
 
   /** Applies a manifest with server-side apply, as earlier releases of the built-in kubectl did. */
   async applyAsReleased(text: string): Promise<void> {
-    for (const object of parseManifests(text).map(placed))
+    for (const object of parseManifests(text).map(withDefaultNamespace))
       await this.#client
         .for(kindOf(object.kind))
         .patch(object.metadata, 'apply', object, { fieldManager: 'kubelab-kubectl', force: true });
@@ -95,13 +98,13 @@ export class Bench {
     const changes = new Map<string, KubeObject | null>();
     for (const kind of this.#kinds) {
       if (changes.size >= writes) break;
-      const now = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
-      for (const key of [...now.keys(), ...this.#known.keys()].filter((other) =>
+      const current = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
+      for (const key of [...current.keys(), ...this.#known.keys()].filter((other) =>
         other.startsWith(`${kind} `),
       )) {
-        if (now.get(key)?.metadata.resourceVersion === this.#known.get(key)?.metadata.resourceVersion)
+        if (current.get(key)?.metadata.resourceVersion === this.#known.get(key)?.metadata.resourceVersion)
           continue;
-        changes.set(key, now.get(key) ?? null);
+        changes.set(key, current.get(key) ?? null);
         this.#kinds = [...new Set([kind, ...this.#kinds])];
       }
     }
@@ -113,7 +116,7 @@ export class Bench {
       this.#known.delete(key);
       if (object !== null) await this.#remove(object).catch(ignoreMissing);
     }
-    if (writes > 0) await this.#refill();
+    if (writes > 0) await this.#restoreInitialObjects();
     return Object.fromEntries(changes);
   }
 
@@ -137,8 +140,8 @@ export class Bench {
     if (kind === 'Namespace') await client.delete(metadata);
   }
 
-  async #refill(): Promise<void> {
-    for (const object of this.#first.filter((first) => !this.#known.has(keyOf(first)))) {
+  async #restoreInitialObjects(): Promise<void> {
+    for (const object of this.#initialObjects.filter((first) => !this.#known.has(keyOf(first)))) {
       const { kind, metadata, status } = object;
       for (const owner of metadata.ownerReferences ?? [])
         owner.uid = this.#known.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { goJson } from '@kubelab/api';
-import { startBuiltIn } from '../built-in-kubectl.js';
+import { startBuiltInKubectl } from '../built-in-kubectl.js';
 import { sleep, until } from '../run.js';
-import { Bench } from './bench.js';
+import { ResettableCluster } from './bench.js';
 import { type Case, type Step, wordsOf } from './contract.js';
 import { describedObjects } from './described-objects.js';
 import { knownDifferences, maskedObjects, maskedOutput } from './masks.js';
-import { runningObjects, stillObjects } from './objects.js';
+import { runningObjects, staticObjects } from './objects.js';
 
 interface Command {
   readonly output: { stdout: string; stderr: string };
@@ -28,9 +28,9 @@ const quietMs = 700;
 /** Runs cases, one at a time, with kubectl and with the built-in one. */
 export class Comparison {
   readonly #kubectl: string;
-  #still: Promise<Bench> | undefined;
-  #described: Promise<Bench> | undefined;
-  #running: Promise<Bench> | undefined;
+  #staticCluster: Promise<ResettableCluster> | undefined;
+  #describeCluster: Promise<ResettableCluster> | undefined;
+  #kubeletCluster: Promise<ResettableCluster> | undefined;
 
   constructor(kubectl: string) {
     this.#kubectl = kubectl;
@@ -38,13 +38,13 @@ export class Comparison {
 
   async run({ name, steps }: Case): Promise<Outcome> {
     const needsKubelet = /^(logs|exec|attach|top)/.test(name);
-    const bench = await this.#bench(name, needsKubelet);
+    const fixture = await this.#clusterFor(name, needsKubelet);
     // In earlier releases, apply had different output and field managers.
     const isUpgrade = steps.some(({ by }) => by === 'released');
-    const side = async (taken: readonly Step[]) => {
+    const runSteps = async (sequence: readonly Step[]) => {
       const outputs: string[] = [];
-      for (const step of taken) outputs.push(await this.#take(bench, step));
-      const changes = needsKubelet ? {} : await bench.undo();
+      for (const step of sequence) outputs.push(await this.#runStep(fixture, step));
+      const changes = needsKubelet ? {} : await fixture.undo();
       for (const { metadata } of Object.values(changes).filter((object) => object !== null)) {
         metadata.managedFields?.sort((a, b) =>
           `${a.manager} ${a.subresource}`.localeCompare(`${b.manager} ${b.subresource}`),
@@ -53,49 +53,53 @@ export class Comparison {
       }
       return `${isUpgrade ? '' : outputs.join('')}changes: ${maskedObjects(goJson(changes, ' '))}`;
     };
-    const actual = await side(steps);
+    const actual = await runSteps(steps);
     if (/the built-in kubectl refuses .*\nexit: [12]\nchanges: \{\}$/.test(actual))
       return { verdict: 'refused', expected: '', actual };
-    const expected = await side(steps.map((step) => ({ ...step, by: 'kubectl' })));
+    const expected = await runSteps(steps.map((step) => ({ ...step, by: 'kubectl' })));
     const isKnown = knownDifferences.some((pattern) => pattern.test(name));
     return { verdict: actual === expected ? 'same' : isKnown ? 'known' : 'differs', expected, actual };
   }
 
   async close(): Promise<void> {
-    for (const bench of [this.#still, this.#described, this.#running]) await (await bench)?.cluster.stop();
+    for (const fixture of [this.#staticCluster, this.#describeCluster, this.#kubeletCluster])
+      await (await fixture)?.cluster.stop();
   }
 
-  #bench(name: string, needsKubelet: boolean): Promise<Bench> {
+  #clusterFor(name: string, needsKubelet: boolean): Promise<ResettableCluster> {
     if (/^describe \w+$/.test(name)) {
-      this.#described ??= Bench.start({ controllers: false, scheduler: false }, describedObjects);
-      return this.#described;
+      this.#describeCluster ??= ResettableCluster.start(
+        { controllers: false, scheduler: false },
+        describedObjects,
+      );
+      return this.#describeCluster;
     }
     if (needsKubelet) {
-      this.#running ??= startRunning();
-      return this.#running;
+      this.#kubeletCluster ??= startWithKubelet();
+      return this.#kubeletCluster;
     }
-    this.#still ??= Bench.start({ controllers: false, scheduler: false }, stillObjects);
-    return this.#still;
+    this.#staticCluster ??= ResettableCluster.start({ controllers: false, scheduler: false }, staticObjects);
+    return this.#staticCluster;
   }
 
-  async #take(bench: Bench, { line, input = 'input\n', by }: Step): Promise<string> {
-    if (by === 'released') return bench.applyAsReleased(input).then(() => '');
-    const { server, directory } = bench;
+  async #runStep(fixture: ResettableCluster, { line, input = 'input\n', by }: Step): Promise<string> {
+    if (by === 'released') return fixture.applyAsReleased(input).then(() => '');
+    const { server, directory } = fixture;
     const command =
       by === 'kubectl'
-        ? this.#start(bench, line, input)
-        : startBuiltIn(wordsOf(line), { server, directory, input });
+        ? this.#start(fixture, line, input)
+        : startBuiltInKubectl(wordsOf(line), { server, directory, input });
     const mayStaySilent = /--watch-only |^debug --container.* --attach /.test(`${line} `);
     const isEndless = mayStaySilent || /^((get|events) .*--watch|debug .*--attach)( |$)/.test(line);
     const code = await (isEndless
-      ? watched(command, mayStaySilent ? 3 * quietMs : commandMsMax)
+      ? untilOutputSettles(command, mayStaySilent ? 3 * quietMs : commandMsMax)
       : command.code);
     const { stdout, stderr } = command.output;
     command.stop();
     return `stdout:\n${maskedOutput(line, stdout)}\nstderr:\n${maskedOutput(line, stderr).trimEnd()}\nexit: ${code}\n`;
   }
 
-  #start({ cluster, directory }: Bench, line: string, input: string): Command {
+  #start({ cluster, directory }: ResettableCluster, line: string, input: string): Command {
     const env = {
       PATH: process.env.PATH,
       HOME: directory,
@@ -118,7 +122,7 @@ export class Comparison {
   }
 }
 
-async function watched({ output, code }: Command, waitMsMax: number): Promise<number | 'runs'> {
+async function untilOutputSettles({ output, code }: Command, waitMsMax: number): Promise<number | 'runs'> {
   for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += quietMs) {
     const before = output.stdout;
     const ended = await Promise.race([code, sleep(quietMs)]);
@@ -128,17 +132,17 @@ async function watched({ output, code }: Command, waitMsMax: number): Promise<nu
   return 'runs';
 }
 
-async function startRunning(): Promise<Bench> {
-  const bench = await Bench.start({ nodes: 1 }, runningObjects);
+async function startWithKubelet(): Promise<ResettableCluster> {
+  const fixture = await ResettableCluster.start({ nodes: 1 }, runningObjects);
   for (const line of [
     'wait pod/web --for=jsonpath=.status.phase=Succeeded',
     'wait pod/db --for=condition=Ready',
     'top pod db',
     'top node node-1',
   ])
-    await until(line, async () => (await startBuiltIn(wordsOf(line), bench).code) === 0, {
+    await until(line, async () => (await startBuiltInKubectl(wordsOf(line), fixture).code) === 0, {
       timeoutMs: 120_000,
       everyMs: 500,
     });
-  return bench;
+  return fixture;
 }

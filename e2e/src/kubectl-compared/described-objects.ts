@@ -32,7 +32,7 @@ const volume = (name: string, spec: string) =>
     `spec: { capacity: { storage: 1Gi }, accessModes: [ReadWriteMany, ReadWriteOnce], ${spec} }`,
   );
 const average = 'target: { type: AverageValue, averageValue: 5 }';
-const share = 'name: cpu, target: { type: Utilization, averageUtilization: 50 }';
+const cpuUtilization = 'name: cpu, target: { type: Utilization, averageUtilization: 50 }';
 const autoscaler = (name: string, spec: string, status = '') =>
   object(
     'autoscaling/v2 HorizontalPodAutoscaler',
@@ -51,9 +51,9 @@ export const describedObjects = [
   autoscaler('plain', ''),
   autoscaler(
     'rich',
-    `behavior: { scaleDown: { stabilizationWindowSeconds: 60 } }, metrics: [{ type: Resource, resource: { ${share} } },
+    `behavior: { scaleDown: { stabilizationWindowSeconds: 60 } }, metrics: [{ type: Resource, resource: { ${cpuUtilization} } },
       { type: Resource, resource: { name: memory, ${average} } }, { type: Pods, pods: { metric: { name: a }, ${average} } },
-      { type: ContainerResource, containerResource: { container: a, ${share} } },
+      { type: ContainerResource, containerResource: { container: a, ${cpuUtilization} } },
       { type: External, external: { metric: { name: a }, target: { type: Value, value: 2 } } },
       { type: Object, object: { metric: { name: a }, describedObject: { kind: Service, name: a }, ${average} } }]`,
     `status: { desiredReplicas: 2, conditions: [{ type: AbleToScale, status: "True", reason: Ready, message: a text }],

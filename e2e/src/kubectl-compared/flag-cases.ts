@@ -6,7 +6,7 @@ import { type Case, caseOf } from './contract.js';
  * The arguments of each verb. The part in `<>` is dropped with `-f`, and its last word is dropped with a
  * selector. A flag that a case sets replaces the one here.
  */
-const subjects: readonly (readonly [verb: RegExp, line: string])[] = [
+const verbArguments: readonly (readonly [verb: RegExp, line: string])[] = [
   [/^get$/, '<deploy>'],
   [/^(events|top .*|version|cluster-info|api-.*|auth whoami)$/, ''],
   [/^explain$/, 'deploy.spec.strategy'],
@@ -178,7 +178,7 @@ const values: Readonly<Record<string, string>> = {
 /** All verbs share the code of these, so the listed cases cover them. */
 const sharedFlags = /--(server=|help|as-group|v=|request-timeout)/;
 
-function spellings(title: string, flag: string): string[] {
+function flagVariants(title: string, flag: string): string[] {
   const [, name = '', placeholder] = /--([\w-]+)(.*)/.exec(flag) ?? [];
   if (placeholder === '') return [`--${name}`, `--${name}=false`];
   const known = values[`${title} ${name}`] ?? values[name];
@@ -187,12 +187,12 @@ function spellings(title: string, flag: string): string[] {
 }
 
 function lineOf(title: string, flags: readonly string[]): string {
-  const [, subject] = subjects.find(([verb]) => verb.test(title)) ?? [];
+  const [, subject] = verbArguments.find(([verb]) => verb.test(title)) ?? [];
   if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
   const has = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
-  const isAboutAccess = title === 'auth can-i';
+  const isCanI = title === 'auth can-i';
   const objects = (words: string) => {
-    if (has(isAboutAccess ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
+    if (has(isCanI ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
     if (title === 'expose') return words;
     return has(/^--(.*selector=|all$)/) ? words.replace(/ \S+$/, '') : words;
   };
@@ -208,7 +208,7 @@ export function flagCases(): Case[] {
     const title = titleOf(verb);
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
-      .map((flag) => spellings(title, flag));
+      .map((flag) => flagVariants(title, flag));
     const paired = flags.map((all) => all.filter((flag, at) => at === 0 || flag.startsWith('--dry-run')));
     const pairs = paired.flatMap((firsts, at) =>
       firsts.flatMap((first) =>

@@ -3,7 +3,7 @@
 type Mask = readonly [pattern: RegExp, replacement: string];
 
 /** Values that differ between any two runs. */
-const chance: readonly Mask[] = [
+const randomValueMasks: readonly Mask[] = [
   [/[\da-f]{8}-[\da-f-]{27}/g, 'UID'],
   [/\d{4}-\d\d-\d\dT[\d:.]+Z|\w{3}, \d\d \w{3} \d{4} [\d:]+ \+0000/g, 'TIME'],
   [/(resource ?Version"?: *"?)\d+/gi, '$1N'],
@@ -20,7 +20,7 @@ const chance: readonly Mask[] = [
 ];
 
 /** Help and debugging output, which describes the program itself, and spaces at the ends of lines. */
-const wording: readonly Mask[] = [
+const wordingMasks: readonly Mask[] = [
   [/^[EWI]\d{4} .*\n/gm, ''],
   [/(allowed formats are|Please review the fields above|invalid argument .*? for)[\s\S]*/, '$1'],
   [/\. Printing more information for debugging[\s\S]*/, ''],
@@ -49,12 +49,12 @@ export const knownDifferences: readonly RegExp[] = [
 const apply = (masks: readonly Mask[], text: string) =>
   masks.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), text);
 
-export const maskedObjects = (text: string): string => apply(chance, text);
+export const maskedObjects = (text: string): string => apply(randomValueMasks, text);
 
-export function maskedOutput(line: string, given: string): string {
+export function maskedOutput(line: string, output: string): string {
   const text = apply(
-    [...chance, ...wording],
-    line.startsWith('top') ? given.replace(/\b\d+(m|Mi|%) */g, 'N ') : given,
+    [...randomValueMasks, ...wordingMasks],
+    line.startsWith('top') ? output.replace(/\b\d+(m|Mi|%) */g, 'N ') : output,
   );
   // kubectl takes the order of containers, pods and keys from Go's maps.
   if (/^(logs|drain|top)/.test(line))

@@ -84,7 +84,7 @@ export const signingRequest = object(
 );
 
 /** The cluster of these objects has no controllers, so only the commands change them. Owners come first. */
-export const stillObjects = [
+export const staticObjects = [
   object('v1 Namespace', 'other'),
   object('v1 ServiceAccount', 'default'),
   object('v1 ServiceAccount', 'default', '', 'namespace: other'),
@@ -139,20 +139,20 @@ export const stillObjects = [
   ...['2', '500m', '1500m', '1'].map((size, at) => widget(`w${at * 4}`, { size, n: [3, -10, -2, 20][at] })),
 ];
 
-const talker = (name: string, end: string) =>
+const loggingContainer = (name: string, end: string) =>
   `{ name: ${name}, image: busybox, args: [-c, "echo ${name} 1; echo ${name} 2; ${end}"], env: [{ name: WHO, value: ${name} }] }`;
-const talkers = (end: string) =>
-  `spec: { restartPolicy: Never, terminationGracePeriodSeconds: 0, containers: [${talker('app', end)}, ${talker('side', end)}] }`;
+const loggingPodSpec = (end: string) =>
+  `spec: { restartPolicy: Never, terminationGracePeriodSeconds: 0, containers: [${loggingContainer('app', end)}, ${loggingContainer('side', end)}] }`;
 
 /** The pods of the cluster that has a kubelet. */
 export const runningObjects = [
-  object('v1 Pod', 'web', talkers('true')),
-  object('v1 Pod', 'db', talkers('exec sleep 7200')),
+  object('v1 Pod', 'web', loggingPodSpec('true')),
+  object('v1 Pod', 'db', loggingPodSpec('exec sleep 7200')),
 ];
 
 const joined = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
 const manifest = (name: string) => object('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
-const marked = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${meta(name)}\n`;
+const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${meta(name)}\n`;
 
 export const files: Readonly<Record<string, string>> = {
   'two.yaml': joined(manifest('web'), manifest('db')),
@@ -164,7 +164,7 @@ export const files: Readonly<Record<string, string>> = {
     manifest('web').replace('spec: {', 'spec: { replicas: -1,'),
     object('v1 ConfigMap', 'new', 'odd: 1'),
   ),
-  'marks.yaml': `${marked('new')}---\n${marked('web')}`,
+  'marks.yaml': `${configMapWithBom('new')}---\n${configMapWithBom('web')}`,
   'folder/new.yml': joined(object('v1 ConfigMap', 'new')),
   'tree/inner/one.yaml': joined(manifest('web')),
   'secret.yaml': joined(object('v1 Secret', 'web', 'stringData: { KEY: new, MORE: x }')),

@@ -7,7 +7,7 @@ const counts = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGen
 
 /** The samples of pods cover most of the template. */
 function workload(kind: string, body: string, also: Sample['also'] = {}, pod = 'spec.template.spec'): Sample {
-  const ofTemplate = {
+  const templateValues = {
     'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],
     [`${pod}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],
     [`${pod}.activeDeadlineSeconds`]: [1],
@@ -15,7 +15,7 @@ function workload(kind: string, body: string, also: Sample['also'] = {}, pod = '
     [`${pod}.containers.0.volumeMounts`]: [[{ name: 'data', mountPath: '/a' }]],
     [`${pod}.nodeSelector`]: [{ 'beta.kubernetes.io/os': 'linux' }],
   };
-  return { kind, body, skip: [pod], also: { ...ofTemplate, ...also } };
+  return { kind, body, skip: [pod], also: { ...templateValues, ...also } };
 }
 
 export const appSamples: readonly Sample[] = [

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } fro
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import t from 'tap';
-import { serverOf, startBuiltIn } from '../../src/built-in-kubectl.js';
+import { serverOf, startBuiltInKubectl } from '../../src/built-in-kubectl.js';
 import { root } from '../../src/cluster.js';
 import { embeddedCluster } from '../../src/embedded-cluster.js';
 import { missingKubectl } from '../../src/kubectl.js';
@@ -16,15 +16,15 @@ t.teardown(() => cluster.remove());
 await cluster.up();
 
 const server = serverOf(cluster.kubeconfig);
-const soon = (what: string, holds: () => Promise<boolean>) =>
-  until(what, holds, { timeoutMs: 40_000, everyMs: 20 });
+const waitFor = (what: string, condition: () => Promise<boolean>) =>
+  until(what, condition, { timeoutMs: 40_000, everyMs: 20 });
 
 function start(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
-  const { output, code } = startBuiltIn(args, { server, directory: cluster.directory, ...options });
-  const printed = code.then((ended) => printedLines(output.both, ended));
+  const { output, code } = startBuiltInKubectl(args, { server, directory: cluster.directory, ...options });
+  const printed = code.then((exitCode) => printedLines(output.both, exitCode));
   return {
     printed,
-    shows: (pattern: RegExp) => soon(`${pattern} is printed`, async () => pattern.test(output.both)),
+    shows: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.both)),
   };
 }
 
@@ -40,12 +40,12 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
     const args = (words.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
     const input = `${given?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
     let printed: string[] = [];
-    const fits = async () => {
+    const outputMatches = async () => {
       printed = await start(['-n', namespace, ...args], { input }).printed;
       return mismatch(expected, printed, namespace) === undefined;
     };
-    if (eventually) await soon(command, fits);
-    else if (await fits()) t.pass(words);
+    if (eventually) await waitFor(command, outputMatches);
+    else if (await outputMatches()) t.pass(words);
     else
       t.equal(
         printed.join('\n'),
@@ -57,23 +57,24 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
 
 t.test('watches and logs are followed, and exec gives a terminal', async (t) => {
   await kubectl('create namespace followed');
-  const inside = (...args: string[]) => start(['-n', 'followed', ...args], { inputIsTerminal: true });
-  const watch = inside('get', 'pods', '--watch');
+  const startInNamespace = (...args: string[]) =>
+    start(['-n', 'followed', ...args], { inputIsTerminal: true });
+  const watch = startInNamespace('get', 'pods', '--watch');
   const script = `echo first; until [ -e ${cluster.directory}/go ]; do sleep 0.05; done; echo second`;
-  await soon('the namespace accepts pods', async () =>
-    (await inside('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script).printed).includes(
-      'pod/talk created',
-    ),
+  await waitFor('the namespace accepts pods', async () =>
+    (
+      await startInNamespace('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script).printed
+    ).includes('pod/talk created'),
   );
   await watch.shows(/^NAME .*\n(talk .*\n)*talk +1\/1 +Running/);
-  await inside('events', '--for=pod/talk', '-w').shows(/Normal +Scheduled +Pod\/talk/);
-  const logs = inside('logs', '-f', 'talk');
+  await startInNamespace('events', '--for=pod/talk', '-w').shows(/Normal +Scheduled +Pod\/talk/);
+  const logs = startInNamespace('logs', '-f', 'talk');
   await logs.shows(/first/);
-  t.match((await inside('exec', '-it', 'talk', '--', 'tty').printed).join(), /\/dev\/pts\/\d/);
-  const gone = inside('wait', '--for=delete', 'pod/talk');
+  t.match((await startInNamespace('exec', '-it', 'talk', '--', 'tty').printed).join(), /\/dev\/pts\/\d/);
+  const gone = startInNamespace('wait', '--for=delete', 'pod/talk');
   writeFileSync(join(cluster.directory, 'go'), '');
   t.same(await logs.printed, ['first', 'second']);
-  await inside('delete', 'pod', 'talk').printed;
+  await startInNamespace('delete', 'pod', 'talk').printed;
   t.same(await gone.printed, ['pod/talk condition met']);
 });
 
@@ -95,7 +96,7 @@ t.test('it reads files and directories, and knows custom kinds', async (t) => {
   );
   t.match(await kubectl('wait --for=condition=Established -f manifests/cats.yaml'), /condition met$/);
   const cat = '{ apiVersion: example.com/v1, kind: Cat, metadata: { name: tom } }';
-  await soon(
+  await waitFor(
     'cats are served',
     async () => (await kubectl('create -f -', cat)) === 'cat.example.com/tom created',
   );

@@ -10,7 +10,7 @@ import { listedCases } from '../../src/kubectl-compared/listed-cases.js';
 import { applyCase, jsonPathCase } from '../../src/kubectl-compared/random-cases.js';
 import { kubernetesVersion } from '../../src/kubernetes.js';
 
-const { KUBELAB_KUBECTL_CASES: wanted, KUBELAB_SEED: seed = '1' } = process.env;
+const { KUBELAB_KUBECTL_CASES: caseFilter, KUBELAB_SEED: seed = '1' } = process.env;
 const { random } = createSimulation({ seed: Number(seed) });
 const generated = Array.from({ length: 30 }, (_, at) => [
   applyCase(random, at),
@@ -21,9 +21,11 @@ const commands = [...listedCases, ...flagCases()];
 const isSlow =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
 const cases =
-  wanted === undefined
+  caseFilter === undefined
     ? [...generated.slice(1, 3), ...commands.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
-    : [...generated, ...commands].filter(({ name }) => wanted === 'all' || new RegExp(wanted).test(name));
+    : [...generated, ...commands].filter(
+        ({ name }) => caseFilter === 'all' || new RegExp(caseFilter).test(name),
+      );
 
 const comparison = new Comparison(
   join(await fetchFromCondaForge(`kubernetes-client=${kubernetesVersion}`), 'bin/kubectl'),
@@ -34,10 +36,10 @@ t.setTimeout(timeout);
 
 t.test('the built-in kubectl does what kubectl does, or refuses', { timeout }, async (t) => {
   const counts = { same: 0, refused: 0, known: 0, differs: 0 };
-  for (const given of cases) {
-    const { verdict, expected, actual } = await comparison.run(given);
+  for (const testCase of cases) {
+    const { verdict, expected, actual } = await comparison.run(testCase);
     counts[verdict] += 1;
-    if (verdict === 'differs') t.equal(actual, expected, given.name, { steps: given.steps });
+    if (verdict === 'differs') t.equal(actual, expected, testCase.name, { steps: testCase.steps });
   }
   t.ok(cases.length > 0, `${cases.length} cases: ${JSON.stringify(counts)}`);
 });

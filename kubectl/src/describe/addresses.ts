@@ -42,7 +42,7 @@ export function describeEndpoints({ metadata, subsets = [] }: Endpoints): Lines 
   return [nameLines(metadata), labelLines(metadata), 'Subsets:', texts.map((text) => `${text}\n`)];
 }
 
-export function describeSlice({ metadata, addressType, ports, endpoints }: EndpointSlice): Lines {
+export function describeEndpointSlice({ metadata, addressType, ports, endpoints }: EndpointSlice): Lines {
   const entries = (endpoints ?? []).map(({ addresses, conditions, hostname, targetRef, nodeName, zone }) => [
     `- Addresses:\t${addresses.join(', ')}`,
     indented([
@@ -72,7 +72,7 @@ export function describeIngressClass({ metadata, spec }: IngressClass): Lines {
   ];
 }
 
-export function describeAddress({ metadata, spec }: IPAddress): Lines {
+export function describeIpAddress({ metadata, spec }: IPAddress): Lines {
   const { group = '', resource, namespace = '', name } = spec?.parentRef ?? {};
   return [
     nameLines(metadata),
@@ -86,7 +86,7 @@ export function describeAddress({ metadata, spec }: IPAddress): Lines {
   ];
 }
 
-export function describeRange({ metadata, spec, status }: ServiceCIDR): Lines {
+export function describeServiceCidr({ metadata, spec, status }: ServiceCIDR): Lines {
   const { conditions = [] } = status ?? {};
   return [
     nameLines(metadata),

@@ -3,11 +3,11 @@ import { indented, type Lines, labelLines, nameLines, section, table, timeText }
 
 export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAutoscaler): Lines {
   const { scaleTargetRef: target, metrics = [], behavior } = spec ?? {};
-  const conditions = (status?.conditions ?? []).map((given) => [
-    given.type,
-    given.status,
-    given.reason,
-    given.message,
+  const conditions = (status?.conditions ?? []).map((condition) => [
+    condition.type,
+    condition.status,
+    condition.reason,
+    condition.message,
   ]);
   return [
     nameLines(metadata),
@@ -48,11 +48,11 @@ function metricLine(
   if (pods) return `"${pods.metric.name}" on pods:\t${amounts}`;
   const subject = `resource ${resource?.name ?? `${containerResource?.name} of container "${containerResource?.container}"`} on pods`;
   if (field === 'averageValue') return `${subject}:\t${amounts}`;
-  const share =
+  const utilization =
     current?.averageUtilization === undefined
       ? '<unknown>'
       : `${current.averageUtilization}% (${current.averageValue})`;
-  return `${subject}  (as a percentage of request):\t${share} / ${target?.averageUtilization}%`;
+  return `${subject}  (as a percentage of request):\t${utilization} / ${target?.averageUtilization}%`;
 }
 
 function ruleLines({

@@ -16,13 +16,13 @@ import {
   indented,
   type Lines,
   labelLines,
-  listed,
+  listLines,
   nameLines,
   pairs,
   pairsText,
   table,
 } from './layout.js';
-import { related } from './related.js';
+import { listRelated } from './related.js';
 import { scopeLines } from './resources.js';
 
 const tokenType = 'kubernetes.io/service-account-token';
@@ -57,8 +57,8 @@ export async function describeServiceAccount(
   { metadata, imagePullSecrets = [], secrets = [] }: ServiceAccount,
   session: Session,
 ): Promise<Lines> {
-  const all = await related<Secret>(session, secretKind, { namespace: metadata.namespace });
-  const shown = ({ name = '' }) =>
+  const all = await listRelated<Secret>(session, secretKind, { namespace: metadata.namespace });
+  const secretText = ({ name = '' }) =>
     all.some((secret) => secret.metadata.name === name) ? name : `${name} (not found)`;
   const tokens = all.filter(
     (secret) =>
@@ -68,9 +68,9 @@ export async function describeServiceAccount(
   return [
     nameLines(metadata),
     labelLines(metadata),
-    listed('Image pull secrets', imagePullSecrets.map(shown)),
-    listed('Mountable secrets', secrets.map(shown)),
-    listed(
+    listLines('Image pull secrets', imagePullSecrets.map(secretText)),
+    listLines('Mountable secrets', secrets.map(secretText)),
+    listLines(
       'Tokens',
       tokens.map((secret) => secret.metadata.name),
     ),
@@ -78,9 +78,9 @@ export async function describeServiceAccount(
 }
 
 export async function describeNamespace({ metadata, status }: Namespace, session: Session): Promise<Lines> {
-  const inside = { namespace: metadata.name };
-  const quotas = await related<ResourceQuota>(session, knownKind('', 'v1', 'ResourceQuota'), inside);
-  const ranges = await related<LimitRange>(session, knownKind('', 'v1', 'LimitRange'), inside);
+  const listOptions = { namespace: metadata.name };
+  const quotas = await listRelated<ResourceQuota>(session, knownKind('', 'v1', 'ResourceQuota'), listOptions);
+  const ranges = await listRelated<LimitRange>(session, knownKind('', 'v1', 'LimitRange'), listOptions);
   return [
     nameLines(metadata),
     labelLines(metadata),
@@ -124,13 +124,13 @@ export const describeLimitRange = (range: LimitRange): Lines => [
   limitLines([range]),
 ];
 
-export function describePriorityClass(given: PriorityClass): Lines {
+export function describePriorityClass(priorityClass: PriorityClass): Lines {
   return [
-    nameLines(given.metadata),
-    `Value:\t${given.value}`,
-    `GlobalDefault:\t${given.globalDefault ?? false}`,
-    `PreemptionPolicy:\t${given.preemptionPolicy}`,
-    `Description:\t${given.description ?? ''}`,
-    `Annotations:\t${pairsText(given.metadata.annotations)}`,
+    nameLines(priorityClass.metadata),
+    `Value:\t${priorityClass.value}`,
+    `GlobalDefault:\t${priorityClass.globalDefault ?? false}`,
+    `PreemptionPolicy:\t${priorityClass.preemptionPolicy}`,
+    `Description:\t${priorityClass.description ?? ''}`,
+    `Annotations:\t${pairsText(priorityClass.metadata.annotations)}`,
   ];
 }

@@ -8,7 +8,7 @@ export function describeAny(object: KubeObject): Lines {
     name,
     namespace = '',
     labels: _labels,
-    annotations: _notes,
+    annotations: _annotations,
     managedFields: _managers,
     ...metadata
   } = object.metadata;

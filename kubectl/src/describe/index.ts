@@ -1,12 +1,12 @@
 import { type Event, eventKind, type KubeObject, qualifiedResource } from '@kubelab/api';
-import type { Found, Session } from '../session.js';
+import type { ObjectWithKind, Session } from '../session.js';
 import { describeBinding, describeRole } from './access.js';
 import {
-  describeAddress,
+  describeEndpointSlice,
   describeEndpoints,
   describeIngressClass,
-  describeRange,
-  describeSlice,
+  describeIpAddress,
+  describeServiceCidr,
 } from './addresses.js';
 import { describeAutoscaler } from './autoscaler.js';
 import {
@@ -23,16 +23,16 @@ import { aligned, type Lines } from './layout.js';
 import { describeIngress, describeNetworkPolicy, describeService } from './network.js';
 import { describeNode } from './node.js';
 import { describePod } from './pod.js';
-import { related } from './related.js';
+import { listRelated } from './related.js';
 import { describeClaim, describeQuota } from './resources.js';
 import { describeSigningRequest } from './signing-request.js';
 import { describeAttributesClass, describeCsiNode, describeStorageClass, describeVolume } from './storage.js';
 import {
-  describeBudget,
-  describeController,
   describeDaemonSet,
   describeDeployment,
+  describeDisruptionBudget,
   describeReplicaSet,
+  describeReplicationController,
   describeStatefulSet,
 } from './workloads.js';
 
@@ -51,7 +51,7 @@ const describers = new Map<string, Describer>([
   ['statefulsets.apps', { describe: describeStatefulSet, hasEvents: true }],
   ['jobs.batch', { describe: describeJob, hasEvents: true }],
   ['cronjobs.batch', { describe: describeCronJob, hasEvents: true }],
-  ['poddisruptionbudgets.policy', { describe: describeBudget, hasEvents: true }],
+  ['poddisruptionbudgets.policy', { describe: describeDisruptionBudget, hasEvents: true }],
   ['ingresses.networking.k8s.io', { describe: describeIngress, hasEvents: true }],
   ['configmaps', { describe: describeConfigMap, hasEvents: true }],
   ['secrets', { describe: describeSecret, hasEvents: false }],
@@ -65,12 +65,12 @@ const describers = new Map<string, Describer>([
   ['volumeattributesclasses.storage.k8s.io', { describe: describeAttributesClass, hasEvents: true }],
   ['csinodes.storage.k8s.io', { describe: describeCsiNode, hasEvents: true }],
   ['horizontalpodautoscalers.autoscaling', { describe: describeAutoscaler, hasEvents: true }],
-  ['replicationcontrollers', { describe: describeController, hasEvents: true }],
+  ['replicationcontrollers', { describe: describeReplicationController, hasEvents: true }],
   ['endpoints', { describe: describeEndpoints, hasEvents: true }],
-  ['endpointslices.discovery.k8s.io', { describe: describeSlice, hasEvents: true }],
+  ['endpointslices.discovery.k8s.io', { describe: describeEndpointSlice, hasEvents: true }],
   ['ingressclasses.networking.k8s.io', { describe: describeIngressClass, hasEvents: true }],
-  ['ipaddresses.networking.k8s.io', { describe: describeAddress, hasEvents: true }],
-  ['servicecidrs.networking.k8s.io', { describe: describeRange, hasEvents: true }],
+  ['ipaddresses.networking.k8s.io', { describe: describeIpAddress, hasEvents: true }],
+  ['servicecidrs.networking.k8s.io', { describe: describeServiceCidr, hasEvents: true }],
   ['priorityclasses.scheduling.k8s.io', { describe: describePriorityClass, hasEvents: true }],
   ['certificatesigningrequests.certificates.k8s.io', { describe: describeSigningRequest, hasEvents: true }],
   ['limitranges', { describe: describeLimitRange, hasEvents: false }],
@@ -82,7 +82,7 @@ const describers = new Map<string, Describer>([
   ['clusterrolebindings.rbac.authorization.k8s.io', { describe: describeBinding, hasEvents: false }],
 ]);
 
-export async function descriptionOf(session: Session, { kind, object }: Found): Promise<string[]> {
+export async function descriptionOf(session: Session, { kind, object }: ObjectWithKind): Promise<string[]> {
   const describer = describers.get(qualifiedResource(kind)) ?? { describe: describeAny, hasEvents: true };
   if (!describer.hasEvents || !session.args.has('show-events', true))
     return aligned(await describer.describe(object, session));
@@ -92,7 +92,7 @@ export async function descriptionOf(session: Session, { kind, object }: Found): 
     kind.kind === 'Node'
       ? `involvedObject.kind=Node,involvedObject.name=${name}`
       : `involvedObject.uid=${uid}`;
-  const events = await related<Event>(session, eventKind, { namespace, fieldSelector });
+  const events = await listRelated<Event>(session, eventKind, { namespace, fieldSelector });
   const nowMs = session.context.clock.nowMs();
   return aligned([await describer.describe(object, session), eventLines(events, nowMs)]);
 }

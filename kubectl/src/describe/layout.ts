@@ -1,5 +1,5 @@
 import { labelSelectorText, type ObjectMeta, type SelectorLike } from '@kubelab/api';
-import { lastApplied } from '../last-applied.js';
+import { lastAppliedAnnotation } from '../last-applied.js';
 
 /** Lines whose cells are separated by tabs. Empty values, such as `false`, stand for no line. */
 export type Lines = readonly (string | false | undefined | Lines)[];
@@ -17,14 +17,14 @@ export function aligned(lines: Lines, padding = 2): string[] {
   const rows = flat(lines)
     .flatMap((line) => line.split('\n'))
     .map((line) => line.split('\t'));
-  const open: { width: number }[] = [];
+  const openColumns: { width: number }[] = [];
   const placed = rows.map((cells) => {
-    open.length = Math.min(open.length, cells.length - 1);
+    openColumns.length = Math.min(openColumns.length, cells.length - 1);
     for (const [at, cell] of cells.slice(0, -1).entries()) {
-      open[at] ??= { width: 0 };
-      open[at].width = Math.max(open[at].width, cell.length + padding);
+      openColumns[at] ??= { width: 0 };
+      openColumns[at].width = Math.max(openColumns[at].width, cell.length + padding);
     }
-    return { cells, columns: [...open] };
+    return { cells, columns: [...openColumns] };
   });
   return placed.map(({ cells, columns }) =>
     cells.map((cell, at) => cell.padEnd(columns[at]?.width ?? 0)).join(''),
@@ -36,7 +36,7 @@ export const optional = (title: string, value: string | number | undefined): str
   value !== undefined && value !== '' && `${title}:\t${value}`;
 
 /** Prints the values below each other, the first next to the title. */
-export function listed(title: string, [first = none, ...others]: readonly string[]): Lines {
+export function listLines(title: string, [first = none, ...others]: readonly string[]): Lines {
   return [`${title}:\t${first}`, others.map((value) => `\t${value}`)];
 }
 
@@ -67,18 +67,18 @@ export function nameLines({ name, namespace }: ObjectMeta): Lines {
 }
 
 export function labelLines(metadata: ObjectMeta): Lines {
-  return [listed('Labels', pairs(metadata.labels)), annotationLines(metadata)];
+  return [listLines('Labels', pairs(metadata.labels)), annotationLines(metadata)];
 }
 
 /** A long value, or one of several lines, is printed below its key and truncated. */
 export function annotationLines({ annotations = {} }: ObjectMeta): Lines {
-  const keys = Object.keys(annotations).filter((key) => key !== lastApplied);
+  const keys = Object.keys(annotations).filter((key) => key !== lastAppliedAnnotation);
   const linesOf = (key: string) => {
     const value = annotations[key]?.replace(/\n$/, '') ?? '';
     if (key.length + value.length <= 138 && !value.includes('\n')) return `${key}: ${value}`;
     return [`${key}:`, ...value.split('\n').map((line) => `  ${line.replace(/^(.{138}).+/, '$1...')}`)];
   };
-  return listed('Annotations', keys.sort().flatMap(linesOf));
+  return listLines('Annotations', keys.sort().flatMap(linesOf));
 }
 
 export function controllerLine({ ownerReferences }: ObjectMeta): string | undefined {

@@ -14,7 +14,7 @@ import {
   annotationLines,
   type Lines,
   labelLines,
-  listed,
+  listLines,
   nameLines,
   none,
   optional,
@@ -23,7 +23,7 @@ import {
   selectorText,
   table,
 } from './layout.js';
-import { related } from './related.js';
+import { listRelated } from './related.js';
 
 const endpointsShown = 3;
 
@@ -32,7 +32,7 @@ export async function describeService(
   session: Session,
 ): Promise<Lines> {
   const labelSelector = `kubernetes.io/service-name=${metadata.name}`;
-  const slices = await related<EndpointSlice>(session, endpointSliceKind, {
+  const slices = await listRelated<EndpointSlice>(session, endpointSliceKind, {
     namespace: metadata.namespace,
     labelSelector,
   });
@@ -141,8 +141,8 @@ export async function describeIngress(
   session: Session,
 ): Promise<Lines> {
   const { namespace } = metadata;
-  const services = await related<Service>(session, serviceKind, { namespace });
-  const slices = await related<EndpointSlice>(session, endpointSliceKind, { namespace });
+  const services = await listRelated<Service>(session, serviceKind, { namespace });
+  const slices = await listRelated<EndpointSlice>(session, endpointSliceKind, { namespace });
   const backendText = ({ service, resource }: IngressBackend) => {
     if (service === undefined)
       return `APIGroup: ${resource?.apiGroup ?? none}, Kind: ${resource?.kind}, Name: ${resource?.name}`;
@@ -163,7 +163,7 @@ export async function describeIngress(
   );
   return [
     `Name:\t${metadata.name}`,
-    listed('Labels', pairs(metadata.labels)),
+    listLines('Labels', pairs(metadata.labels)),
     `Namespace:\t${namespace}`,
     `Address:\t${status?.loadBalancer?.ingress?.map(({ ip, hostname }) => ip ?? hostname).join(',') ?? ''}`,
     `Ingress Class:\t${spec.ingressClassName ?? none}`,

@@ -15,7 +15,7 @@ import {
   indented,
   type Lines,
   labelLines,
-  listed,
+  listLines,
   nameLines,
   none,
   optional,
@@ -24,7 +24,7 @@ import {
   table,
   timeText,
 } from './layout.js';
-import { related } from './related.js';
+import { listRelated } from './related.js';
 
 const rolePrefix = 'node-role.kubernetes.io/';
 const systemFields = [
@@ -48,18 +48,18 @@ export async function describeNode(
   const roles = Object.keys(labels)
     .filter((key) => key.startsWith(rolePrefix))
     .map((key) => key.slice(rolePrefix.length));
-  const [lease] = await related<Lease>(session, leaseKind, {
+  const [lease] = await listRelated<Lease>(session, leaseKind, {
     namespace: 'kube-node-lease',
     fieldSelector: `metadata.name=${name}`,
   });
   const fieldSelector = `spec.nodeName=${name},status.phase!=Succeeded,status.phase!=Failed`;
-  const pods = await related<Pod>(session, podKind, { namespace: undefined, fieldSelector });
+  const pods = await listRelated<Pod>(session, podKind, { namespace: undefined, fieldSelector });
   return [
     nameLines(metadata),
     `Roles:\t${roles.join(',') || none}`,
     labelLines(metadata),
     `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
-    listed(
+    listLines(
       'Taints',
       (spec.taints ?? [])
         .map(({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`)
@@ -107,14 +107,14 @@ function allocationLines(
   allocatable: Readonly<Record<string, string>>,
   nowMs: number,
 ): Lines {
-  const shares = (chosen: readonly Pod[], resource: string) =>
+  const requestAndLimitCells = (chosen: readonly Pod[], resource: string) =>
     (['requests', 'limits'] as const).map((which) => {
       const sum = chosen.reduce(
         (total, { spec }) => addQuantities(total, (spec && podResources(spec, which)[resource]) ?? '0'),
         '0',
       );
-      const whole = quantityValue(allocatable[resource]);
-      return `${sum} (${whole === 0 ? 0 : Math.floor((quantityValue(sum) / whole) * 100)}%)`;
+      const available = quantityValue(allocatable[resource]);
+      return `${sum} (${available === 0 ? 0 : Math.floor((quantityValue(sum) / available) * 100)}%)`;
     });
   const rows = pods.map((pod) => {
     const { namespace, name, creationTimestamp = '' } = pod.metadata;
@@ -122,14 +122,14 @@ function allocationLines(
       namespace,
       name,
       '',
-      ...shares([pod], 'cpu'),
-      ...shares([pod], 'memory'),
+      ...requestAndLimitCells([pod], 'cpu'),
+      ...requestAndLimitCells([pod], 'memory'),
       formatAge(nowMs - Date.parse(creationTimestamp)),
     ];
   });
   const totals = ['cpu', 'memory', 'ephemeral-storage'].map((resource) => [
     resource,
-    ...shares(pods, resource),
+    ...requestAndLimitCells(pods, resource),
   ]);
   return [
     `Non-terminated Pods:\t(${pods.length} in total)`,

@@ -15,7 +15,7 @@ import {
   flat,
   type Lines,
   labelLines,
-  listed,
+  listLines,
   nameLines,
   none,
   optional,
@@ -77,8 +77,8 @@ export function templateLines({ metadata, spec = emptySpec }: PodTemplateSpec = 
     line.replace(/^ (?= \S)|^ {2}/, ''),
   );
   return section('Pod Template', [
-    listed('Labels', pairs(metadata?.labels)),
-    metadata?.annotations && listed('Annotations', pairs(metadata.annotations, ': ')),
+    listLines('Labels', pairs(metadata?.labels)),
+    metadata?.annotations && listLines('Annotations', pairs(metadata.annotations, ': ')),
     optional('Service Account', spec.serviceAccountName),
     nested,
     spreadLines(spec),
@@ -109,8 +109,8 @@ function containerSections(spec: PodSpec, status: PodStatus, pod?: Pod['metadata
 
 function placementLines({ nodeSelector, tolerations = [] }: PodSpec): Lines {
   return [
-    listed('Node-Selectors', pairs(nodeSelector)),
-    listed('Tolerations', tolerations.map(tolerationText).sort()),
+    listLines('Node-Selectors', pairs(nodeSelector)),
+    listLines('Tolerations', tolerations.map(tolerationText).sort()),
   ];
 }
 
@@ -119,7 +119,7 @@ function spreadLines({ topologySpreadConstraints = [] }: PodSpec): Lines {
     ({ topologyKey, whenUnsatisfiable, maxSkew, labelSelector }) =>
       `${topologyKey}:${whenUnsatisfiable} when max skew ${maxSkew} is exceeded${labelSelector ? ` for selector ${selectorText(labelSelector)}` : ''}`,
   );
-  return texts.length === 0 ? [] : listed('Topology Spread Constraints', texts);
+  return texts.length === 0 ? [] : listLines('Topology Spread Constraints', texts);
 }
 
 function tolerationText({ key = '', value, effect, operator, tolerationSeconds }: Toleration): string {

@@ -3,7 +3,7 @@ import type { Session } from '../session.js';
 import type { Target } from '../targets.js';
 
 /** Lists objects that add to a description. A user who may not read them gets a warning instead. */
-export async function related<T extends KubeObject>(
+export async function listRelated<T extends KubeObject>(
   session: Session,
   kind: KindInfo,
   options: Omit<Target, 'kind' | 'name'>,

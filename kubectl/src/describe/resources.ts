@@ -1,7 +1,7 @@
 import { type PersistentVolumeClaim, type Pod, podKind, type ResourceQuota } from '@kubelab/api';
 import type { Session } from '../session.js';
-import { type Lines, labelLines, listed, nameLines, optional, section, table } from './layout.js';
-import { related } from './related.js';
+import { type Lines, labelLines, listLines, nameLines, optional, section, table } from './layout.js';
+import { listRelated } from './related.js';
 import { modesText, phaseLine } from './storage.js';
 
 const scopeNotes: Readonly<Record<string, string>> = {
@@ -32,7 +32,7 @@ export async function describeClaim(
   { metadata, spec = {}, status = {} }: PersistentVolumeClaim,
   session: Session,
 ): Promise<Lines> {
-  const pods = await related<Pod>(session, podKind, { namespace: metadata.namespace });
+  const pods = await listRelated<Pod>(session, podKind, { namespace: metadata.namespace });
   const users = pods.filter((pod) =>
     pod.spec?.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === metadata.name),
   );
@@ -51,7 +51,7 @@ export async function describeClaim(
       optional('Kind', spec.dataSource?.kind),
       optional('Name', spec.dataSource?.name),
     ]),
-    listed(
+    listLines(
       'Used By',
       users.map((pod) => pod.metadata.name),
     ),

@@ -14,14 +14,14 @@ const attributes = {
 const nameTags = { 'DNS Names': 0x82, 'Email Addresses': 0x81, URIs: 0x86, 'IP Addresses': 0x87 };
 const alternativeNamesOid = '551d11';
 
-interface Element {
+interface DerElement {
   readonly tag: number;
   readonly bytes: Buffer;
 }
 
 /** Splits DER, which the apiserver has validated, into its elements. */
-function partsOf(parent: Pick<Element, 'bytes'> | undefined): Element[] {
-  const parts: Element[] = [];
+function childrenOf(parent: Pick<DerElement, 'bytes'> | undefined): DerElement[] {
+  const parts: DerElement[] = [];
   for (let rest = parent?.bytes ?? Buffer.alloc(0); rest.length > 1; ) {
     const [tag = 0, size = 0] = rest;
     const start = size > 0x80 ? size - 0x7e : 2;
@@ -32,7 +32,7 @@ function partsOf(parent: Pick<Element, 'bytes'> | undefined): Element[] {
   return parts;
 }
 
-function nameText({ tag, bytes }: Element): string {
+function nameText({ tag, bytes }: DerElement): string {
   if (tag !== nameTags['IP Addresses']) return bytes.toString();
   if (bytes.length === 4) return bytes.join('.');
   return new URL(`http://[${bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:')}]`).hostname.slice(1, -1);
@@ -40,13 +40,19 @@ function nameText({ tag, bytes }: Element): string {
 
 function subjectLines(request: string): Lines {
   const bytes = Buffer.from(atob(request).split('-----')[2] ?? '', 'base64');
-  const [, subject, , requested] = partsOf(partsOf(partsOf({ bytes })[0])[0]);
-  const withOid = (entries: readonly Element[], oid: string) =>
-    entries.map(partsOf).flatMap((parts) => (parts[0]?.bytes.toString('hex') === oid ? parts.slice(-1) : []));
+  const [, subject, , requested] = childrenOf(childrenOf(childrenOf({ bytes })[0])[0]);
+  const withOid = (entries: readonly DerElement[], oid: string) =>
+    entries
+      .map(childrenOf)
+      .flatMap((parts) => (parts[0]?.bytes.toString('hex') === oid ? parts.slice(-1) : []));
   const values = (number: number) =>
-    withOid(partsOf(subject).flatMap(partsOf), `5504${number.toString(16).padStart(2, '0')}`).map(nameText);
-  const extensions = withOid(partsOf(requested), '2a864886f70d01090e').flatMap(partsOf).flatMap(partsOf);
-  const names = withOid(extensions, alternativeNamesOid).flatMap(partsOf).flatMap(partsOf);
+    withOid(childrenOf(subject).flatMap(childrenOf), `5504${number.toString(16).padStart(2, '0')}`).map(
+      nameText,
+    );
+  const extensions = withOid(childrenOf(requested), '2a864886f70d01090e')
+    .flatMap(childrenOf)
+    .flatMap(childrenOf);
+  const names = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
   const line = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${values(3)}\n\tSerial Number:\t${values(5)}`,

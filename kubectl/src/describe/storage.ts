@@ -12,7 +12,7 @@ import {
   indented,
   type Lines,
   labelLines,
-  listed,
+  listLines,
   nameLines,
   none,
   optional,
@@ -53,7 +53,7 @@ function termLines(
         `${key} ${operator.toLowerCase()}${values.length > 0 ? ` [${values.join(', ')}]` : ''}`,
     ),
   );
-  return indented(texts.map((term, at) => listed(`Term ${at}`, term)));
+  return indented(texts.map((term, at) => listLines(`Term ${at}`, term)));
 }
 
 export function describeVolume({ metadata, spec = {}, status }: PersistentVolume, session: Session): Lines {
@@ -79,8 +79,8 @@ export function describeVolume({ metadata, spec = {}, status }: PersistentVolume
   ];
 }
 
-export function describeStorageClass(given: StorageClass): Lines {
-  const { metadata, allowVolumeExpansion: expands, allowedTopologies } = given;
+export function describeStorageClass(storageClass: StorageClass): Lines {
+  const { metadata, allowVolumeExpansion: expands, allowedTopologies } = storageClass;
   const isDefault = pairs(metadata.annotations).some((pair) =>
     /^storageclass\..*\/is-default-class=true$/.test(pair),
   );
@@ -88,12 +88,12 @@ export function describeStorageClass(given: StorageClass): Lines {
     nameLines(metadata),
     `IsDefaultClass:\t${isDefault ? 'Yes' : 'No'}`,
     `Annotations:\t${pairsText(metadata.annotations)}`,
-    `Provisioner:\t${given.provisioner}`,
-    `Parameters:\t${pairsText(given.parameters)}`,
+    `Provisioner:\t${storageClass.provisioner}`,
+    `Parameters:\t${pairsText(storageClass.parameters)}`,
     `AllowVolumeExpansion:\t${{ true: 'True', false: 'False' }[String(expands)] ?? '<unset>'}`,
-    section('MountOptions', given.mountOptions ?? [], none),
-    optional('ReclaimPolicy', given.reclaimPolicy),
-    optional('VolumeBindingMode', given.volumeBindingMode),
+    section('MountOptions', storageClass.mountOptions ?? [], none),
+    optional('ReclaimPolicy', storageClass.reclaimPolicy),
+    optional('VolumeBindingMode', storageClass.volumeBindingMode),
     allowedTopologies && [
       'AllowedTopologies:\t',
       termLines(allowedTopologies.map((term) => term.matchLabelExpressions)),

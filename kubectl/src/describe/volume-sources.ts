@@ -1,6 +1,6 @@
 import type { PersistentVolumeSpec, Volume } from '@kubelab/api';
 import { fieldLines } from './generic.js';
-import { flat, type Lines, labelLines, listed, pairs, section } from './layout.js';
+import { flat, type Lines, labelLines, listLines, pairs, section } from './layout.js';
 
 type Source = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephemeral' | 'csi'> &
   Pick<PersistentVolumeSpec, 'local'> & {
@@ -61,7 +61,7 @@ export function sourceLines(source: Source): Lines {
     `FSType:\t${csi.fsType ?? ''}`,
     csi.volumeHandle && `VolumeHandle:\t${csi.volumeHandle}`,
     `ReadOnly:\t${csi.readOnly ?? false}`,
-    listed(
+    listLines(
       'VolumeAttributes',
       pairs(csi.volumeAttributes).map((pair) => `    ${pair}`),
     ),

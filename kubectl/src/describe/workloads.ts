@@ -17,7 +17,7 @@ import {
   controllerLine,
   type Lines,
   labelLines,
-  listed,
+  listLines,
   nameLines,
   none,
   optional,
@@ -28,16 +28,16 @@ import {
   timeText,
 } from './layout.js';
 import { templateLines } from './pod.js';
-import { related } from './related.js';
+import { listRelated } from './related.js';
 
 const revisionOf = ({ annotations }: ObjectMeta) => annotations?.['deployment.kubernetes.io/revision'];
 
-async function owned<T extends KubeObject>(
+async function listOwned<T extends KubeObject>(
   session: Session,
   kind: KindInfo,
   { namespace, uid }: ObjectMeta,
 ): Promise<T[]> {
-  const all = await related<T>(session, kind, { namespace });
+  const all = await listRelated<T>(session, kind, { namespace });
   return all.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
 }
 
@@ -65,7 +65,7 @@ export async function describeDeployment(
   } = status;
   const counts = Object.entries({ desired: spec?.replicas, updated, total, available, unavailable });
   const rolling = spec?.strategy?.rollingUpdate;
-  const sets = await owned<ReplicaSet>(session, replicaSetKind, metadata);
+  const sets = await listOwned<ReplicaSet>(session, replicaSetKind, metadata);
   const isNew = (set: ReplicaSet) => revisionOf(set.metadata) === revisionOf(metadata);
   const setsText = (chosen: readonly ReplicaSet[]) =>
     chosen
@@ -108,7 +108,7 @@ export async function describeReplicaSet(
   ];
 }
 
-export function describeController(
+export function describeReplicationController(
   { metadata, spec, status }: ReplicationController,
   session: Session,
 ): Promise<Lines> {
@@ -117,7 +117,7 @@ export function describeController(
 }
 
 async function podsLine(session: Session, owner: ObjectMeta): Promise<string> {
-  const pods = await owned<Pod>(session, podKind, owner);
+  const pods = await listOwned<Pod>(session, podKind, owner);
   const count = (phase: string) => pods.filter((pod) => pod.status?.phase === phase).length;
   return `Pods Status:\t${count('Running')} Running / ${count('Pending')} Waiting / ${count('Succeeded')} Succeeded / ${count('Failed')} Failed`;
 }
@@ -148,8 +148,8 @@ export async function describeStatefulSet(
   const claims = (spec?.volumeClaimTemplates ?? []).map((claim) => [
     `Name:\t${claim.metadata?.name}`,
     `StorageClass:\t${claim.spec?.storageClassName ?? ''}`,
-    listed('Labels', pairs(claim.metadata?.labels)),
-    listed('Annotations', pairs(claim.metadata?.annotations)),
+    listLines('Labels', pairs(claim.metadata?.labels)),
+    listLines('Annotations', pairs(claim.metadata?.annotations)),
     `Capacity:\t${claim.spec?.resources?.requests?.storage ?? '<default>'}`,
     `Access Modes:\t[${claim.spec?.accessModes?.join(' ') ?? ''}]`,
   ]);
@@ -167,7 +167,7 @@ export async function describeStatefulSet(
   ];
 }
 
-export function describeBudget({ metadata, spec, status }: PodDisruptionBudget): Lines {
+export function describeDisruptionBudget({ metadata, spec, status }: PodDisruptionBudget): Lines {
   const counts = {
     'Allowed disruptions': status?.disruptionsAllowed,
     Current: status?.currentHealthy,

@@ -4,7 +4,7 @@ import { badTemplate } from './parse.js';
 export const isTrue = (value: unknown): boolean =>
   typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value);
 
-function item(value: unknown, key: unknown): unknown {
+function indexInto(value: unknown, key: unknown): unknown {
   if (isObject(value) && typeof key === 'string') return getField(value, key);
   if (Array.isArray(value) && typeof key === 'number' && key in value) return value[key];
   throw badTemplate(`the index ${goText(key)} does not fit its value`);
@@ -21,11 +21,11 @@ function isEqual(a: unknown = null, b: unknown = null): boolean {
   throw badTemplate('incompatible types for comparison');
 }
 
-function converted(verb: string, value: unknown): string {
+function formatVerb(verb: string, value: unknown): string {
   const isText = typeof value === 'string';
   if (verb === 'q' && isText) return JSON.stringify(value);
-  const fits = { v: true, s: isText, d: Number.isInteger(value), t: typeof value === 'boolean' }[verb];
-  if (fits) return goText(value);
+  const matchesType = { v: true, s: isText, d: Number.isInteger(value), t: typeof value === 'boolean' }[verb];
+  if (matchesType) return goText(value);
   throw badTemplate(`%${verb} does not match the value's type; %v accepts any type`);
 }
 
@@ -35,7 +35,7 @@ function printf(format: unknown, ...values: unknown[]): string {
     (_all, left: string, width = '0', verb = '') => {
       if (verb === '%') return verb;
       if (values.length === 0) throw badTemplate('printf has too few values');
-      return converted(verb, values.shift())[left ? 'padEnd' : 'padStart'](Number(width));
+      return formatVerb(verb, values.shift())[left ? 'padEnd' : 'padStart'](Number(width));
     },
   );
   if (values.length > 0) throw badTemplate('printf has too many values');
@@ -54,7 +54,7 @@ export const functions = new Map(
     le: (a, b) => !isLess(b, a),
     gt: (a, b) => isLess(b, a),
     ge: (a, b) => !isLess(a, b),
-    index: (value, ...keys) => keys.reduce(item, value),
+    index: (value, ...keys) => keys.reduce(indexInto, value),
     len: (value) => {
       if (typeof value === 'string') return Buffer.byteLength(value);
       if (typeof value === 'object' && value !== null) return Object.keys(value).length;

@@ -15,11 +15,11 @@ export interface Action {
   /** Whether the variables get their values with `=` instead of `:=`. */
   readonly assigns: boolean;
   readonly pipeline: Pipeline;
-  readonly body: Piece[];
-  readonly otherwise: Piece[];
+  readonly body: TemplateNode[];
+  readonly otherwise: TemplateNode[];
 }
 
-export type Piece = string | Action;
+export type TemplateNode = string | Action;
 
 const lengthMax = 65_536;
 const depthMax = 64;
@@ -30,62 +30,62 @@ const token =
 export const badTemplate = (reason: string) => new RefusedError(`this template: ${reason}`);
 
 /** Parses Go's text/template, without `define`, `template`, `block`, `break` and `continue`. */
-export function parseTemplate(text: string): Piece[] {
+export function parseTemplate(text: string): TemplateNode[] {
   if (text.length > lengthMax) throw badTemplate(`it has more than ${lengthMax} characters`);
-  const top: Piece[] = [];
-  const open: { action: Action; pieces: Piece[] }[] = [];
-  const add = (piece: Piece) => {
-    (open.at(-1)?.pieces ?? top).push(piece);
+  const top: TemplateNode[] = [];
+  const openBlocks: { action: Action; pieces: TemplateNode[] }[] = [];
+  const add = (piece: TemplateNode) => {
+    (openBlocks.at(-1)?.pieces ?? top).push(piece);
     if (typeof piece === 'string' || piece.keyword === '') return;
-    if (open.push({ action: piece, pieces: piece.body }) > depthMax)
+    if (openBlocks.push({ action: piece, pieces: piece.body }) > depthMax)
       throw badTemplate('it is nested too deeply');
   };
   const read = (tokens: string[]) => {
-    if (tokens[0] !== 'end' && tokens[0] !== 'else') return add(actionOf(tokens));
-    const block = open.pop();
+    if (tokens[0] !== 'end' && tokens[0] !== 'else') return add(parseAction(tokens));
+    const block = openBlocks.pop();
     if (block === undefined) throw badTemplate(`unexpected {{${tokens[0]}}}`);
     if (tokens[0] === 'end') return;
-    const chained = tokens.length > 1 ? actionOf(tokens.slice(1)) : undefined;
+    const chained = tokens.length > 1 ? parseAction(tokens.slice(1)) : undefined;
     if (chained) block.action.otherwise.push(chained);
-    open.push({ action: chained ?? block.action, pieces: chained?.body ?? block.action.otherwise });
+    openBlocks.push({ action: chained ?? block.action, pieces: chained?.body ?? block.action.otherwise });
   };
   const parts = text.split(action);
   for (const [at, part] of parts.entries())
-    if (at % 2 === 0) add(trimmed(part, parts[at - 1], parts[at + 1]));
+    if (at % 2 === 0) add(applyTrimMarkers(part, parts[at - 1], parts[at + 1]));
     else if (!/^(-\s)?\/\*/.test(part)) read(part.replace(/^-\s|\s-$/g, '').match(token) ?? []);
-  if (open.length > 0) throw badTemplate('an {{end}} is missing');
+  if (openBlocks.length > 0) throw badTemplate('an {{end}} is missing');
   return top;
 }
 
-function trimmed(text: string, before = '', after = ''): string {
+function applyTrimMarkers(text: string, before = '', after = ''): string {
   if (text.includes('{{')) throw badTemplate('an action is not closed');
   const rest = /\s-$/.test(before) ? text.trimStart() : text;
   return /^-\s/.test(after) ? rest.trimEnd() : rest;
 }
 
-function actionOf(tokens: string[]): Action {
+function parseAction(tokens: string[]): Action {
   const [keyword = ''] = tokens.splice(0, Number(['if', 'with', 'range'].includes(tokens[0] ?? '')));
   const declaration = tokens.splice(0, tokens.findIndex((word) => word === ':=' || word === '=') + 1);
-  const pipeline = pipelineOf(tokens, 0);
+  const pipeline = parsePipeline(tokens, 0);
   if (tokens.length > 0) throw badTemplate('unexpected )');
   const variables = declaration.filter((word) => word.startsWith('$'));
   return { keyword, variables, assigns: declaration.includes('='), pipeline, body: [], otherwise: [] };
 }
 
-function pipelineOf(tokens: string[], depth: number): Pipeline {
+function parsePipeline(tokens: string[], depth: number): Pipeline {
   if (depth > depthMax) throw badTemplate('it is nested too deeply');
   const commands: Operand[][] = [[]];
   for (let word = tokens[0]; word !== undefined && !word.startsWith(')'); word = tokens[0]) {
     tokens.shift();
     if (word === '|') commands.push([]);
-    else commands.at(-1)?.push(operandOf(word, tokens, depth));
+    else commands.at(-1)?.push(parseOperand(word, tokens, depth));
   }
   return commands;
 }
 
-function operandOf(word: string, tokens: string[], depth: number): Operand {
+function parseOperand(word: string, tokens: string[], depth: number): Operand {
   if (!/^[$.(]/.test(word)) return { head: word, fields: [] };
-  const inner = word === '(' ? pipelineOf(tokens, depth + 1) : undefined;
+  const inner = word === '(' ? parsePipeline(tokens, depth + 1) : undefined;
   const [head, ...fields] = (inner ? tokens.shift() : word)?.split('.') ?? [];
   if (head === undefined) throw badTemplate('a ) is missing');
   return { head: inner ?? (head || '.'), fields: fields.filter(Boolean) };

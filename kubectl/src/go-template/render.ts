@@ -1,6 +1,13 @@
 import { getField, goText, isObject } from '@kubelab/api';
 import { functions, isTrue } from './functions.js';
-import { type Action, badTemplate, type Operand, type Piece, type Pipeline, parseTemplate } from './parse.js';
+import {
+  type Action,
+  badTemplate,
+  type Operand,
+  type Pipeline,
+  parseTemplate,
+  type TemplateNode,
+} from './parse.js';
 
 /** The variables by their names, and the dot. An inner scope shares the cells of the outer one. */
 type Scope = Map<string, { value: unknown }>;
@@ -12,31 +19,32 @@ export function goTemplate(text: string): (value: unknown) => string {
   const template = parseTemplate(text);
   return (value) => {
     const texts: string[] = [];
-    for (const piece of rendered(template, new Map().set('$', { value }).set('.', { value })))
+    for (const piece of renderNodes(template, new Map().set('$', { value }).set('.', { value })))
       if (texts.push(piece) > stepsMax) throw badTemplate(`it takes more than ${stepsMax} steps`);
     return texts.join('');
   };
 }
 
-function* rendered(pieces: readonly Piece[], scope: Scope): Generator<string> {
+function* renderNodes(pieces: readonly TemplateNode[], scope: Scope): Generator<string> {
   for (const piece of pieces) {
     if (typeof piece === 'string') yield piece;
-    else if (piece.keyword !== '') yield* block(piece, new Map(scope));
-    else if (piece.variables.length > 0) bind(piece, scope, [resultOf(piece.pipeline, scope)]);
-    else yield goText(resultOf(piece.pipeline, scope) ?? '<no value>');
+    else if (piece.keyword !== '') yield* renderBlock(piece, new Map(scope));
+    else if (piece.variables.length > 0) bind(piece, scope, [evaluatePipeline(piece.pipeline, scope)]);
+    else yield goText(evaluatePipeline(piece.pipeline, scope) ?? '<no value>');
   }
 }
 
-function* block(action: Action, scope: Scope): Generator<string> {
+function* renderBlock(action: Action, scope: Scope): Generator<string> {
   const { keyword, body, otherwise } = action;
-  const value = resultOf(action.pipeline, scope);
+  const value = evaluatePipeline(action.pipeline, scope);
   if (keyword !== 'range') bind(action, scope, [value]);
-  if (!isTrue(value)) yield* rendered(otherwise, scope);
-  else if (keyword !== 'range') yield* rendered(body, keyword === 'if' ? scope : scope.set('.', { value }));
+  if (!isTrue(value)) yield* renderNodes(otherwise, scope);
+  else if (keyword !== 'range')
+    yield* renderNodes(body, keyword === 'if' ? scope : scope.set('.', { value }));
   else
     for (const entry of entriesOf(value)) {
       bind(action, scope, entry);
-      yield* rendered(body, new Map(scope).set('.', { value: entry[1] }));
+      yield* renderNodes(body, new Map(scope).set('.', { value: entry[1] }));
     }
 }
 
@@ -61,15 +69,19 @@ function cellOf(name: string, scope: Scope): { value: unknown } {
   return cell;
 }
 
-function resultOf(pipeline: Pipeline, scope: Scope): unknown {
-  return pipeline.reduce<unknown[]>((piped, command) => [run(command, piped, scope)], [])[0];
+function evaluatePipeline(pipeline: Pipeline, scope: Scope): unknown {
+  return pipeline.reduce<unknown[]>((piped, command) => [evaluateCommand(command, piped, scope)], [])[0];
 }
 
-function run([first, ...operands]: readonly Operand[], piped: readonly unknown[], scope: Scope): unknown {
+function evaluateCommand(
+  [first, ...operands]: readonly Operand[],
+  piped: readonly unknown[],
+  scope: Scope,
+): unknown {
   if (first === undefined) throw badTemplate('a command is empty');
   const { head, fields } = first;
   const args = [
-    ...operands.map((operand) => () => run([operand], [], scope)),
+    ...operands.map((operand) => () => evaluateCommand([operand], [], scope)),
     ...piped.map((value) => () => value),
   ];
   if (head === 'and' || head === 'or')
@@ -79,7 +91,7 @@ function run([first, ...operands]: readonly Operand[], piped: readonly unknown[]
     );
   const call = typeof head === 'string' ? functions.get(head) : undefined;
   if (call !== undefined) return call(...args.map((argument) => argument()));
-  const value = typeof head === 'string' ? wordValue(head, scope) : resultOf(head, scope);
+  const value = typeof head === 'string' ? wordValue(head, scope) : evaluatePipeline(head, scope);
   if (args.length > 0) throw badTemplate('only functions take arguments; for a key such as a-b, use index');
   return fields.reduce((parent, name) => {
     if (parent === undefined || isObject(parent)) return parent && getField(parent, name);

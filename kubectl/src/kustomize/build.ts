@@ -2,25 +2,25 @@ import { createHash } from 'node:crypto';
 import { goJson, type KubeObject, parseManifests, parseYaml } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { parseFile } from '../user-files.js';
-import { followNames, type Resource, rename } from './changes.js';
+import { type Resource, rename, updateNameReferences } from './changes.js';
 import {
   applyPatches,
   type BuildSession,
   generate,
   type Layer,
   listOf,
+  requireKnownKeys,
   setMetadata,
-  setWorkloads,
-  withKeys,
+  setReplicasAndImages,
 } from './layer.js';
 
 /** This limit also stops bases that include each other. */
 const layersMax = 100;
-const fields = [
+const supportedFields = [
   'apiVersion kind metadata resources bases namespace namePrefix nameSuffix labels commonLabels commonAnnotations',
   'images replicas patches patchesStrategicMerge configMapGenerator secretGenerator generatorOptions',
 ].join(' ');
-const successors = { bases: 'resources', commonLabels: 'labels', patchesStrategicMerge: 'patches' };
+const deprecatedFields = { bases: 'resources', commonLabels: 'labels', patchesStrategicMerge: 'patches' };
 /** `*` stands for all other kinds. */
 const kindOrder = [
   'Namespace ResourceQuota StorageClass CustomResourceDefinition ServiceAccount Role ClusterRole RoleBinding',
@@ -30,29 +30,29 @@ const kindOrder = [
 ].flatMap((line) => line.split(' '));
 
 /** Builds a kustomization with the common fields, and refuses the others. */
-export async function kustomized(session: BuildSession, folder: string): Promise<KubeObject[]> {
-  const resources = await resourcesAt(session, folder, []);
+export async function buildKustomization(session: BuildSession, folder: string): Promise<KubeObject[]> {
+  const resources = await loadResources(session, folder, []);
   for (const resource of resources)
     if (resource.needsHash) rename(resource, `${resource.object.metadata.name}-${hashOf(resource.object)}`);
-  followNames(resources);
+  updateNameReferences(resources);
   const objects = resources.map(({ object }) => object).sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
   if (new Set(objects.map(sortKey)).size < objects.length)
     throw new KubectlError('the kustomization defines an object twice');
   return objects;
 }
 
-async function resourcesAt(session: BuildSession, path: string, visited: string[]): Promise<Resource[]> {
+async function loadResources(session: BuildSession, path: string, visited: string[]): Promise<Resource[]> {
   const [file] = (await session.context.readFiles(path, /\/(kustomization\.ya?ml|Kustomization)$/)) ?? [];
   if (file?.path === path && visited.length > 0)
     return parseFile(file, parseManifests).map((object) => ({ object, names: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
   if (visited.push(path) > layersMax) throw new RefusedError(`more than ${layersMax} kustomizations`);
-  const settings = withKeys(
+  const settings = requireKnownKeys(
     parseFile(file, (text) => parseYaml(text)),
-    fields,
+    supportedFields,
   );
-  for (const [old, successor] of Object.entries(successors))
+  for (const [old, successor] of Object.entries(deprecatedFields))
     if (old in settings)
       session.warn(
         `# Warning: '${old}' is deprecated. Please use '${successor}' instead. Run 'kustomize edit fix' to update your Kustomization automatically.`,
@@ -65,7 +65,7 @@ async function resourcesAt(session: BuildSession, path: string, visited: string[
   const layer: Layer = { session, settings, resources: [], pathOf };
   for (const name of [...listOf(settings.resources), ...listOf(settings.bases)].map(String))
     layer.resources.push(
-      ...(await resourcesAt(
+      ...(await loadResources(
         session,
         /\.(ya?ml|json)$/.test(name) ? pathOf(name) : `${path}/${name}`,
         visited,
@@ -79,8 +79,8 @@ async function resourcesAt(session: BuildSession, path: string, visited: string[
   );
   await applyPatches(layer, settings.patches);
   setMetadata(layer);
-  setWorkloads(layer);
-  followNames(layer.resources);
+  setReplicasAndImages(layer);
+  updateNameReferences(layer.resources);
   return layer.resources;
 }
 

@@ -12,7 +12,7 @@ export interface Resource {
 
 const workloads = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'];
 /** Other kinds have selectors or references that kustomize would rewrite, too. */
-const plainKinds = [
+const supportedKinds = [
   ...workloads,
   ...'Pod Job CronJob Service ConfigMap Secret ServiceAccount PersistentVolumeClaim Namespace'.split(' '),
   ...'Ingress HorizontalPodAutoscaler PodDisruptionBudget ResourceQuota LimitRange'.split(' '),
@@ -28,8 +28,8 @@ const references: Readonly<Record<string, RegExp>> = {
   StatefulSet: /\.scaleTargetRef\.name$/,
 };
 
-export function requirePlain(resources: readonly Resource[], field: string): void {
-  const other = resources.find(({ object }) => !plainKinds.includes(object.kind));
+export function requireSupportedKinds(resources: readonly Resource[], field: string): void {
+  const other = resources.find(({ object }) => !supportedKinds.includes(object.kind));
   if (other !== undefined) throw new RefusedError(`${field} in a kustomization with a ${other.object.kind}`);
 }
 
@@ -52,17 +52,17 @@ export function rename({ object: { metadata }, names }: Resource, name: string):
   metadata.name = name;
 }
 
-export function followNames(resources: readonly Resource[]): void {
-  const placeOf = ({ metadata }: KubeObject) => metadata.namespace ?? 'default';
+export function updateNameReferences(resources: readonly Resource[]): void {
+  const namespaceOf = ({ metadata }: KubeObject) => metadata.namespace ?? 'default';
   for (const { object } of resources)
     for (const [kind, paths] of Object.entries(references)) {
-      const near = resources.filter(
-        (other) => other.object.kind === kind && placeOf(other.object) === placeOf(object),
+      const candidates = resources.filter(
+        (other) => other.object.kind === kind && namespaceOf(other.object) === namespaceOf(object),
       );
       rewrite(
         object,
         paths,
-        (name) => near.find(({ names }) => names.includes(name))?.object.metadata.name ?? name,
+        (name) => candidates.find(({ names }) => names.includes(name))?.object.metadata.name ?? name,
       );
     }
 }
@@ -85,7 +85,7 @@ export function mergeAt(object: JsonObject, path: string, pairs: unknown): void 
   Object.assign(map, pairs);
 }
 
-export function templatesOf({ kind }: KubeObject): string[] {
+export function templatePathsOf({ kind }: KubeObject): string[] {
   if (kind === 'CronJob') return ['spec.jobTemplate.', 'spec.jobTemplate.spec.template.'];
   return [...workloads, 'Job'].includes(kind) ? ['spec.template.'] : [];
 }
@@ -94,10 +94,10 @@ export function addLabels(
   object: KubeObject,
   { pairs, includeSelectors, includeTemplates }: JsonObject,
 ): void {
-  const isDeep = Boolean(includeSelectors || includeTemplates);
-  if (isDeep && /"(labelSelector|volumeClaimTemplates)"/.test(jsonText(object)))
+  const labelsTemplates = Boolean(includeSelectors || includeTemplates);
+  if (labelsTemplates && /"(labelSelector|volumeClaimTemplates)"/.test(jsonText(object)))
     throw new RefusedError('labels for templates that have label selectors or claims');
-  for (const prefix of ['', ...(isDeep ? templatesOf(object) : [])])
+  for (const prefix of ['', ...(labelsTemplates ? templatePathsOf(object) : [])])
     mergeAt(object, `${prefix}metadata.labels`, pairs);
   if (includeSelectors && object.kind === 'Service') mergeAt(object, 'spec.selector', pairs);
   const isBudgetWithLabels =

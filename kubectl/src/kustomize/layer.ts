@@ -8,17 +8,17 @@ import {
   strategicMergePatch,
 } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { encoded, readData } from '../data-sources.js';
+import { readData, toBase64Data } from '../data-sources.js';
 import { type FileContext, readText } from '../user-files.js';
 import {
   addLabels,
   mergeAt,
   type Resource,
   rename,
-  requirePlain,
+  requireSupportedKinds,
   schemaOf,
   setImage,
-  templatesOf,
+  templatePathsOf,
 } from './changes.js';
 
 /** The part of a session that a kustomize build uses. It needs no cluster. */
@@ -41,15 +41,15 @@ export function listOf(value: unknown): unknown[] {
 }
 
 /** Refuses a map with other keys, so that none is ignored. */
-export function withKeys(value: unknown, keys: string): JsonObject {
+export function requireKnownKeys(value: unknown, keys: string): JsonObject {
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
   const other = Object.keys(value).find((key) => !keys.split(' ').includes(key));
   if (other !== undefined) throw new RefusedError(`"${other}" in a kustomization; here it has: ${keys}`);
   return value;
 }
 
-const entries = (list: unknown, keys: string) => listOf(list).map((entry) => withKeys(entry, keys));
-const isCalled = ({ object, names }: Resource, name: unknown) =>
+const entries = (list: unknown, keys: string) => listOf(list).map((entry) => requireKnownKeys(entry, keys));
+const hasName = ({ object, names }: Resource, name: unknown) =>
   [object.metadata.name, ...names].includes(String(name));
 
 export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list: unknown): Promise<void> {
@@ -70,24 +70,24 @@ export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list:
     const texts = Object.fromEntries(pairs.map(([key, bytes]) => [key, Buffer.from(bytes).toString()]));
     if (pairs.length === 0 || (kind === 'ConfigMap' && Object.values(texts).join().includes('\ufffd')))
       throw new RefusedError('a generator without data, or a ConfigMap with binary data');
-    const earlier = resources.find((other) => other.object.kind === kind && isCalled(other, name));
-    if ((earlier === undefined) !== (behavior === 'create'))
+    const existing = resources.find((other) => other.object.kind === kind && hasName(other, name));
+    if ((existing === undefined) !== (behavior === 'create'))
       throw new KubectlError(`the behavior ${behavior} does not fit ${kind} ${name}`);
     const metadata = { name: String(name), ...(typeof namespace === 'string' && { namespace }) };
-    const resource: Resource = earlier ?? {
+    const resource: Resource = existing ?? {
       object: { apiVersion: 'v1', kind, metadata, ...(kind === 'Secret' && { type }) },
       names: [],
       needsHash: true,
     };
-    if (earlier === undefined) resources.push(resource);
+    if (existing === undefined) resources.push(resource);
     if (behavior === 'replace') resource.object.data = {};
-    mergeAt(resource.object, 'data', kind === 'Secret' ? wrapped(encoded(pairs)) : texts);
+    mergeAt(resource.object, 'data', kind === 'Secret' ? wrapBase64(toBase64Data(pairs)) : texts);
     applyOptions(resource, [settings.generatorOptions, entry.options].filter(Boolean));
   }
 }
 
 /** kustomize breaks base64 into lines, which count for the hash. */
-function wrapped(data: Record<string, string> = {}): JsonObject {
+function wrapBase64(data: Record<string, string> = {}): JsonObject {
   return Object.fromEntries(
     Object.entries(data).map(([key, text]) => [
       key,
@@ -121,13 +121,13 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
         name,
         group = '',
         version = '',
-      } = withKeys(target ?? defaultTarget, 'group version kind name');
+      } = requireKnownKeys(target ?? defaultTarget, 'group version kind name');
       const chosen = resources
         .filter(
           ({ object }) =>
             object.apiVersion.startsWith(`${group}`) && object.apiVersion.endsWith(`${version}`),
         )
-        .filter((other) => (!kind || other.object.kind === kind) && (!name || isCalled(other, name)));
+        .filter((other) => (!kind || other.object.kind === kind) && (!name || hasName(other, name)));
       if (chosen.length === 0) throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
       for (const resource of chosen) patchResource(resource, change);
     }
@@ -157,21 +157,21 @@ export function setMetadata({ settings, resources }: Layer): void {
     'commonLabels',
     'commonAnnotations',
   ])
-    if (settings[field]) requirePlain(resources, field);
+    if (settings[field]) requireSupportedKinds(resources, field);
   for (const resource of resources) {
     const { object } = resource;
     if (namespace) object.metadata[object.kind === 'Namespace' ? 'name' : 'namespace'] = String(namespace);
     if (object.kind !== 'Namespace') rename(resource, `${namePrefix}${object.metadata.name}${nameSuffix}`);
     for (const entry of labels) addLabels(object, entry);
-    for (const prefix of commonAnnotations ? ['', ...templatesOf(object)] : [])
+    for (const prefix of commonAnnotations ? ['', ...templatePathsOf(object)] : [])
       mergeAt(object, `${prefix}metadata.annotations`, commonAnnotations);
   }
 }
 
-export function setWorkloads({ settings, resources }: Layer): void {
+export function setReplicasAndImages({ settings, resources }: Layer): void {
   for (const { name, count } of entries(settings.replicas, 'name count')) {
     const chosen = resources.filter(
-      (other) => /^(Deployment|StatefulSet|Replica)/.test(other.object.kind) && isCalled(other, name),
+      (other) => /^(Deployment|StatefulSet|Replica)/.test(other.object.kind) && hasName(other, name),
     );
     if (chosen.length === 0) throw new KubectlError(`no object with replicas has the name ${name}`);
     for (const { object } of chosen) mergeAt(object, 'spec', { replicas: count });

@@ -1,7 +1,7 @@
 import { groupVersionOf, type KindInfo, qualifiedResource } from '@kubelab/api';
 import { RefusedError } from '../contract.js';
-import { preferred, servedKinds } from '../discovery.js';
-import { continuedTable } from '../printers.js';
+import { preferredVersions, servedKinds } from '../discovery.js';
+import { createTableFormatter } from '../printers.js';
 import type { Verb } from '../session.js';
 
 export const apiResources: Verb = {
@@ -24,7 +24,7 @@ export const apiResources: Verb = {
     if (order && order !== 'name' && order !== 'kind') throw new RefusedError(`--sort-by ${order}`);
     const key = ({ group, kind, resource }: KindInfo) =>
       ({ name: resource, kind })[order ?? ''] ?? `${group} ${resource}`;
-    const kinds = preferred(await servedKinds(session))
+    const kinds = preferredVersions(await servedKinds(session))
       .filter(({ group }) => group === (args.all('api-group').at(-1) ?? group))
       .filter(
         ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.has('namespaced'),
@@ -44,7 +44,7 @@ export const apiResources: Verb = {
       ].map(String),
     );
     const shown = (row: string[]) => (output === 'wide' ? row : row.slice(0, -2));
-    const table = continuedTable(args)(shown(header), rows.map(shown));
+    const table = createTableFormatter(args)(shown(header), rows.map(shown));
     for (const line of output === 'name' ? kinds.map(qualifiedResource) : table) session.print(line);
   },
 };

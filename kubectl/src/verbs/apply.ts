@@ -1,10 +1,10 @@
 import { ApiError, goJson, type KubeObject, objectPath, withoutNullFields } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { ifMissing, when } from '../errors.js';
-import { applyManager, lastApplied, lastAppliedOf, withLastApplied } from '../last-applied.js';
-import { eachManifest, fileFlag, requireOnlyFiles, treeFlags } from '../manifests.js';
-import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { isSelected, readTarget, requireName, selectorFlags, targetsOf } from '../targets.js';
+import { ignoreNotFound, when } from '../errors.js';
+import { applyManager, lastAppliedAnnotation, lastAppliedOf, withLastApplied } from '../last-applied.js';
+import { fileFlag, forEachManifest, requireOnlyFiles, treeFlags } from '../manifests.js';
+import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
+import { isSelected, readTarget, requireName, resolveTargets, selectorFlags } from '../targets.js';
 import { threeWayPatch } from '../three-way.js';
 import { yamlOutput } from '../yaml-output.js';
 
@@ -34,7 +34,7 @@ export const apply: Verb = {
     const printer = args.text('output') === 'name' ? undefined : session.printer;
     const items: KubeObject[] = [];
     let count = 0;
-    await eachManifest(session, async ({ kind, object }, file) => {
+    await forEachManifest(session, async ({ kind, object }, file) => {
       const { namespace, name = '', generateName } = object.metadata;
       if (!isSelected({ kind, namespace, name, labelSelector: args.text('selector') }, object)) return;
       count += 1;
@@ -63,9 +63,9 @@ export const viewLastApplied: Verb = {
   async run(session) {
     // Like kubectl, it stops at the first error, and prints nothing then.
     const records: unknown[] = [];
-    for (const target of await targetsOf(session)) {
+    for (const target of await resolveTargets(session)) {
       const object = await readTarget(session, target);
-      if (!object.metadata.annotations?.[lastApplied])
+      if (!object.metadata.annotations?.[lastAppliedAnnotation])
         throw new RefusedError(`${target.kind.resource}/${target.name}, which has no record of an apply`);
       records.push(lastAppliedOf({ kind: target.kind, object }));
     }
@@ -74,10 +74,13 @@ export const viewLastApplied: Verb = {
 };
 
 /** For objects that are too large for the annotation, such as some CustomResourceDefinitions. */
-async function applyOnServer(session: Session, { kind, object }: Found): Promise<[Found, outcome: string]> {
+async function applyOnServer(
+  session: Session,
+  { kind, object }: ObjectWithKind,
+): Promise<[ObjectWithKind, outcome: string]> {
   const { namespace, name } = object.metadata;
   const path = objectPath(kind, namespace, name);
-  const live = await session.object({ method: 'GET', path }).catch(ifMissing);
+  const live = await session.object({ method: 'GET', path }).catch(ignoreNotFound);
   // kubectl would hand the fields of the client-side apply over to its other manager.
   if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
     throw new RefusedError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
@@ -104,16 +107,16 @@ async function applyOnServer(session: Session, { kind, object }: Found): Promise
 
 async function applyObject(
   session: Session,
-  { kind, object }: Found,
+  { kind, object }: ObjectWithKind,
   file: string,
-): Promise<[Found, outcome: string]> {
+): Promise<[ObjectWithKind, outcome: string]> {
   const { namespace, name } = object.metadata;
   const version = `${kind.group}/${kind.version}`;
   const subject = `Resource: "${version}, Resource=${kind.resource}", GroupVersionKind: "${version}, Kind=${kind.kind}"\nName: "${name}", Namespace: "${namespace ?? ''}"`;
   const wanted = withLastApplied(object);
   const live = await session
     .object({ method: 'GET', path: objectPath(kind, namespace, name) })
-    .catch(ifMissing)
+    .catch(ignoreNotFound)
     .catch(when(`retrieving current configuration of:\n${subject}\nfrom server for:`, file));
   if (live === undefined)
     return [
@@ -125,7 +128,7 @@ async function applyObject(
   const earlier = lastAppliedOf(found);
   if (earlier === undefined)
     session.warn(
-      `Warning: resource ${kind.resource}/${name} is missing the ${lastApplied} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
+      `Warning: resource ${kind.resource}/${name} is missing the ${lastAppliedAnnotation} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
     );
   const { type, patch } = threeWayPatch(kind, { earlier: earlier ?? {}, wanted, live }) ?? {};
   if (type === undefined) return [found, 'unchanged'];

@@ -1,6 +1,6 @@
 import { attachTo } from '../attachment.js';
 import { KubectlError } from '../contract.js';
-import { containerFlag, containerOf, podsCalled, streamFlags } from '../pods.js';
+import { containerFlag, containerOf, resolvePods, streamFlags } from '../pods.js';
 import type { Verb } from '../session.js';
 
 export const attach: Verb = {
@@ -9,13 +9,15 @@ export const attach: Verb = {
   flags: [containerFlag, ...streamFlags],
   async run(session) {
     const { args } = session;
-    const [pod] = await podsCalled(session, args.words.join('/'));
+    const [pod] = await resolvePods(session, args.words.join('/'));
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot attach a container in a completed pod; current phase is ${phase}`);
     const name = containerOf(session, pod);
     const { containers = [], ephemeralContainers = [] } = pod.spec ?? {};
-    const hasTty = [...containers, ...ephemeralContainers].some((given) => given.name === name && given.tty);
+    const hasTty = [...containers, ...ephemeralContainers].some(
+      (container) => container.name === name && container.tty,
+    );
     if (args.has('tty') && !hasTty)
       session.warn(`error: Unable to use a TTY - container ${name} did not allocate one`);
     args.add('tty', String(hasTty));

@@ -2,7 +2,7 @@ import { goText, isObject, type PolicyRule } from '@kubelab/api';
 import { columns } from '@kubelab/terminal';
 import { KubectlError } from '../contract.js';
 import { ruleRows, ruleTitles } from '../describe/access.js';
-import { findKindCalled } from '../discovery.js';
+import { resolveKind } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
 import { pathVerbs, resourceVerbs } from './create-access.js';
 
@@ -53,7 +53,7 @@ export const whoAmI: Verb = {
 async function resourceOf(session: Session, target: string) {
   const { args } = session;
   const [type = '', name] = target.split('/');
-  const kind = type === '*' ? undefined : await findKindCalled(session, type);
+  const kind = type === '*' ? undefined : await resolveKind(session, type);
   const namespace = args.has('all-namespaces') ? undefined : session.namespace;
   if (kind === undefined && !['*', 'users', 'groups'].includes(type))
     session.warn(`Warning: the server doesn't have a resource type '${type}'\n`);

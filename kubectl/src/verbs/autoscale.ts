@@ -2,7 +2,7 @@ import { knownKind, parseQuantity } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { canScale } from '../discovery.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { readSelectedObjects } from '../targets.js';
 
 const autoscalerKind = knownKind('autoscaling', 'v2', 'HorizontalPodAutoscaler');
 
@@ -30,7 +30,7 @@ export const autoscale: Verb = {
         `--max=MAXPODS must be larger or equal to --min=MINPODS, max: ${max}, min: ${min}`,
       );
     const target = cpuTarget(session);
-    await session.each(await chosenObjects(session), async (found) => {
+    await session.each(await readSelectedObjects(session), async (found) => {
       const { apiVersion, kind, metadata } = found.object;
       if (!(await canScale(session, found.kind)))
         throw new KubectlError(

@@ -1,9 +1,9 @@
 import { type CertificateSigningRequest, timestamp } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import type { Verb } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { readSelectedObjects } from '../targets.js';
 
-const decision = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb => ({
+const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb => ({
   name: `certificate ${action.toLowerCase()}`,
   usage: 'NAME...',
   flags: [],
@@ -12,13 +12,15 @@ const decision = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb
     const names = session.args.words.map((word) =>
       word.replace(/^(csr|certificatesigningrequest[\w.]*)\//, ''),
     );
-    await session.each(await chosenObjects(session, { words: ['csr', ...names] }), async (found) => {
+    await session.each(await readSelectedObjects(session, { words: ['csr', ...names] }), async (found) => {
       const { status }: Partial<CertificateSigningRequest> = found.object;
       const { conditions = [] } = status ?? {};
-      const earlier = conditions.find((given) => ['Approved', 'Denied'].includes(given.type))?.type;
-      if ((earlier ?? type) !== type)
+      const previousDecision = conditions.find((existing) =>
+        ['Approved', 'Denied'].includes(existing.type),
+      )?.type;
+      if ((previousDecision ?? type) !== type)
         throw new KubectlError(
-          `certificate signing request "${found.object.metadata.name}" is already ${earlier}`,
+          `certificate signing request "${found.object.metadata.name}" is already ${previousDecision}`,
         );
       const condition = {
         type,
@@ -28,7 +30,7 @@ const decision = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb
         lastUpdateTime: timestamp(session.context.clock.nowMs()),
       };
       const decided = { ...found.object, status: { ...status, conditions: [...conditions, condition] } };
-      if (earlier === undefined)
+      if (previousDecision === undefined)
         await session.client.for(found.kind).put(decided.metadata, 'approval', decided);
       session.report(found, type.toLowerCase());
     });
@@ -36,6 +38,6 @@ const decision = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb
 });
 
 export const certificateDecisions: readonly Verb[] = [
-  decision('Approve', 'Approved'),
-  decision('Deny', 'Denied'),
+  decisionVerb('Approve', 'Approved'),
+  decisionVerb('Deny', 'Denied'),
 ];

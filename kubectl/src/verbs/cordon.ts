@@ -1,6 +1,6 @@
 import { type Node, nodeKind } from '@kubelab/api';
-import { dryRunFlag, type Found, type Session, type Verb } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { dryRunFlag, type ObjectWithKind, type Session, type Verb } from '../session.js';
+import { readSelectedObjects } from '../targets.js';
 
 export const nodeFlags = ['-l, --selector=SELECTOR', dryRunFlag];
 
@@ -21,11 +21,11 @@ export const uncordon: Verb = {
 };
 
 /** Changes the nodes that the arguments name, and returns them. */
-export async function setSchedulable(session: Session, isSchedulable: boolean): Promise<Found[]> {
+export async function setSchedulable(session: Session, isSchedulable: boolean): Promise<ObjectWithKind[]> {
   const names = session.args.words.map((word) => word.replace(/^(no|nodes?)\//, ''));
   if (names.length > 0 && session.args.text('selector'))
     throw session.usageError('cannot specify both a node name and a --selector option');
-  const nodes = await chosenObjects(session, { words: [nodeKind.resource, ...names] });
+  const nodes = await readSelectedObjects(session, { words: [nodeKind.resource, ...names] });
   if (session.errors.length > 0) return [];
   const outcome = isSchedulable ? 'uncordoned' : 'cordoned';
   for (const found of nodes) {

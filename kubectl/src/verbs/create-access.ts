@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import type { Arguments } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
-import { kindsCalled } from '../discovery.js';
+import { resolveKinds } from '../discovery.js';
 import { failedTo } from '../errors.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
 
@@ -95,7 +95,7 @@ async function rulesOf(session: Session) {
     const [type = '', ...subresource] = word.split('/');
     const kinds = /^(\*($|\.)|users$|groups$)/.test(type)
       ? [{ group: type.replace(/^[^.]*\.?/, ''), resource: type.replace(/\..*/, '') }]
-      : await kindsCalled(session, type);
+      : await resolveKinds(session, type);
     for (const { group, resource } of kinds)
       byGroup.set(group, [...(byGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
   }

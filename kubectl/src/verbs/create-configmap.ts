@@ -1,5 +1,5 @@
 import { configMapKind } from '@kubelab/api';
-import { dataFlags, dataOf, dataUsage, encoded } from '../data-sources.js';
+import { dataFlags, dataUsage, readDataFromFlags, toBase64Data } from '../data-sources.js';
 import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
@@ -12,12 +12,12 @@ export const createConfigMap: Verb = {
   flags: [...dataFlags, ...writeFlags],
   async run(session) {
     const metadata = { name: session.newName() };
-    const entries = await dataOf(session, 'ConfigMap');
+    const entries = await readDataFromFlags(session, 'ConfigMap');
     const isText = ([, bytes]: [string, Uint8Array]) =>
       encoder.encode(decoder.decode(bytes)).every((byte, at) => byte === bytes[at]);
     const texts = entries.filter(isText).map(([key, bytes]) => [key, decoder.decode(bytes)]);
     const data = texts.length === 0 ? undefined : Object.fromEntries(texts);
-    const binaryData = encoded(entries.filter((entry) => !isText(entry)));
+    const binaryData = toBase64Data(entries.filter((entry) => !isText(entry)));
     await session
       .create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data, binaryData })
       .catch(failedTo('create configmap:'));

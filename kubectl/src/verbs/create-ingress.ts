@@ -1,5 +1,5 @@
 import { knownKind } from '@kubelab/api';
-import { keyAndValue } from '../arguments.js';
+import { splitKeyValue } from '../arguments.js';
 import { KubectlError } from '../contract.js';
 import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
@@ -43,7 +43,7 @@ export const createIngress: Verb = {
       rules: undefinedIfEmpty(byHost),
       tls: undefinedIfEmpty(tls),
     };
-    const pairs = args.all('annotation').map((pair) => keyAndValue(pair, 'annotation'));
+    const pairs = args.all('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
     const metadata = pairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(pairs) };
     await session
       .create(knownKind('networking.k8s.io', 'v1', 'Ingress'), {

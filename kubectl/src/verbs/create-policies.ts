@@ -1,10 +1,10 @@
 import { knownKind } from '@kubelab/api';
-import { labelsOf } from '../arguments.js';
+import { parseLabels } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
 import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
-export const createBudget: Verb = {
+export const createDisruptionBudget: Verb = {
   name: 'create poddisruptionbudget|pdb',
   usage: 'NAME --selector=KEY=VALUE,... (--min-available=AMOUNT | --max-unavailable=AMOUNT)',
   flags: ['--selector=KEY=VALUE,...', '--min-available=AMOUNT', '--max-unavailable=AMOUNT', ...writeFlags],
@@ -21,7 +21,11 @@ export const createBudget: Verb = {
       throw new KubectlError('one of min-available or max-unavailable must be specified');
     if (minAvailable !== undefined && maxUnavailable !== undefined)
       throw new KubectlError('min-available and max-unavailable cannot be both specified');
-    const spec = { minAvailable, maxUnavailable, selector: { matchLabels: labelsOf(args.text('selector')) } };
+    const spec = {
+      minAvailable,
+      maxUnavailable,
+      selector: { matchLabels: parseLabels(args.text('selector')) },
+    };
     const status = { currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 };
     await session
       .createNamed(knownKind('policy', 'v1', 'PodDisruptionBudget'), { spec, status })

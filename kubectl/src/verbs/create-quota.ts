@@ -1,5 +1,5 @@
 import { knownKind } from '@kubelab/api';
-import { amountsOf } from '../arguments.js';
+import { parseResourceList } from '../arguments.js';
 import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
@@ -9,7 +9,7 @@ export const createQuota: Verb = {
   flags: ['--hard=RESOURCE=AMOUNT,...', '--scopes=SCOPE,...', ...writeFlags],
   async run(session) {
     const spec = {
-      hard: amountsOf(session.args.text('hard')),
+      hard: parseResourceList(session.args.text('hard')),
       scopes: session.args.text('scopes')?.split(','),
     };
     await session

@@ -1,6 +1,6 @@
 import { goJson, secretKind } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { dataFlags, dataOf, dataUsage, encoded } from '../data-sources.js';
+import { dataFlags, dataUsage, readDataFromFlags, toBase64Data } from '../data-sources.js';
 import { failedTo } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 import { readOneFile } from '../user-files.js';
@@ -11,7 +11,7 @@ export const createSecret: Verb = {
   flags: [...dataFlags, '--type=TYPE', ...writeFlags],
   async run(session) {
     const metadata = { name: session.newName() };
-    const data = encoded(await dataOf(session, 'Secret'));
+    const data = toBase64Data(await readDataFromFlags(session, 'Secret'));
     await session
       .create(secretKind, {
         apiVersion: 'v1',
@@ -49,7 +49,9 @@ export const createRegistrySecret: Verb = {
     const fields = Object.entries({ username, password, email, auth }).flatMap(([key, value]) =>
       value ? `"${key}":${goJson(value)}` : [],
     );
-    const data = encoded([['.dockerconfigjson', Buffer.from(`{"auths":{${goJson(server)}:{${fields}}}}`)]]);
+    const data = toBase64Data([
+      ['.dockerconfigjson', Buffer.from(`{"auths":{${goJson(server)}:{${fields}}}}`)],
+    ]);
     await session
       .createNamed(secretKind, { type: 'kubernetes.io/dockerconfigjson', data })
       .catch(failedTo('create secret'));
@@ -67,7 +69,7 @@ export const createTlsSecret: Verb = {
       if (Buffer.from(bytes).toString().includes(`${title}-----`)) return bytes;
       throw new RefusedError(`${path}, which has no ${title} in the PEM format`);
     };
-    const data = encoded([
+    const data = toBase64Data([
       ['tls.crt', await read('cert', 'CERTIFICATE')],
       ['tls.key', await read('key', 'PRIVATE KEY')],
     ]);

@@ -1,7 +1,7 @@
 import { KubectlError } from '../contract.js';
 import { when } from '../errors.js';
-import { withLastApplied, withRenewedRecord } from '../last-applied.js';
-import { eachManifest, fileFlag, requireOnlyFiles, treeFlags } from '../manifests.js';
+import { withLastApplied, withUpdatedLastApplied } from '../last-applied.js';
+import { fileFlag, forEachManifest, requireOnlyFiles, treeFlags } from '../manifests.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const create: Verb = {
@@ -17,10 +17,10 @@ export const create: Verb = {
   ],
   run: async (session) => {
     requireOnlyFiles(session);
-    const count = await eachManifest(session, async (found, file) => {
+    const count = await forEachManifest(session, async (found, file) => {
       const saved = session.args.has('save-config')
         ? withLastApplied(found.object)
-        : withRenewedRecord(found).object;
+        : withUpdatedLastApplied(found).object;
       const wanted = { ...found, object: session.recorded(saved) };
       session.report(await session.write('POST', wanted).catch(when('creating', file)), 'created');
     });

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { type Container, deepClone, goJson, nodeKind, type Pod, type PodSpec, podKind } from '@kubelab/api';
-import { labelsOf } from '../arguments.js';
+import { parseLabels } from '../arguments.js';
 import { followContainer } from '../attachment.js';
 import { KubectlError, RefusedError } from '../contract.js';
 import { containerFlag, podPath, streamFlags } from '../pods.js';
 import type { Session, Verb } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { readSelectedObjects } from '../targets.js';
 
 const letters = 'bcdfghjklmnpqrstvwxz2456789';
 const profiles = new Map<string, Container['securityContext']>([
@@ -16,7 +16,7 @@ const profiles = new Map<string, Container['securityContext']>([
 ]);
 
 /** The pod, and the container to attach to. */
-type Debugged = readonly [Pod, string];
+type DebugTarget = readonly [Pod, string];
 
 export const debug: Verb = {
   name: 'debug',
@@ -35,23 +35,23 @@ export const debug: Verb = {
   fieldManager: 'kubectl',
   async run(session) {
     const { args } = session;
-    requireValid(session);
-    const [found] = await chosenObjects(session, {
+    validateFlags(session);
+    const [found] = await readSelectedObjects(session, {
       words: args.words.map((word) => (word.includes('/') ? word : `pod/${word}`)),
     });
     if (found === undefined) return;
     const { kind, object } = found;
     if (kind !== podKind && (kind !== nodeKind || args.text('copy-to') || args.text('target')))
       throw new RefusedError(`to debug a ${kind.kind} in this way`);
-    const ofPod = args.text('copy-to') ? inCopy : inPod;
+    const debugPod = args.text('copy-to') ? createPodCopy : addEphemeralContainer;
     const [pod, name] = await (kind === podKind
-      ? ofPod(session, object)
-      : onNode(session, object.metadata.name));
+      ? debugPod(session, object)
+      : createNodeDebugPod(session, object.metadata.name));
     if (args.has('attach', args.has('stdin')) && name !== '') await followContainer(session, pod, name);
   },
 };
 
-function requireValid(session: Session): void {
+function validateFlags(session: Session): void {
   const { args } = session;
   const [copy, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) => args.text(flag));
   if (args.words.length !== 1) throw new RefusedError('debug without exactly one pod or node');
@@ -79,7 +79,7 @@ function suffix({ context }: Session): string {
   return Array.from(bytes.subarray(0, 5), (byte) => letters[byte % letters.length]).join('');
 }
 
-function newName(session: Session): string {
+function debugContainerName(session: Session): string {
   const name = session.args.text('container') ?? `debugger-${suffix(session)}`;
   if (!session.args.text('container')) session.print(`Defaulting debug container name to ${name}.`);
   return name;
@@ -97,8 +97,8 @@ function debugContainer({ args }: Session, base: Container): Container {
   };
 }
 
-async function inPod(session: Session, pod: Pod): Promise<Debugged> {
-  const name = newName(session);
+async function addEphemeralContainer(session: Session, pod: Pod): Promise<DebugTarget> {
+  const name = debugContainerName(session);
   const container = {
     ...debugContainer(session, { name }),
     targetContainerName: session.args.text('target'),
@@ -115,14 +115,14 @@ async function inPod(session: Session, pod: Pod): Promise<Debugged> {
   return [pod, name];
 }
 
-async function inCopy(session: Session, pod: Pod): Promise<Debugged> {
+async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
   const { args } = session;
   const {
     nodeName: _node,
     ephemeralContainers: _others,
     ...spec
   }: PodSpec = deepClone(pod.spec ?? { containers: [] });
-  const images = new Map(Object.entries(labelsOf(args.list('set-image').join() || undefined) ?? {}));
+  const images = new Map(Object.entries(parseLabels(args.list('set-image').join() || undefined) ?? {}));
   const onlySetsImages = images.size > 0 && !args.text('image') && !args.text('container');
   // Without a container to debug, kubectl applies no profile, and so keeps even the labels.
   const isLegacy = onlySetsImages || (args.text('profile') ?? 'legacy') === 'legacy';
@@ -131,7 +131,7 @@ async function inCopy(session: Session, pod: Pod): Promise<Debugged> {
     Object.assign(container, isLegacy || withoutProbes, {
       image: images.get(container.name) ?? images.get('*') ?? container.image,
     });
-  const name = onlySetsImages ? '' : newName(session);
+  const name = onlySetsImages ? '' : debugContainerName(session);
   const existing = spec.containers.find((container) => container.name === name);
   if (existing) Object.assign(existing, debugContainer(session, existing));
   else if (name !== '') spec.containers.push(debugContainer(session, { name }));
@@ -145,7 +145,7 @@ async function inCopy(session: Session, pod: Pod): Promise<Debugged> {
   return [await create(session, metadata, spec), name];
 }
 
-async function onNode(session: Session, nodeName: string): Promise<Debugged> {
+async function createNodeDebugPod(session: Session, nodeName: string): Promise<DebugTarget> {
   const [name = 'debugger', profile] = [session.args.text('container'), session.args.text('profile')];
   const podName = `node-debugger-${nodeName}-${suffix(session)}`;
   session.print(`Creating debugging pod ${podName} with container ${name} on node ${nodeName}.`);

@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { deleteAll } from '../deletion.js';
 import { treeFlags } from '../manifests.js';
 import { dryRunFlag, type Session, type Verb } from '../session.js';
-import { listFlags, readObjects, targetFlags, targetsOf, targetUsage } from '../targets.js';
+import { listFlags, readObjects, resolveTargets, targetFlags, targetUsage } from '../targets.js';
 
 const policies: Readonly<Record<string, string>> = {
   background: 'Background',
@@ -42,7 +42,7 @@ export const remove: Verb = {
     if (hasSelector && args.has('all'))
       throw new KubectlError("setting 'all' parameter but found a non empty selector. ");
     const gracePeriodSeconds = gracePeriodOf(session);
-    const targets = await targetsOf(session, { trustsFiles: true });
+    const targets = await resolveTargets(session, { trustsFiles: true });
     if ((args.text('output') ?? 'name') !== 'name')
       throw new KubectlError(`unexpected -o output mode: ${args.text('output')}. We only support '-o name'`);
     if (gracePeriodSeconds === 0)

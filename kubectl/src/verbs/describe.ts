@@ -1,19 +1,26 @@
 import { descriptionOf } from '../describe/index.js';
-import { ifMissing } from '../errors.js';
+import { ignoreNotFound } from '../errors.js';
 import { treeFlags } from '../manifests.js';
-import type { Found, Session, Verb } from '../session.js';
-import { readObjects, readTarget, reportNothing, selectorFlags, type Target, targetsOf } from '../targets.js';
+import type { ObjectWithKind, Session, Verb } from '../session.js';
+import {
+  readObjects,
+  readTarget,
+  reportNoResources,
+  resolveTargets,
+  selectorFlags,
+  type Target,
+} from '../targets.js';
 
 export const describe: Verb = {
   name: 'describe',
   usage: '(TYPE [NAME_PREFIX] | TYPE/NAME... | -f FILE)',
   flags: [...selectorFlags, ...treeFlags, '-A, --all-namespaces', '--show-events'],
   async run(session) {
-    const chosen = await targetsOf(session, { listsType: true, trustsFiles: true });
+    const chosen = await resolveTargets(session, { listsType: true, trustsFiles: true });
     const targets = chosen.map(({ manifest: _unused, ...target }) => target);
     const byPrefix = await prefixedObjects(session, targets);
     const found = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
-    if (found.length === 0) reportNothing(session);
+    if (found.length === 0) reportNoResources(session);
     for (const [at, described] of found.entries()) {
       if (at > 0 && byPrefix.length === 0) session.print('\n');
       for (const line of await descriptionOf(session, described)) session.print(line);
@@ -23,10 +30,13 @@ export const describe: Verb = {
 };
 
 /** In `TYPE NAME`, the name is a prefix if no object has exactly this name. */
-async function prefixedObjects(session: Session, [target, more]: readonly Target[]): Promise<Found[]> {
+async function prefixedObjects(
+  session: Session,
+  [target, more]: readonly Target[],
+): Promise<ObjectWithKind[]> {
   const [, prefix] = session.args.words;
   if (target === undefined || more !== undefined || prefix === undefined) return [];
-  if ((await readTarget(session, target).catch(ifMissing)) !== undefined) return [];
+  if ((await readTarget(session, target).catch(ignoreNotFound)) !== undefined) return [];
   const all = await readObjects(session, [{ ...target, name: undefined }]);
   return all.filter(({ object }) => object.metadata.name.startsWith(prefix));
 }

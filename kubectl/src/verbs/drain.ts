@@ -1,34 +1,35 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { ifMissing, joined, worded } from '../errors.js';
+import { ignoreNotFound, joinErrors, toKubectlError } from '../errors.js';
 import type { Session, Verb } from '../session.js';
-import { deadlineOf, untilDeleted } from '../until.js';
+import { deadlineOf, waitForDeletion } from '../until.js';
 import { nodeFlags, setSchedulable } from './cordon.js';
 
 const retryMs = 5_000;
 
-const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
-const isOfDaemonSet = (pod: Pod) => controllerOf(pod) === 'DaemonSet';
+const controllerKindOf = ({ metadata }: Pod) =>
+  metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
+const isDaemonSetPod = (pod: Pod) => controllerKindOf(pod) === 'DaemonSet';
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 const nameOf = ({ metadata }: Pod) => `${metadata.namespace}/${metadata.name}`;
 
 /** Pods that stop a drain unless the flag is given. */
-const obstacles = [
+const drainBlockers = [
   {
-    fits: isOfDaemonSet,
+    fits: isDaemonSetPod,
     flag: 'ignore-daemonsets',
     refusal: 'cannot delete DaemonSet-managed Pods (use --ignore-daemonsets to ignore)',
     warning: 'ignoring DaemonSet-managed Pods',
   },
   {
     fits: (pod: Pod) =>
-      !isOfDaemonSet(pod) && pod.spec?.volumes?.some(({ emptyDir }) => emptyDir !== undefined),
+      !isDaemonSetPod(pod) && pod.spec?.volumes?.some(({ emptyDir }) => emptyDir !== undefined),
     flag: 'delete-emptydir-data',
     refusal: 'cannot delete Pods with local storage (use --delete-emptydir-data to override)',
     warning: 'deleting Pods with local storage',
   },
   {
-    fits: (pod: Pod) => controllerOf(pod) === undefined,
+    fits: (pod: Pod) => controllerKindOf(pod) === undefined,
     flag: 'force',
     refusal: 'cannot delete Pods that declare no controller (use --force to override)',
     warning: 'deleting Pods that declare no controller',
@@ -39,7 +40,7 @@ export const drain: Verb = {
   name: 'drain',
   usage: 'NODE [--ignore-daemonsets] [--delete-emptydir-data] [--force]',
   flags: [
-    ...obstacles.map(({ flag }) => `--${flag}`),
+    ...drainBlockers.map(({ flag }) => `--${flag}`),
     '--grace-period=SECONDS',
     '--timeout=DURATION',
     ...nodeFlags,
@@ -55,17 +56,17 @@ export const drain: Verb = {
       await Promise.all(
         pods.map((pod) =>
           evict(session, pod, { deadlineMs, seconds }).catch((error: unknown) =>
-            failures.push(worded(error).message),
+            failures.push(toKubectlError(error).message),
           ),
         ),
       );
       if (failures.length === 0) session.report(node, 'drained');
       else {
         session.warn(
-          `error: unable to drain node "${name}" due to error: ${joined(failures)}, continuing command...`,
+          `error: unable to drain node "${name}" due to error: ${joinErrors(failures)}, continuing command...`,
         );
         session.errors.push(
-          new KubectlError(failures.join('\n'), { prefix: '', amongOthers: joined(failures) }),
+          new KubectlError(failures.join('\n'), { prefix: '', amongOthers: joinErrors(failures) }),
         );
         pending.push(name);
       }
@@ -83,10 +84,10 @@ async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[
   // Each pod is reported once: under the first flag that it needs and lacks, or else under the last flag that
   // it needs.
   const flagOf = (pod: Pod) => {
-    const flags = obstacles.filter(({ fits }) => !isFinished(pod) && fits(pod)).map(({ flag }) => flag);
+    const flags = drainBlockers.filter(({ fits }) => !isFinished(pod) && fits(pod)).map(({ flag }) => flag);
     return flags.find((flag) => !session.args.has(flag)) ?? flags.at(-1);
   };
-  for (const { flag, refusal, warning } of obstacles) {
+  for (const { flag, refusal, warning } of drainBlockers) {
     const names = pods
       .filter((pod) => flagOf(pod) === flag)
       .map(nameOf)
@@ -96,7 +97,7 @@ async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[
   }
   if (refusals.length > 0) return { pods: [], failures: refusals };
   if (warnings.length > 0) session.warn(`Warning: ${warnings.join('; ')}`);
-  return { pods: pods.filter((pod) => isFinished(pod) || !isOfDaemonSet(pod)), failures: [] };
+  return { pods: pods.filter((pod) => isFinished(pod) || !isDaemonSetPod(pod)), failures: [] };
 }
 
 /** Evicts a pod as soon as its disruption budget allows it, and waits until it is gone. */
@@ -119,8 +120,8 @@ async function evict(
     deleteOptions,
   };
   const failure = `error when evicting pods/"${name}" -n "${namespace}"`;
-  const isRefused = (error: unknown) => {
-    if (!(error instanceof ApiError) || error.code !== 429) return ifMissing(error);
+  const shouldRetry = (error: unknown) => {
+    if (!(error instanceof ApiError) || error.code !== 429) return ignoreNotFound(error);
     session.warn(`${failure} (will retry after 5s): ${error.message}`);
     return true;
   };
@@ -131,7 +132,7 @@ async function evict(
       !(await session.client
         .for(podKind)
         .post(pod.metadata, 'eviction', eviction)
-        .then(() => false, isRefused))
+        .then(() => false, shouldRetry))
     )
       break;
     await timers.sleep(Math.max(0, Math.min(retryMs, deadlineMs - clock.monotonicMs())));
@@ -139,6 +140,6 @@ async function evict(
       throw new KubectlError(`${failure}: global timeout reached: ${session.args.text('timeout')}`);
   }
   if (!isReal) return;
-  await untilDeleted(session, { kind: podKind, object: pod }, deadlineMs);
+  await waitForDeletion(session, { kind: podKind, object: pod }, deadlineMs);
   session.print(`pod/${name} evicted`);
 }

@@ -1,10 +1,10 @@
 import { ApiError, type KubeObject, parseManifests, qualifiedResource } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { worded } from '../errors.js';
+import { toKubectlError } from '../errors.js';
 import { fileFlag } from '../manifests.js';
 import { manifestText } from '../printers.js';
-import type { Found, Session, Verb } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import type { ObjectWithKind, Session, Verb } from '../session.js';
+import { readSelectedObjects } from '../targets.js';
 import { threeWayPatch } from '../three-way.js';
 import { parseFile } from '../user-files.js';
 
@@ -15,27 +15,29 @@ export const edit: Verb = {
   usage: '(TYPE NAME | TYPE/NAME | -f FILE)',
   flags: [fileFlag, '--record'],
   run: async (session) =>
-    session.each(await chosenObjects(session, { listsType: true }), (found) => editObject(session, found)),
+    session.each(await readSelectedObjects(session, { listsType: true }), (found) =>
+      editObject(session, found),
+    ),
 };
 
 /** After a mistake the editor opens again, with the reason above the user's text. */
-async function editObject(session: Session, found: Found): Promise<void> {
+async function editObject(session: Session, found: ObjectWithKind): Promise<void> {
   const name = `${found.kind.singular}-${found.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
   let text = `${manifestText(found.object)}\n`;
   const [original = found.object] = parseManifests(text);
-  let mistake: KubectlError | undefined;
+  let lastError: KubectlError | undefined;
   for (;;) {
-    const header = [instruction, ...(mistake === undefined ? [] : [mistake.text])]
+    const header = [instruction, ...(lastError === undefined ? [] : [lastError.text])]
       .join('\n')
       .replace(/^/gm, '# ');
     const saved = await session.context.edit(name, `${header}\n${text}`);
     const edited = saved === undefined ? text : parseFile({ path: name, bytes: saved }, withoutHeader);
     if (saved === undefined || edited === text || edited.trim() === '') {
-      if (mistake === undefined)
+      if (lastError === undefined)
         return session.warn(
           edited === text ? 'Edit cancelled, no changes made.' : 'Edit cancelled, saved file was empty.',
         );
-      session.warn(mistake.text);
+      session.warn(lastError.text);
       throw new KubectlError('Edit cancelled, no valid changes were saved.');
     }
     text = edited;
@@ -43,14 +45,14 @@ async function editObject(session: Session, found: Found): Promise<void> {
       const objects = parseFile({ path: name, bytes: saved }, parseManifests);
       return await save(session, { ...found, object: original }, objects);
     } catch (error) {
-      mistake = mistakeOf(error, found);
+      lastError = toFixableError(error, found);
     }
   }
 }
 
 /** Throws the errors that another edit cannot fix. */
-function mistakeOf(error: unknown, { kind, object }: Found): KubectlError {
-  if (!(error instanceof ApiError)) return worded(error);
+function toFixableError(error: unknown, { kind, object }: ObjectWithKind): KubectlError {
+  if (!(error instanceof ApiError)) return toKubectlError(error);
   if (error.code === 404) throw error;
   if (error.code === 403 && error.message.includes('cannot patch'))
     throw new KubectlError(
@@ -59,7 +61,7 @@ function mistakeOf(error: unknown, { kind, object }: Found): KubectlError {
   // For an unknown field or a wrong type, the server quotes the whole object before the reason.
   const reason = /Invalid value: "(?:\{|map\[)(?:\\.|[^"\\])*": (.*)/s.exec(error.message)?.[1];
   return reason === undefined
-    ? worded(error)
+    ? toKubectlError(error)
     : new KubectlError(reason, { prefix: `The ${kind.kind} "${object.metadata.name}" is invalid: ` });
 }
 
@@ -67,7 +69,7 @@ const withoutHeader = (text: string) => text.replaceAll('\r\n', '\n').replace(/^
 
 async function save(
   session: Session,
-  { kind, object }: Found,
+  { kind, object }: ObjectWithKind,
   [edited, ...more]: readonly KubeObject[],
 ): Promise<void> {
   const identity = (given: KubeObject) =>

@@ -1,8 +1,8 @@
 import { type Event, eventKind } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { kindsCalled } from '../discovery.js';
+import { resolveKinds } from '../discovery.js';
 import { eventAge, oldestFirst } from '../events.js';
-import { continuedTable } from '../printers.js';
+import { createTableFormatter } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 
 export const events: Verb = {
@@ -18,7 +18,7 @@ export const events: Verb = {
     if (types.some((type) => type !== 'normal' && type !== 'warning'))
       throw new KubectlError('valid --types are Normal or Warning');
     const options = { namespace, fieldSelector: await subjectSelector(session) };
-    const table = continuedTable(args);
+    const table = createTableFormatter(args);
     const shown = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
     const print = (all: readonly Event[]) => {
       const rows = all
@@ -48,7 +48,7 @@ async function subjectSelector(session: Session): Promise<string | undefined> {
   const [type, name] = session.args.text('for')?.split('/') ?? [];
   if (type === undefined) return undefined;
   if (!name) throw new KubectlError('--for must be in resource/name form');
-  const [kind] = await kindsCalled(session, type);
+  const [kind] = await resolveKinds(session, type);
   return `involvedObject.kind=${kind?.kind},involvedObject.name=${name}`;
 }
 

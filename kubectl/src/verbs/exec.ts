@@ -1,5 +1,5 @@
 import { KubectlError } from '../contract.js';
-import { connectTo, containerFlag, podsCalled, streamFlags } from '../pods.js';
+import { connectTo, containerFlag, resolvePods, streamFlags } from '../pods.js';
 import type { Verb } from '../session.js';
 
 export const exec: Verb = {
@@ -14,7 +14,7 @@ export const exec: Verb = {
       );
     if (command.length === 0)
       throw new KubectlError('you must specify at least one command for the container');
-    const [pod] = await podsCalled(session, words[0]);
+    const [pod] = await resolvePods(session, words[0]);
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot exec into a container in a completed pod; current phase is ${phase}`);

@@ -1,6 +1,6 @@
-import { groupVersionOf, isCalled, isObject, type KindInfo } from '@kubelab/api';
+import { groupVersionOf, isKindNamed, isObject, type KindInfo } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { findKindCalled, servedKinds } from '../discovery.js';
+import { resolveKind, servedKinds } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
 
 /** The parts of an OpenAPI v3 schema that are shown. */
@@ -31,17 +31,18 @@ export const explain: Verb = {
     const version = session.args.text('api-version');
     const kind = version
       ? (await servedKinds(session)).find(
-          (served) => isCalled(served, type.toLowerCase()) && groupVersionOf(served) === version,
+          (served) => isKindNamed(served, type.toLowerCase()) && groupVersionOf(served) === version,
         )
-      : await findKindCalled(session, type);
+      : await resolveKind(session, type);
     if (kind === undefined) throw new KubectlError(`the server doesn't have a resource type "${type}"`);
-    const schemas = await schemasOf(session, kind);
+    const schemas = await fetchSchemas(session, kind);
     const field = fieldAt(schemas, kind, path);
     if (kind.group !== '') session.print(`GROUP:      ${kind.group}`);
     session.print(`KIND:       ${kind.kind}\nVERSION:    ${kind.version}\n`);
     if (path.length > 0) session.print(`FIELD: ${path.at(-1)} <${typeText(schemas, field)}>`);
-    if (path.length > 0) session.print(field.enum ? `ENUM:\n${wrapped(enumOf(field).join('\n'))}\n` : '\n');
-    session.print(`DESCRIPTION:\n${wrapped(descriptionOf(schemas, field) || '<empty>')}`);
+    if (path.length > 0)
+      session.print(field.enum ? `ENUM:\n${wrapAndIndent(enumOf(field).join('\n'))}\n` : '\n');
+    session.print(`DESCRIPTION:\n${wrapAndIndent(descriptionOf(schemas, field) || '<empty>')}`);
     const lines = fieldLines(schemas, field, session.args.has('recursive') ? [] : undefined);
     if (lines.length > 0) session.print(['FIELDS:', ...lines].join('\n'));
     session.print('');
@@ -62,7 +63,7 @@ function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] 
         : []),
       ...(parents
         ? fieldLines(schemas, schema, [...parents, element]).map((line) => `  ${line}`)
-        : [`${wrapped(schema.description ?? '<no description>')}\n`]),
+        : [`${wrapAndIndent(schema.description ?? '<no description>')}\n`]),
     ]);
 }
 
@@ -77,7 +78,7 @@ function descriptionOf(schemas: Schemas, given: Schema): string {
   return (description ? `${description}\n` : '') + inner.join('');
 }
 
-async function schemasOf(session: Session, { group, version }: KindInfo): Promise<Schemas> {
+async function fetchSchemas(session: Session, { group, version }: KindInfo): Promise<Schemas> {
   const document = await session.send({
     method: 'GET',
     path: `/openapi/v3/${group === '' ? 'api' : `apis/${group}`}/${version}`,
@@ -119,7 +120,7 @@ function typeText(schemas: Schemas, schema: Schema): string {
   return type === 'object' ? (reference?.split('.').at(-1) ?? 'Object') : type;
 }
 
-function wrapped(text: string): string {
+function wrapAndIndent(text: string): string {
   return text
     .split('\n')
     .flatMap((line) => line.match(/\S.{0,75}(?=\s|$)|\S+/g) ?? [''])

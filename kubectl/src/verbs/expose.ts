@@ -1,10 +1,10 @@
 import { type Service, serviceKind } from '@kubelab/api';
-import { labelsOf } from '../arguments.js';
+import { parseLabels } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
 import { fileFlag } from '../manifests.js';
 import { podSpecOf, selectorOf } from '../pods.js';
-import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
+import { readSelectedObjects } from '../targets.js';
 
 const exposable = ['Pod', 'Service', 'ReplicationController', 'Deployment', 'ReplicaSet'];
 
@@ -27,16 +27,17 @@ export const expose: Verb = {
   ],
   run: async (session) =>
     session.each(
-      await chosenObjects(session, { trustsFiles: true, ignoresSelector: true }),
+      await readSelectedObjects(session, { trustsFiles: true, ignoresSelector: true }),
       async (found) => {
         const { args } = session;
         const { kind, metadata } = found.object;
         if (!exposable.includes(kind))
           throw new KubectlError(`cannot expose a ${[kind, found.kind.group].filter(Boolean).join('.')}`);
-        const chosen = labelsOf(args.text('selector'));
-        if (!chosen && selectorOf(found.object)?.matchExpressions?.length)
+        const flagSelector = parseLabels(args.text('selector'));
+        if (!flagSelector && selectorOf(found.object)?.matchExpressions?.length)
           throw new RefusedError('to expose an object with matchExpressions, which a Service cannot have');
-        const selector = chosen ?? (kind === 'Pod' ? metadata.labels : selectorOf(found.object)?.matchLabels);
+        const selector =
+          flagSelector ?? (kind === 'Pod' ? metadata.labels : selectorOf(found.object)?.matchLabels);
         if (selector === undefined)
           throw new KubectlError(`the ${kind.toLowerCase()} has no labels to select, and cannot be exposed`);
         const spec = {
@@ -47,7 +48,7 @@ export const expose: Verb = {
           selector,
           ports: portsOf(session, found),
         };
-        const labels = labelsOf(args.text('labels')) ?? metadata.labels;
+        const labels = parseLabels(args.text('labels')) ?? metadata.labels;
         const name = args.text('name') ?? metadata.name.slice(0, 63);
         const service = {
           apiVersion: 'v1',
@@ -60,7 +61,7 @@ export const expose: Verb = {
     ),
 };
 
-function portsOf({ args }: Session, found: Found) {
+function portsOf({ args }: Session, found: ObjectWithKind) {
   const service: Service = found.object;
   const declared =
     found.kind === serviceKind
@@ -68,8 +69,8 @@ function portsOf({ args }: Session, found: Found) {
       : podSpecOf(found).containers.flatMap(({ ports = [] }) =>
           ports.map(({ containerPort: port, protocol }) => ({ port, protocol })),
         );
-  const given = args.integer('port');
-  const ports = given === undefined ? [...new Set(declared.map(({ port }) => port))] : [given];
+  const flagPort = args.integer('port');
+  const ports = flagPort === undefined ? [...new Set(declared.map(({ port }) => port))] : [flagPort];
   if (ports.length === 0 && args.text('cluster-ip') !== 'None')
     throw new KubectlError("couldn't find port via --port flag or introspection");
   const target = args.text('target-port');

@@ -1,6 +1,6 @@
 import { ApiError, isKubeObject, isObject, type KindInfo, objectPath, parseExact } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { ifMissing, isStatus } from '../errors.js';
+import { ignoreNotFound, isStatus } from '../errors.js';
 import { fileFlag, treeFlags } from '../manifests.js';
 import { listPrinter, type Printer } from '../printers.js';
 import type { Session, Verb } from '../session.js';
@@ -12,9 +12,9 @@ import {
   objectsIn,
   readObjects,
   readTarget,
-  reportNothing,
+  reportNoResources,
+  resolveTargets,
   type Target,
-  targetsOf,
 } from '../targets.js';
 
 export const get: Verb = {
@@ -54,9 +54,9 @@ export const get: Verb = {
       throw new KubectlError(`--show-labels option cannot be used with ${args.text('output')} printer`);
     if (args.has('watch') && args.text('sort-by'))
       session.warn('warning: --watch requested, --sort-by will be ignored for watch events received');
-    const targets = await targetsOf(session, { listsType: true });
+    const targets = await resolveTargets(session, { listsType: true });
     if (args.has('watch'))
-      await watch(session, targets, printer).catch(args.has('ignore-not-found') ? ifMissing : undefined);
+      await watch(session, targets, printer).catch(args.has('ignore-not-found') ? ignoreNotFound : undefined);
     else if (printer === undefined) await printTables(session, targets);
     else await printObjects(session, targets, printer);
   },
@@ -69,10 +69,11 @@ async function printRaw(session: Session, path: string): Promise<void> {
     throw new KubectlError(
       '--raw may not be specified with other flags that filter the server request or alter the output',
     );
-  const idle = ['filename', 'kustomize', 'subresource', 'template', 'field-selector', 'sort-by'].find(
+  const ignoredFlag = ['filename', 'kustomize', 'subresource', 'template', 'field-selector', 'sort-by'].find(
     (flag) => args.text(flag),
   );
-  if (idle !== undefined) throw new RefusedError(`--${idle} with --raw, where it has no effect`);
+  if (ignoredFlag !== undefined)
+    throw new RefusedError(`--${ignoredFlag} with --raw, where it has no effect`);
   if (args.text('output')) throw new KubectlError('--raw and --output are mutually exclusive');
   if (!path.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
   const [route = path, ...search] = path.split('?');
@@ -95,7 +96,7 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
   const tables: { kind: KindInfo; table: Table }[] = [];
   await session.each(targets, async (target) => {
     const table = await readTable(session, target).catch(
-      args.has('ignore-not-found') ? ifMissing : undefined,
+      args.has('ignore-not-found') ? ignoreNotFound : undefined,
     );
     if (table === undefined) return;
     const last = tables.at(-1);
@@ -103,8 +104,8 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
       last.table = { ...table, rows: [...last.table.rows, ...table.rows] };
     else tables.push({ kind: target.kind, table });
   });
-  const filled = tables.filter(({ table }) => table.rows.length > 0);
-  await session.each([...filled.entries()], async ([at, { kind, table }]) => {
+  const nonEmpty = tables.filter(({ table }) => table.rows.length > 0);
+  await session.each([...nonEmpty.entries()], async ([at, { kind, table }]) => {
     const rows = table.rows.length > 1 ? sortedBy(args.text('sort-by'), table.rows) : table.rows;
     if (at > 0 && !args.has('no-headers')) session.print('');
     for (const line of tableFormat(
@@ -114,8 +115,8 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
     )({ ...table, rows }))
       session.print(line);
   });
-  if (filled.length === 0)
-    reportNothing(
+  if (nonEmpty.length === 0)
+    reportNoResources(
       session,
       targets.every(({ kind }) => kind.namespaced),
     );
@@ -125,18 +126,19 @@ async function printObjects(session: Session, targets: readonly Target[], printe
   const { args, errors } = session;
   const found = await readObjects(session, targets, args.has('ignore-not-found'));
   const files = args.list('filename');
-  const impliesOne =
+  const expectsSingleObject =
     files.length > 0
       ? files.length === 1 && files[0] !== '-' && !args.has('recursive')
       : targets.length === 1 && targets[0]?.name !== undefined;
-  if ((impliesOne && errors.length > 0) || (found.length === 0 && args.has('ignore-not-found'))) return;
-  if (impliesOne && found.length === 1 && found[0] !== undefined) return printer(found[0].object);
+  if ((expectsSingleObject && errors.length > 0) || (found.length === 0 && args.has('ignore-not-found')))
+    return;
+  if (expectsSingleObject && found.length === 1 && found[0] !== undefined) return printer(found[0].object);
   const items = sortedBy(args.text('sort-by'), found).map(({ object }) => object);
   printer({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '' }, items });
 }
 
 async function watch(session: Session, [target, ...more]: readonly Target[], printer: Printer | undefined) {
-  if (target === undefined) return reportNothing(session);
+  if (target === undefined) return reportNoResources(session);
   if (more.some(({ name }) => name !== undefined))
     throw new RefusedError('--watch for several named objects');
   if (more.length > 0) throw new KubectlError('you may only specify a single resource type');

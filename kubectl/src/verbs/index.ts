@@ -14,7 +14,7 @@ import { createDeployment } from './create-deployment.js';
 import { createIngress } from './create-ingress.js';
 import { createCronJob, createJob } from './create-job.js';
 import { createNamespace } from './create-namespace.js';
-import { createBudget, createPriorityClass } from './create-policies.js';
+import { createDisruptionBudget, createPriorityClass } from './create-policies.js';
 import { createQuota } from './create-quota.js';
 import { createRegistrySecret, createSecret, createTlsSecret } from './create-secret.js';
 import { createServices } from './create-service.js';
@@ -78,7 +78,7 @@ export const verbs: readonly Verb[] = [
   createJob,
   createCronJob,
   createQuota,
-  createBudget,
+  createDisruptionBudget,
   createPriorityClass,
   createServiceAccount,
   createToken,

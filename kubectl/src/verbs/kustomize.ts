@@ -1,5 +1,5 @@
 import { KubectlError } from '../contract.js';
-import { kustomized } from '../kustomize/build.js';
+import { buildKustomization } from '../kustomize/build.js';
 import type { Verb } from '../session.js';
 import { yamlOutput } from '../yaml-output.js';
 
@@ -10,6 +10,6 @@ export const kustomize: Verb = {
   async run(session) {
     const [folder = '.', more] = session.args.words;
     if (more !== undefined) throw new KubectlError('specify one path to kustomization.yaml');
-    session.print((await kustomized(session, folder)).map(yamlOutput).join('\n---\n'));
+    session.print((await buildKustomization(session, folder)).map(yamlOutput).join('\n---\n'));
   },
 };

@@ -1,13 +1,13 @@
 import { deepEqual, jsonText, labelValueDetails } from '@kubelab/api';
-import { keyAndValue } from '../arguments.js';
+import { splitKeyValue } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
 import { pairs as sortedPairs } from '../describe/layout.js';
-import { type Found, type Session, type Verb, writeFlags } from '../session.js';
+import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import {
-  chosenObjects,
   listFlags,
-  objectsAndChanges,
+  readSelectedObjects,
   refuseAllWithSelector,
+  splitObjectsAndChanges,
   targetFlags,
 } from '../targets.js';
 
@@ -30,15 +30,15 @@ export const label: Verb = {
       if (details.length > 0)
         throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join(';')}`);
     }
-    await session.each(await chosenObjects(session, { words }), async (found) => {
+    await session.each(await readSelectedObjects(session, { words }), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.labels ?? {}));
-      const taken = conflicts(session, old, changes).map(
+      const conflicting = conflicts(session, old, changes).map(
         (text) => new KubectlError(`${text}, and --overwrite is false`),
       );
       for (const [key, value] of changes)
         if (value === null && !old.has(key) && session.dryRun !== 'client')
           session.print(`label "${key}" not found.`);
-      if (taken.length > 0) return session.errors.push(...taken);
+      if (conflicting.length > 0) return session.errors.push(...conflicting);
       await patchMetadata(session, found, 'labels', changes);
       const pairs = [...new Map<string, string | null>([...old, ...changes])];
       const labels = Object.fromEntries(
@@ -62,17 +62,17 @@ export const annotate: Verb = {
   flags,
   async run(session) {
     const { words, changes } = parseChanges(session, 'annotation');
-    await session.each(await chosenObjects(session, { words }), async (found) => {
+    await session.each(await readSelectedObjects(session, { words }), async (found) => {
       const old = new Map(Object.entries(found.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it again.
-      const taken = conflicts(
+      const conflicting = conflicts(
         session,
         old,
         changes.filter(([key]) => key !== 'kubernetes.io/change-cause'),
       );
-      if (taken.length > 0)
+      if (conflicting.length > 0)
         throw new KubectlError(
-          `--overwrite is false but found the following declared annotation(s): ${taken.join('; ')}`,
+          `--overwrite is false but found the following declared annotation(s): ${conflicting.join('; ')}`,
         );
       session.report(await patchMetadata(session, found, 'annotations', changes), 'annotated');
     });
@@ -80,19 +80,19 @@ export const annotate: Verb = {
 };
 
 async function listLabels(session: Session): Promise<void> {
-  const [words, changes] = objectsAndChanges(session.args.words, 'label');
+  const [words, changes] = splitObjectsAndChanges(session.args.words, 'label');
   const isNamed = words.join('/').split('/').length === 2;
   if (changes.length > 0 || session.printer || !isNamed)
     throw new RefusedError('--list, except alone for one named object');
-  for (const { object } of await chosenObjects(session))
+  for (const { object } of await readSelectedObjects(session))
     for (const line of sortedPairs(object.metadata.labels)) session.print(line);
 }
 
 function parseChanges(session: Session, what: string): { words: string[]; changes: Change[] } {
-  const [words, texts] = objectsAndChanges(session.args.words, what);
+  const [words, texts] = splitObjectsAndChanges(session.args.words, what);
   refuseAllWithSelector(session);
   if (texts.length === 0) throw new KubectlError(`at least one ${what} update is required`);
-  const values = new Map(texts.filter((text) => text.includes('=')).map((text) => keyAndValue(text, what)));
+  const values = new Map(texts.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, what)));
   const removed = texts.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
   const both = removed.filter((key) => values.has(key)).join(', ');
   if (both !== '')
@@ -117,9 +117,9 @@ function conflicts(
 
 function patchMetadata(
   session: Session,
-  found: Found,
+  found: ObjectWithKind,
   field: string,
   changes: readonly Change[],
-): Promise<Found> {
+): Promise<ObjectWithKind> {
   return session.patch(found, 'merge', { metadata: { [field]: Object.fromEntries(changes) } });
 }

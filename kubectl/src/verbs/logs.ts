@@ -1,8 +1,8 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { containerFlag, containerOf, podPath, podsCalled } from '../pods.js';
+import { containerFlag, containerOf, podPath, resolvePods } from '../pods.js';
 import type { Session, Verb } from '../session.js';
-import { reportNothing } from '../targets.js';
+import { reportNoResources } from '../targets.js';
 
 /** With a selector, kubectl prints only the last lines of each pod. */
 const selectorTailLines = 10;
@@ -73,7 +73,7 @@ async function podsOf(session: Session): Promise<Pod[]> {
   const { args, namespace } = session;
   const labelSelector = args.text('selector');
   if (labelSelector === undefined) {
-    const [first, ...others] = await podsCalled(session, args.words[0]).catch((error: unknown) => {
+    const [first, ...others] = await resolvePods(session, args.words[0]).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.code !== 404) throw error;
       throw new KubectlError(`error from server (NotFound): ${error.message} in namespace "${namespace}"`);
     });
@@ -83,7 +83,7 @@ async function podsOf(session: Session): Promise<Pod[]> {
   }
   if (args.words.length > 0) throw session.usageError('only a selector (-l) or a POD name is allowed');
   const { items } = await session.client.for<Pod>(podKind).list({ namespace, labelSelector });
-  if (items.length === 0) reportNothing(session);
+  if (items.length === 0) reportNoResources(session);
   return items;
 }
 

@@ -2,7 +2,7 @@ import { ApiError, deepEqual, parseYaml } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { fileFlag } from '../manifests.js';
 import { type Verb, writeFlags } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { readSelectedObjects } from '../targets.js';
 import { readText } from '../user-files.js';
 
 export const patch: Verb = {
@@ -23,8 +23,8 @@ export const patch: Verb = {
     const file = session.args.text('patch-file');
     if (file && session.args.text('patch'))
       throw new KubectlError('cannot specify --patch and --patch-file together');
-    const change = parsed(file ? await readText(session.context, file) : session.args.required('patch'));
-    await session.each(await chosenObjects(session, { trustsFiles: true }), async (found) => {
+    const change = parsePatch(file ? await readText(session.context, file) : session.args.required('patch'));
+    await session.each(await readSelectedObjects(session, { trustsFiles: true }), async (found) => {
       const after = await session.patch(found, type, change).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;
         const { apiVersion, kind } = found.object;
@@ -35,12 +35,12 @@ export const patch: Verb = {
       const isSame = deepEqual(after.object, found.object);
       const kind =
         after.object.kind === 'Scale' ? { ...found.kind, kind: 'Scale', group: 'autoscaling' } : found.kind;
-      session.reportPlainly({ ...after, kind }, isSame ? 'patched (no change)' : 'patched');
+      session.reportWithoutDryRunNote({ ...after, kind }, isSame ? 'patched (no change)' : 'patched');
     });
   },
 };
 
-function parsed(text: string): unknown {
+function parsePatch(text: string): unknown {
   try {
     return parseYaml(text);
   } catch (error) {

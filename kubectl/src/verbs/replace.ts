@@ -2,10 +2,10 @@ import { ApiError } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { deleteAll } from '../deletion.js';
 import { when } from '../errors.js';
-import { withRenewedRecord } from '../last-applied.js';
-import { eachManifest, fileFlag } from '../manifests.js';
-import { type Found, outputFlag, type Session, type Verb } from '../session.js';
-import { readObjects, requireName, targetsOf } from '../targets.js';
+import { withUpdatedLastApplied } from '../last-applied.js';
+import { fileFlag, forEachManifest } from '../manifests.js';
+import { type ObjectWithKind, outputFlag, type Session, type Verb } from '../session.js';
+import { readObjects, requireName, resolveTargets } from '../targets.js';
 
 export const replace: Verb = {
   name: 'replace',
@@ -18,14 +18,14 @@ export const replace: Verb = {
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');
     if (args.durationMs('timeout')) throw new KubectlError('--timeout must have --force specified');
-    const count = await eachManifest(session, (found, file) =>
-      replaceObject(session, withRenewedRecord(found)).catch(when('replacing', file)),
+    const count = await forEachManifest(session, (found, file) =>
+      replaceObject(session, withUpdatedLastApplied(found)).catch(when('replacing', file)),
     );
     if (count === 0) throw new KubectlError('no objects passed to replace');
   },
 };
 
-async function replaceObject(session: Session, { kind, object }: Found): Promise<void> {
+async function replaceObject(session: Session, { kind, object }: ObjectWithKind): Promise<void> {
   const { namespace, name, resourceVersion } = object.metadata;
   requireName(name);
   const live = resourceVersion
@@ -45,7 +45,7 @@ async function replaceObject(session: Session, { kind, object }: Found): Promise
 /** Deletes and recreates the objects, which can change immutable fields. */
 async function recreate(session: Session): Promise<void> {
   session.args.required('filename');
-  const targets = await targetsOf(session, { trustsFiles: true });
+  const targets = await resolveTargets(session, { trustsFiles: true });
   if (session.errors.length > 0) return;
   if (targets.length === 0) throw new KubectlError('no objects passed to replace');
   const seconds = session.args.integer('grace-period') ?? -1;
@@ -58,6 +58,6 @@ async function recreate(session: Session): Promise<void> {
   });
   if (session.errors.length > 0) return;
   await session.each(await readObjects(session, targets), async (found) =>
-    session.report(await session.write('POST', withRenewedRecord(found)), 'replaced'),
+    session.report(await session.write('POST', withUpdatedLastApplied(found)), 'replaced'),
   );
 }

@@ -4,8 +4,8 @@ import { flat } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { typeName } from '../printers.js';
 import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
-import type { Found, Verb } from '../session.js';
-import { chosenObjects, selectorFlags } from '../targets.js';
+import type { ObjectWithKind, Verb } from '../session.js';
+import { readSelectedObjects, selectorFlags } from '../targets.js';
 
 const changeCause = 'kubernetes.io/change-cause';
 
@@ -14,7 +14,7 @@ export const rolloutHistory: Verb = {
   usage: 'TYPE/NAME [--revision=NUMBER]',
   flags: [...selectorFlags, '--revision=NUMBER'],
   run: async (session) =>
-    session.each(await chosenObjects(session, { listsType: true }), async (found) => {
+    session.each(await readSelectedObjects(session, { listsType: true }), async (found) => {
       requireRollouts(found, 'history viewer');
       const revisions = await revisionsOf(session, found);
       const wanted = session.args.integer('revision') ?? 0;
@@ -35,7 +35,7 @@ export const rolloutHistory: Verb = {
     }),
 };
 
-function templateOf({ kind, object }: Found, { object: revision }: Revision) {
+function templateOf({ kind, object }: ObjectWithKind, { object: revision }: Revision) {
   const cause = revision.metadata.annotations?.[changeCause];
   const note = cause ? { spec: { template: { metadata: { annotations: { [changeCause]: cause } } } } } : {};
   const { spec }: Partial<ReplicaSet> =

@@ -2,7 +2,7 @@ import { type Deployment, deploymentKind, qualifiedResource } from '@kubelab/api
 import { KubectlError } from '../contract.js';
 import { failedTo } from '../errors.js';
 import type { Session, Verb } from '../session.js';
-import { chosenObjects, reportNothing, selectorFlags } from '../targets.js';
+import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
 
 export const rolloutPause: Verb = {
   name: 'rollout pause',
@@ -19,8 +19,8 @@ export const rolloutResume: Verb = {
 };
 
 async function setPaused(session: Session, paused: boolean): Promise<void> {
-  const chosen = await chosenObjects(session, { listsType: true });
-  if (chosen.length === 0) reportNothing(session);
+  const chosen = await readSelectedObjects(session, { listsType: true });
+  if (chosen.length === 0) reportNoResources(session);
   if (!paused) session.shortenErrors();
   await session.each(chosen, async (found) => {
     const { metadata, spec }: Deployment = found.object;

@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { failedTo } from '../errors.js';
 import { hasRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
-import { chosenObjects, reportNothing, selectorFlags } from '../targets.js';
+import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
 
 const restartedAt = 'kubectl.kubernetes.io/restartedAt';
 
@@ -12,8 +12,8 @@ export const rolloutRestart: Verb = {
   usage: 'TYPE/NAME',
   flags: selectorFlags,
   async run(session) {
-    const chosen = await chosenObjects(session, { listsType: true });
-    if (chosen.length === 0) reportNothing(session);
+    const chosen = await readSelectedObjects(session, { listsType: true });
+    if (chosen.length === 0) reportNoResources(session);
     await session.each(chosen, async (found) => {
       const { metadata, spec }: Deployment = found.object;
       const subject = `error: ${qualifiedResource(found.kind)} "${metadata.name}"`;

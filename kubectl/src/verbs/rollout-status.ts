@@ -3,7 +3,7 @@ import { type RolloutStage, rolloutStage } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { requireRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
-import { chosenObjects, reportNothing, selectorFlags } from '../targets.js';
+import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
 import { deadlineOf, until } from '../until.js';
 
 export const rolloutStatus: Verb = {
@@ -12,8 +12,8 @@ export const rolloutStatus: Verb = {
   flags: ['--timeout=DURATION', '-w, --watch', ...selectorFlags],
   async run(session) {
     const watches = session.args.has('watch', true);
-    const chosen = await chosenObjects(session, { listsType: true });
-    if (chosen.length === 0) reportNothing(session);
+    const chosen = await readSelectedObjects(session, { listsType: true });
+    if (chosen.length === 0) reportNoResources(session);
     await session.each(chosen, async (found) => {
       requireRollouts(found, 'status viewer');
       let last = '';
@@ -35,11 +35,11 @@ function progressOf(object: KubeObject): string {
   const stage = rolloutStage(object);
   if (stage === 'unobserved')
     return `Waiting for ${kind === 'DaemonSet' ? 'daemon set' : kind.toLowerCase()} spec update to be observed...`;
-  if (kind === 'Deployment') return ofDeployment(object, stage);
-  return kind === 'DaemonSet' ? ofDaemonSet(object, stage) : ofStatefulSet(object, stage);
+  if (kind === 'Deployment') return deploymentProgress(object, stage);
+  return kind === 'DaemonSet' ? daemonSetProgress(object, stage) : statefulSetProgress(object, stage);
 }
 
-function ofDeployment({ metadata: { name }, spec, status }: Deployment, stage: RolloutStage): string {
+function deploymentProgress({ metadata: { name }, spec, status }: Deployment, stage: RolloutStage): string {
   const {
     replicas = 0,
     updatedReplicas: updated = 0,
@@ -49,8 +49,9 @@ function ofDeployment({ metadata: { name }, spec, status }: Deployment, stage: R
   if (conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'))
     throw new KubectlError(`deployment "${name}" exceeded its progress deadline`);
   const waiting = `Waiting for deployment "${name}" rollout to finish:`;
-  const wanted = spec?.replicas ?? 1;
-  if (stage === 'updating') return `${waiting} ${updated} out of ${wanted} new replicas have been updated...`;
+  const desired = spec?.replicas ?? 1;
+  if (stage === 'updating')
+    return `${waiting} ${updated} out of ${desired} new replicas have been updated...`;
   if (stage === 'terminating')
     return `${waiting} ${replicas - updated} old replicas are pending termination...`;
   if (stage === 'unavailable')
@@ -58,20 +59,20 @@ function ofDeployment({ metadata: { name }, spec, status }: Deployment, stage: R
   return `deployment "${name}" successfully rolled out`;
 }
 
-function ofDaemonSet({ metadata: { name }, spec, status }: DaemonSet, stage: RolloutStage): string {
+function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stage: RolloutStage): string {
   requireRolling(spec?.updateStrategy?.type);
   const {
-    desiredNumberScheduled: wanted = 0,
+    desiredNumberScheduled: desired = 0,
     updatedNumberScheduled: updated = 0,
     numberAvailable: available = 0,
   } = status ?? {};
   const waiting = `Waiting for daemon set "${name}" rollout to finish:`;
-  if (stage === 'updating') return `${waiting} ${updated} out of ${wanted} new pods have been updated...`;
-  if (stage === 'unavailable') return `${waiting} ${available} of ${wanted} updated pods are available...`;
+  if (stage === 'updating') return `${waiting} ${updated} out of ${desired} new pods have been updated...`;
+  if (stage === 'unavailable') return `${waiting} ${available} of ${desired} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
 
-function ofStatefulSet({ spec, status }: StatefulSet, stage: RolloutStage): string {
+function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage): string {
   requireRolling(spec?.updateStrategy?.type);
   const {
     readyReplicas: ready = 0,
@@ -80,12 +81,12 @@ function ofStatefulSet({ spec, status }: StatefulSet, stage: RolloutStage): stri
     currentRevision,
     updateRevision,
   } = status ?? {};
-  const wanted = spec?.replicas ?? 1;
-  if (stage === 'unavailable') return `Waiting for ${wanted - ready} pods to be ready...`;
+  const desired = spec?.replicas ?? 1;
+  if (stage === 'unavailable') return `Waiting for ${desired - ready} pods to be ready...`;
   const partition = spec?.updateStrategy?.rollingUpdate?.partition;
   if (partition !== undefined)
     return stage === 'updating'
-      ? `Waiting for partitioned roll out to finish: ${updated} out of ${wanted - partition} new pods have been updated...`
+      ? `Waiting for partitioned roll out to finish: ${updated} out of ${desired - partition} new pods have been updated...`
       : `partitioned roll out complete: ${updated} new pods have been updated...`;
   return stage === 'complete'
     ? `statefulset rolling update complete ${currentReplicas} pods at revision ${currentRevision}...`

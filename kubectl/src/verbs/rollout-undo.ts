@@ -2,13 +2,14 @@ import { ApiError, type Deployment, deepClone, deepEqual, strategicMergePatch } 
 import { KubectlError } from '../contract.js';
 import { flat } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
-import { lastApplied } from '../last-applied.js';
+import { lastAppliedAnnotation } from '../last-applied.js';
 import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
-import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects, selectorFlags } from '../targets.js';
+import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
+import { readSelectedObjects, selectorFlags } from '../targets.js';
 
 /** The annotations of a Deployment that a rollback keeps. The others become those of the revision. */
-const isRetained = (key: string) => key === lastApplied || key.startsWith('deployment.kubernetes.io/');
+const isRetained = (key: string) =>
+  key === lastAppliedAnnotation || key.startsWith('deployment.kubernetes.io/');
 
 export const rolloutUndo: Verb = {
   name: 'rollout undo',
@@ -16,24 +17,24 @@ export const rolloutUndo: Verb = {
   flags: ['--to-revision=NUMBER', ...selectorFlags, ...writeFlags],
   fieldManager: 'kubectl',
   async run(session) {
-    const chosen = await chosenObjects(session, { listsType: true });
+    const chosen = await readSelectedObjects(session, { listsType: true });
     session.shortenErrors();
-    const unread = session.errors.splice(0);
+    const readErrors = session.errors.splice(0);
     await session.each(chosen, async (found) => session.report(found, await undo(session, found)));
-    session.errors.push(...unread);
+    session.errors.push(...readErrors);
   },
 };
 
 /** Returns the message to print after the object's name. */
-async function undo(session: Session, found: Found): Promise<string> {
+async function undo(session: Session, found: ObjectWithKind): Promise<string> {
   requireRollouts(found, 'rollbacker');
   const { kind, metadata, spec }: Deployment = found.object;
   const isDeployment = kind === 'Deployment';
   const revisions = await revisionsOf(session, found);
-  const wanted = session.args.integer('to-revision') ?? 0;
-  const revision = wanted ? revisions.find(({ number }) => number === wanted) : revisions.at(-2);
-  if (revision === undefined && wanted)
-    throw new KubectlError(`unable to find specified revision ${wanted} in history`);
+  const toRevision = session.args.integer('to-revision') ?? 0;
+  const revision = toRevision ? revisions.find(({ number }) => number === toRevision) : revisions.at(-2);
+  if (revision === undefined && toRevision)
+    throw new KubectlError(`unable to find specified revision ${toRevision} in history`);
   if (revision === undefined)
     throw new KubectlError(
       isDeployment
@@ -41,7 +42,7 @@ async function undo(session: Session, found: Found): Promise<string> {
         : 'no last revision to roll back to',
     );
   // The data of a ControllerRevision is a patch that restores that revision.
-  const patch = isDeployment ? restoring(found.object, revision) : revision.object.data;
+  const patch = isDeployment ? rollbackPatch(found.object, revision) : revision.object.data;
   const restored: Partial<Deployment> = strategicMergePatch(found.kind.schema, found.object, patch);
   if (session.dryRun === 'client') {
     const lines = flat(templateLines((isDeployment ? revision.object : restored).spec?.template));
@@ -52,16 +53,16 @@ async function undo(session: Session, found: Found): Promise<string> {
       "you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again",
     );
   if (deepEqual(restored.spec?.template, spec?.template))
-    return `skipped rollback (current template already matches revision ${wanted})`;
+    return `skipped rollback (current template already matches revision ${toRevision})`;
   await session.patch(found, 'strategic', patch).catch((error: unknown) => {
     throw error instanceof ApiError
-      ? new KubectlError(`failed restoring revision ${wanted}: ${error.message}`)
+      ? new KubectlError(`failed restoring revision ${toRevision}: ${error.message}`)
       : error;
   });
   return 'rolled back';
 }
 
-function restoring(deployment: Deployment, { object: { metadata, spec } }: Revision): object {
+function rollbackPatch(deployment: Deployment, { object: { metadata, spec } }: Revision): object {
   const template = deepClone(spec?.template);
   delete template?.metadata?.labels?.['pod-template-hash'];
   const keys = Object.keys({ ...deployment.metadata.annotations, ...metadata.annotations });

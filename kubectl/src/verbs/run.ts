@@ -7,8 +7,8 @@ import {
   podKind,
   serviceKind,
 } from '@kubelab/api';
-import { keyAndValue, labelsOf } from '../arguments.js';
-import { followContainer, terminationOf, untilContainer } from '../attachment.js';
+import { parseLabels, splitKeyValue } from '../arguments.js';
+import { followContainer, terminationOf, waitForContainer } from '../attachment.js';
 import { KubectlError, RefusedError } from '../contract.js';
 import { streamFlags } from '../pods.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
@@ -37,7 +37,7 @@ export const run: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const pod = overridden(podOf(session), args.text('overrides'));
+    const pod = applyOverrides(podFromFlags(session), args.text('overrides'));
     const attaches = args.has('attach', args.has('stdin'));
     if (args.has('tty') && !args.has('stdin'))
       throw session.usageError('-i/--stdin is required for containers with -t/--tty=true');
@@ -70,13 +70,13 @@ async function runExposed(session: Session, pod: KubeObject): Promise<void> {
   if (port === undefined) throw session.usageError('--port must be set when exposing a service');
   if (args.has('attach', args.has('stdin')) || args.has('rm'))
     throw new RefusedError('--expose for an attached pod');
-  const { name, labels: selector } = podOf(session).metadata;
+  const { name, labels: selector } = podFromFlags(session).metadata;
   // kubectl creates the pod first, but reports it last.
   const created = await session.write('POST', session.placed(podKind, pod));
   await session.create(serviceKind, {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name, labels: labelsOf(args.text('labels')) },
+    metadata: { name, labels: parseLabels(args.text('labels')) },
     spec: { selector, ports: [{ port, protocol: 'TCP', targetPort: port }] },
     status: { loadBalancer: {} },
   });
@@ -84,7 +84,7 @@ async function runExposed(session: Session, pod: KubeObject): Promise<void> {
   session.report(created, 'created');
 }
 
-function overridden(pod: KubeObject, overrides: string | undefined): KubeObject {
+function applyOverrides(pod: KubeObject, overrides: string | undefined): KubeObject {
   const result = overrides === undefined ? pod : mergePatch(pod, parseYaml(overrides));
   if (!isKubeObject(result)) throw new KubectlError('Invalid JSON Patch');
   const { spec }: Pod = result;
@@ -95,7 +95,7 @@ function overridden(pod: KubeObject, overrides: string | undefined): KubeObject 
   };
 }
 
-function podOf(session: Session) {
+function podFromFlags(session: Session) {
   const { args } = session;
   if (args.words.length === 0) throw session.usageError('NAME is required for run');
   if (!/^(Always|OnFailure|Never)$/.test(args.text('restart') ?? 'Always'))
@@ -106,8 +106,8 @@ function podOf(session: Session) {
     throw new KubectlError(`Invalid image name "${args.text('image')}": invalid reference format`);
   const [name = '', ...words] = [...args.words, ...args.command];
   const port = args.integer('port');
-  const env = args.all('env').map((pair) => keyAndValue(pair, 'env'));
-  const annotations = args.all('annotations').map((pair) => keyAndValue(pair, 'annotation'));
+  const env = args.all('env').map((pair) => splitKeyValue(pair, 'env'));
+  const annotations = args.all('annotations').map((pair) => splitKeyValue(pair, 'annotation'));
   const container = {
     name,
     image: args.required('image'),
@@ -126,7 +126,7 @@ function podOf(session: Session) {
     kind: 'Pod',
     metadata: {
       name,
-      labels: labelsOf(args.text('labels')) ?? { run: name },
+      labels: parseLabels(args.text('labels')) ?? { run: name },
       ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }),
     },
     spec: {
@@ -143,7 +143,7 @@ async function followPod(session: Session, pod: Pod): Promise<void> {
   const name = pod.spec?.containers[0]?.name ?? '';
   await followContainer(session, pod, name);
   if (pod.spec?.restartPolicy !== 'Never') return;
-  const status = await untilContainer(
+  const status = await waitForContainer(
     session,
     pod,
     { name, timeoutMs: Number.POSITIVE_INFINITY },

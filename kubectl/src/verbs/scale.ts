@@ -1,8 +1,8 @@
 import { isObject, jsonText, objectPath } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { joined } from '../errors.js';
-import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects, targetFlags, targetUsage } from '../targets.js';
+import { joinErrors } from '../errors.js';
+import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
+import { readSelectedObjects, targetFlags, targetUsage } from '../targets.js';
 
 const encoder = new TextEncoder();
 
@@ -18,22 +18,24 @@ export const scale: Verb = {
       throw new KubectlError(
         'The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0',
       );
-    const chosen = await chosenObjects(session, { trustsFiles: true });
+    const chosen = await readSelectedObjects(session, { trustsFiles: true });
     if (chosen.length === 0) {
       const causes = session.errors.splice(0).map(({ message }) => message);
-      throw new KubectlError(`no objects passed to scale${causes.length > 0 ? ` ${joined(causes)}` : ''}`);
+      throw new KubectlError(
+        `no objects passed to scale${causes.length > 0 ? ` ${joinErrors(causes)}` : ''}`,
+      );
     }
     if (chosen.length > 1 && session.args.text('current-replicas'))
       throw new RefusedError('--current-replicas for several objects');
     for (const found of chosen) {
-      if (session.dryRun !== 'client') await resize(session, found, replicas);
+      if (session.dryRun !== 'client') await setReplicas(session, found, replicas);
       // Like kubectl, prints the object as it was before.
       session.report(found, 'scaled');
     }
   },
 };
 
-async function resize(session: Session, found: Found, replicas: number): Promise<void> {
+async function setReplicas(session: Session, found: ObjectWithKind, replicas: number): Promise<void> {
   const { namespace, name, annotations } = session.recorded(found.object).metadata;
   const path = `${objectPath(found.kind, namespace, name)}/scale`;
   const expected = session.args.integer('current-replicas') ?? -1;

@@ -1,10 +1,10 @@
 import { type ConfigMap, type Container, configMapKind, type EnvVar, secretKind } from '@kubelab/api';
-import { keyAndValue } from '../arguments.js';
+import { splitKeyValue } from '../arguments.js';
 import { changeContainers, containersFlag } from '../container-changes.js';
 import { KubectlError, RefusedError } from '../contract.js';
-import { kindsCalled } from '../discovery.js';
-import { type Found, type Session, type Verb, writeFlags } from '../session.js';
-import { objectsAndChanges, targetFlags } from '../targets.js';
+import { resolveKinds } from '../discovery.js';
+import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
+import { splitObjectsAndChanges, targetFlags } from '../targets.js';
 
 export const setEnv: Verb = {
   name: 'set env',
@@ -21,17 +21,17 @@ export const setEnv: Verb = {
   ],
   async run(session) {
     const { args } = session;
-    const [words, given] = objectsAndChanges(args.words, 'environment');
+    const [words, given] = splitObjectsAndChanges(args.words, 'environment');
     if (args.has('list') && args.text('output'))
       throw new KubectlError('--list and --output may not be specified together');
     const changes = [...args.all('env'), ...given];
     const isRemoval = (change: string) => /^[^=]+-$/.test(change);
     const values = changes
       .filter((change) => !isRemoval(change))
-      .map((change) => keyAndValue(change, 'environment variable'));
+      .map((change) => splitKeyValue(change, 'environment variable'));
     const added = [
       ...values.map(([name, value]) => (value === '' ? { name } : { name, value })),
-      ...(await references(session)),
+      ...(await variablesFromSource(session)),
     ];
     if (changes.length + added.length === 0 && !args.has('list'))
       throw new RefusedError('set env without a variable');
@@ -39,20 +39,20 @@ export const setEnv: Verb = {
       ...variable,
       name: (args.text('prefix') ?? '') + variable.name,
     }));
-    const changed = (old: readonly EnvVar[] = []) => {
+    const updatedEnv = (old: readonly EnvVar[] = []) => {
       // If a name has several values, the first is used.
       const all = [...old, ...prefixed].map(
         (variable) => prefixed.find(({ name }) => name === variable.name) ?? variable,
       );
       return [...new Set(all)].filter(({ name }) => !changes.includes(`${name}-`));
     };
-    const change = (containers: Container[], { object: { kind, metadata } }: Found) => {
+    const change = (containers: Container[], { object: { kind, metadata } }: ObjectWithKind) => {
       if (containers.length === 0)
         session.warn(
           `Warning: ${kind}/${metadata.name} does not have any containers matching "${args.text('containers') ?? ''}"`,
         );
       for (const container of containers) {
-        const env = changed(container.env);
+        const env = updatedEnv(container.env);
         if (args.has('list'))
           session.print(
             [`# ${kind} ${metadata.name}, container ${container.name}`, ...env.map(variableLine)].join('\n'),
@@ -71,7 +71,7 @@ export const setEnv: Verb = {
 };
 
 /** Returns a variable for each key of the object that `--from` names. */
-async function references(session: Session): Promise<EnvVar[]> {
+async function variablesFromSource(session: Session): Promise<EnvVar[]> {
   const [type, name] = session.args.text('from')?.split('/') ?? [];
   const keys = session.args.list('keys');
   if (type === undefined && keys.length > 0)
@@ -79,7 +79,7 @@ async function references(session: Session): Promise<EnvVar[]> {
   if (type === undefined) return [];
   if (session.args.text('filename') ?? session.args.text('selector'))
     throw new RefusedError('--from together with -f or --selector');
-  const [kind] = await kindsCalled(session, type);
+  const [kind] = await resolveKinds(session, type);
   if (!name || (kind !== configMapKind && kind !== secretKind))
     throw new KubectlError('--from must be configmap/NAME or secret/NAME');
   const { data = {} } = await session.client.for<ConfigMap>(kind).get(session.namespace, name);

@@ -1,17 +1,17 @@
 import type { Container } from '@kubelab/api';
-import { keyAndValue } from '../arguments.js';
+import { splitKeyValue } from '../arguments.js';
 import { changeContainers } from '../container-changes.js';
 import { KubectlError } from '../contract.js';
 import { type Verb, writeFlags } from '../session.js';
-import { objectsAndChanges, targetFlags } from '../targets.js';
+import { splitObjectsAndChanges, targetFlags } from '../targets.js';
 
 export const setImage: Verb = {
   name: 'set image',
   usage: 'TYPE/NAME CONTAINER=IMAGE...',
   flags: [...targetFlags, '--record', ...writeFlags],
   async run(session) {
-    const [words, changes] = objectsAndChanges(session.args.words, 'image');
-    const images = new Map(changes.map((change) => keyAndValue(change, 'image')));
+    const [words, changes] = splitObjectsAndChanges(session.args.words, 'image');
+    const images = new Map(changes.map((change) => splitKeyValue(change, 'image')));
     if (images.size === 0) throw new KubectlError('at least one image update is required');
     if (images.size > 1 && images.has('*'))
       throw new KubectlError(

@@ -1,5 +1,5 @@
 import type { Container, ResourceRequirements } from '@kubelab/api';
-import { amountsOf } from '../arguments.js';
+import { parseResourceList } from '../arguments.js';
 import { changeContainers, containersFlag } from '../container-changes.js';
 import { KubectlError } from '../contract.js';
 import { type Verb, writeFlags } from '../session.js';
@@ -16,7 +16,9 @@ export const setResources: Verb = {
     ...writeFlags,
   ],
   async run(session) {
-    const [requests, limits] = ['requests', 'limits'].map((flag) => amountsOf(session.args.text(flag)));
+    const [requests, limits] = ['requests', 'limits'].map((flag) =>
+      parseResourceList(session.args.text(flag)),
+    );
     if (requests === undefined && limits === undefined)
       throw new KubectlError(
         'you must specify an update to requests or limits (in the form of --requests/--limits)',

@@ -1,8 +1,8 @@
 import { serviceKind } from '@kubelab/api';
-import { labelsOf } from '../arguments.js';
+import { parseLabels } from '../arguments.js';
 import { KubectlError } from '../contract.js';
 import { type Verb, writeFlags } from '../session.js';
-import { chosenObjects } from '../targets.js';
+import { readSelectedObjects } from '../targets.js';
 
 export const setSelector: Verb = {
   name: 'set selector',
@@ -10,13 +10,13 @@ export const setSelector: Verb = {
   flags: writeFlags,
   async run(session) {
     const { words } = session.args;
-    const value = labelsOf(
+    const value = parseLabels(
       words
         .at(-1)
         ?.replaceAll('==', '=')
         .replace(/ *([=,]) */g, '$1'),
     );
-    await session.each(await chosenObjects(session, { words: words.slice(0, -1) }), async (found) => {
+    await session.each(await readSelectedObjects(session, { words: words.slice(0, -1) }), async (found) => {
       if (found.kind !== serviceKind)
         throw new KubectlError('setting a selector is only supported for Services');
       session.report(

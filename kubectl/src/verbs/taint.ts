@@ -1,7 +1,7 @@
 import { findResourceByName, type Node, nodeKind, type Taint } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { type Session, type Verb, writeFlags } from '../session.js';
-import { chosenObjects, objectsAndChanges } from '../targets.js';
+import { readSelectedObjects, splitObjectsAndChanges } from '../targets.js';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
@@ -11,7 +11,7 @@ export const taint: Verb = {
   flags: ['-l, --selector=SELECTOR', '--all', '--overwrite', ...writeFlags],
   async run(session) {
     const { args } = session;
-    const [words, changes] = objectsAndChanges(args.words, 'taint', /[=:]|-$/);
+    const [words, changes] = splitObjectsAndChanges(args.words, 'taint', /[=:]|-$/);
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
     const added = changes.filter((word) => !word.endsWith('-')).map((word) => parseTaint(session, word));
     const removed = changes.filter((word) => word.endsWith('-')).map((word) => parseTaint(session, word));
@@ -19,7 +19,7 @@ export const taint: Verb = {
     if (findResourceByName(type) !== nodeKind)
       throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
     const both = removed
-      .filter((change) => added.some((other) => concerns(change, other)))
+      .filter((change) => added.some((other) => matchesTaint(change, other)))
       .map(({ key, effect }) => `${key}=${effect}`);
     if (both.length > 0)
       throw new KubectlError(
@@ -28,33 +28,33 @@ export const taint: Verb = {
     if (args.has('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
     if (names.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
-    await session.each(await chosenObjects(session, { words }), async (found) => {
+    await session.each(await readSelectedObjects(session, { words }), async (found) => {
       const { name } = found.object.metadata;
       const old = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
-      const exists = (change: Taint) => old.some((present) => concerns(change, present));
-      const clashes = added.filter(exists).map(({ key }) => key);
-      if (clashes.length > 0 && !args.has('overwrite'))
+      const exists = (change: Taint) => old.some((present) => matchesTaint(change, present));
+      const conflicts = added.filter(exists).map(({ key }) => key);
+      if (conflicts.length > 0 && !args.has('overwrite'))
         throw new KubectlError(
-          `node ${name} already has ${clashes} taint(s) with same effect(s) and --overwrite is false`,
+          `node ${name} already has ${conflicts} taint(s) with same effect(s) and --overwrite is false`,
         );
       const missing = removed.find((change) => !exists(change));
       if (missing !== undefined)
         throw new KubectlError(`taint "${missing.key}${missing.effect && `:${missing.effect}`}" not found`);
       const remaining = old.filter(
-        (present) => ![...added, ...removed].some((change) => concerns(change, present)),
+        (present) => ![...added, ...removed].some((change) => matchesTaint(change, present)),
       );
       const taints = [...added, ...remaining];
       const patched = await session.patch(found, 'merge', {
         spec: { taints: taints.length > 0 ? taints : null },
       });
       if (args.has('overwrite') || (added.length > 0 && removed.length > 0))
-        session.reportPlainly(patched, 'modified');
-      else session.reportPlainly(patched, added.length > 0 ? 'tainted' : 'untainted');
+        session.reportWithoutDryRunNote(patched, 'modified');
+      else session.reportWithoutDryRunNote(patched, added.length > 0 ? 'tainted' : 'untainted');
     });
   },
 };
 
-const concerns = (change: Taint, { key, effect }: Taint) =>
+const matchesTaint = (change: Taint, { key, effect }: Taint) =>
   change.key === key && [effect, ''].includes(change.effect);
 
 function parseTaint(session: Session, word: string): Taint {

@@ -1,8 +1,8 @@
 import { isObject, type Node, nodeKind, quantityValue } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { continuedTable } from '../printers.js';
+import { createTableFormatter } from '../printers.js';
 import type { Session, Verb } from '../session.js';
-import { reportNothing } from '../targets.js';
+import { reportNoResources } from '../targets.js';
 
 type Usage = Readonly<Partial<Record<'cpu' | 'memory', string>>>;
 
@@ -57,7 +57,7 @@ export const topPod: Verb = {
       session,
       namespace === undefined ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`,
     );
-    if (measured.length === 0) return reportNothing(session);
+    if (measured.length === 0) return reportNoResources(session);
     const firstColumn = namespace === undefined ? 0 : 1;
     const rows = measured.flatMap(({ metadata, containers = [] }) => {
       const row = (names: readonly string[], usages: readonly Usage[]) => {
@@ -121,5 +121,5 @@ function print(session: Session, titles: readonly string[], rows: readonly Row[]
     throw new KubectlError('--sort-by accepts only cpu or memory');
   const sorted = key === undefined ? rows : rows.toSorted((a, b) => b[key] - a[key]);
   const cells = sorted.map((row) => [...row.cells]);
-  for (const line of continuedTable(session.args)([...titles], cells)) session.print(line);
+  for (const line of createTableFormatter(session.args)([...titles], cells)) session.print(line);
 }

@@ -2,8 +2,8 @@ import { goText, isObject, type KubeObject } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { fieldPath } from '../json-path-template.js';
 import type { Session, Verb } from '../session.js';
-import { chosenObjects, listFlags, readObjects, targetFlags, targetsOf } from '../targets.js';
-import { timedOut, until, untilDeleted } from '../until.js';
+import { listFlags, readObjects, readSelectedObjects, resolveTargets, targetFlags } from '../targets.js';
+import { timedOut, until, waitForDeletion } from '../until.js';
 
 const timeoutMsDefault = 30_000;
 const pollMs = 500;
@@ -15,21 +15,21 @@ export const wait: Verb = {
   async run(session) {
     const { args, context } = session;
     const wanted = args.text('for') ?? '';
-    const holds = wanted.toLowerCase() === 'delete' ? undefined : conditionOf(wanted);
+    const isMet = wanted.toLowerCase() === 'delete' ? undefined : parseCondition(wanted);
     const timeoutMs = args.durationMs('timeout') ?? timeoutMsDefault;
     const deadlineMs = timeoutMs < 0 ? Number.POSITIVE_INFINITY : context.clock.monotonicMs() + timeoutMs;
     if (wanted.toLowerCase() === 'create') await untilCreated(session, deadlineMs);
-    const chosen = await chosenObjects(session, { ignoresMissing: holds === undefined });
-    if (holds !== undefined && chosen.length === 0 && session.errors.length === 0)
+    const chosen = await readSelectedObjects(session, { ignoresMissing: isMet === undefined });
+    if (isMet !== undefined && chosen.length === 0 && session.errors.length === 0)
       throw new KubectlError('no matching resources found');
     await session.each(chosen, async (found) => {
-      if (timeoutMs === 0 && !holds?.(found.object))
+      if (timeoutMs === 0 && !isMet?.(found.object))
         throw new KubectlError(`condition not met for ${found.kind.resource}/${found.object.metadata.name}`);
       // After the deadline, kubectl looks at no further object.
       if (timeoutMs > 0 && session.errors.length > 0 && context.clock.monotonicMs() >= deadlineMs - 1)
         throw timedOut(found);
-      if (holds === undefined) await untilDeleted(session, found, deadlineMs);
-      else if (!(await until(session, found, deadlineMs, (object) => object !== undefined && holds(object))))
+      if (isMet === undefined) await waitForDeletion(session, found, deadlineMs);
+      else if (!(await until(session, found, deadlineMs, (object) => object !== undefined && isMet(object))))
         throw timedOut(found);
       session.report(found, 'condition met');
     });
@@ -38,7 +38,7 @@ export const wait: Verb = {
 
 async function untilCreated(session: Session, deadlineMs: number): Promise<void> {
   const { clock, timers } = session.context;
-  const targets = await targetsOf(session);
+  const targets = await resolveTargets(session);
   while ((await readObjects(session, targets, true)).length < targets.length) {
     const failure = session.errors.pop();
     if (failure !== undefined) throw failure;
@@ -47,7 +47,7 @@ async function untilCreated(session: Session, deadlineMs: number): Promise<void>
   }
 }
 
-function conditionOf(text: string): (object: KubeObject) => boolean {
+function parseCondition(text: string): (object: KubeObject) => boolean {
   if (text.startsWith('jsonpath=')) return fieldCondition(text.slice('jsonpath='.length));
   if (text.toLowerCase() === 'create') return () => true;
   const [, type, expected = 'true'] = /^condition=([^=]+)(?:=(.+))?$/.exec(text.toLowerCase()) ?? [];

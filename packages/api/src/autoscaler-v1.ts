@@ -42,11 +42,11 @@ const valueAt = (root: unknown, path: string) =>
   path.split('.').reduce((value, key) => fieldsOf(value)[key], root);
 
 function metricToV1(metric: JsonObject, side: Side): JsonObject {
-  const old: JsonObject = { type: metric.type };
+  const v1Metric: JsonObject = { type: metric.type };
   for (const [source, names] of sources.filter(([name]) => name in metric)) {
     const required =
       side === 'current' || source === 'object' ? names.find((name) => name.endsWith('Value')) : undefined;
-    old[source] = Object.fromEntries(
+    v1Metric[source] = Object.fromEntries(
       names.map((name) => {
         const value =
           valueAt(metric[source], paths[name].replace('*', side)) ?? (name === required ? '0' : undefined);
@@ -57,15 +57,15 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
       }),
     );
   }
-  return old;
+  return v1Metric;
 }
 
-function metricFromV1(old: JsonObject, side: Side): JsonObject {
-  const metric: JsonObject = { type: old.type };
-  for (const [source, names] of sources.filter(([name]) => isObject(old[name]))) {
-    const given = fieldsOf(old[source]);
+function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
+  const metric: JsonObject = { type: v1Metric.type };
+  for (const [source, names] of sources.filter(([name]) => isObject(v1Metric[name]))) {
+    const given = fieldsOf(v1Metric[source]);
     // Earlier kubelab releases wrote the shape of v2.
-    if ('metric' in given || ('name' in given && side in given)) return old;
+    if ('metric' in given || ('name' in given && side in given)) return v1Metric;
     const fields: JsonObject = {};
     for (const name of names) {
       const value = given[name.replace('*', side)];
@@ -87,7 +87,7 @@ function withType(target: JsonObject): JsonObject {
 }
 
 function behaviorToV1({ scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior): object {
-  const shown = (rules: HPAScalingRules | undefined) =>
+  const rulesToV1 = (rules: HPAScalingRules | undefined) =>
     rules === undefined
       ? null
       : {
@@ -101,7 +101,7 @@ function behaviorToV1({ scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior): 
             })) ?? null,
           Tolerance: rules.tolerance ?? null,
         };
-  return { ScaleUp: shown(scaleUp), ScaleDown: shown(scaleDown) };
+  return { ScaleUp: rulesToV1(scaleUp), ScaleDown: rulesToV1(scaleDown) };
 }
 
 function cpuUtilization(metric: JsonObject, side: Side): unknown {
@@ -135,24 +135,27 @@ export function autoscalerToV1(object: KubeObject): KubeObject {
 
 export function autoscalerFromV1(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = fieldsOf(object.spec);
-  const { currentCPUUtilizationPercentage: now, ...status } = fieldsOf(object.status);
+  const { currentCPUUtilizationPercentage: currentCpu, ...status } = fieldsOf(object.status);
   const textOf = (name: string) => object.metadata.annotations?.[prefix + name] ?? 'null';
   const metricsOf = (name: string, side: Side) =>
-    listOf(JSON.parse(textOf(name))).map((old) => metricFromV1(old, side));
-  const metrics = decoded('MetricSpec', () => metricsOf('metrics', 'target'));
+    listOf(JSON.parse(textOf(name))).map((v1Metric) => metricFromV1(v1Metric, side));
+  const metrics = decodeAnnotation('MetricSpec', () => metricsOf('metrics', 'target'));
   if (typeof target === 'number' || metrics.length === 0)
     metrics.push(cpuMetric(typeof target === 'number' ? target : undefined));
-  const [behavior] = decoded('HorizontalPodAutoscalerBehavior', () =>
+  const [behavior] = decodeAnnotation('HorizontalPodAutoscalerBehavior', () =>
     listOf([
       JSON.parse(
         textOf('behavior').replace(/"\w+"\s*:/g, (key) => key.slice(0, 2).toLowerCase() + key.slice(2)),
       ),
     ]),
   );
-  const current = decoded('MetricStatus', () => metricsOf('current-metrics', 'current'));
-  if (current.length === 0 && now !== undefined)
-    current.push({ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: now } } });
-  const conditions = decoded('HorizontalPodAutoscalerCondition', () =>
+  const current = decodeAnnotation('MetricStatus', () => metricsOf('current-metrics', 'current'));
+  if (current.length === 0 && currentCpu !== undefined)
+    current.push({
+      type: 'Resource',
+      resource: { name: 'cpu', current: { averageUtilization: currentCpu } },
+    });
+  const conditions = decodeAnnotation('HorizontalPodAutoscalerCondition', () =>
     listOf(JSON.parse(textOf('conditions'))),
   );
   if (behavior !== undefined) spec.behavior = behavior;
@@ -168,7 +171,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
 }
 
 /** As in Kubernetes, a malformed annotation counts as empty. */
-function decoded(type: string, read: () => JsonObject[]): object[] {
+function decodeAnnotation(type: string, read: () => JsonObject[]): object[] {
   try {
     return read().map((value) => decodeAs(`io.k8s.api.autoscaling.v2.${type}`, value, type).object);
   } catch (error) {

@@ -32,15 +32,15 @@ export function fromStored(kind: KindInfo, object: KubeObject): KubeObject {
  * 500 if its version was removed from the CRD, and it cannot be read without a loss.
  */
 function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject): KubeObject {
-  const seen: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };
+  const converted: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };
   const customVersion =
-    object.apiVersion === seen.apiVersion ? custom : custom.version?.(object.apiVersion)?.custom;
-  if (customVersion === undefined && custom.prune(seen).length > 0)
+    object.apiVersion === converted.apiVersion ? custom : custom.version?.(object.apiVersion)?.custom;
+  if (customVersion === undefined && custom.prune(converted).length > 0)
     throw removedVersionError(object.apiVersion);
-  customVersion?.prune(seen);
-  (customVersion ?? custom).applyDefaults(seen);
-  if (customVersion !== custom) custom.prune(seen);
-  return seen;
+  customVersion?.prune(converted);
+  (customVersion ?? custom).applyDefaults(converted);
+  if (customVersion !== custom) custom.prune(converted);
+  return converted;
 }
 
 function removedVersionError(apiVersion: string): ApiError {
@@ -64,7 +64,7 @@ const eventFields = [
   ['reportingComponent', 'reportingController'],
 ] as const;
 
-function renamed(object: KubeObject, from: 0 | 1, apiVersion: string): KubeObject {
+function renameEventFields(object: KubeObject, from: 0 | 1, apiVersion: string): KubeObject {
   const names = new Map<string, string>(eventFields.map((pair) => [pair[from], pair[from === 0 ? 1 : 0]]));
   const fields: JsonObject = {};
   for (const [name, value] of Object.entries(object)) fields[names.get(name) ?? name] = value;
@@ -72,8 +72,8 @@ function renamed(object: KubeObject, from: 0 | 1, apiVersion: string): KubeObjec
 }
 
 const events: Conversion = {
-  fromStored: (object) => renamed(object, 0, 'events.k8s.io/v1'),
-  toStored: (object) => ({ involvedObject: {}, ...renamed(object, 1, 'v1') }),
+  fromStored: (object) => renameEventFields(object, 0, 'events.k8s.io/v1'),
+  toStored: (object) => ({ involvedObject: {}, ...renameEventFields(object, 1, 'v1') }),
 };
 
 const conversions: Readonly<Record<string, Conversion>> = {

@@ -33,9 +33,9 @@ export function decodeAs(
   label: string,
   cluster?: Versioned,
 ): Decoded<JsonObject> {
-  const walk = new Walk(label, cluster);
+  const decoder = new Decoder(label, cluster);
   try {
-    return { object: walk.object(typeName, value, ''), unknownFields: walk.unknownFields };
+    return { object: decoder.object(typeName, value, ''), unknownFields: decoder.unknownFields };
   } catch (error) {
     throw error instanceof MismatchError ? statusErrors.badRequest(`${label}: ${error.text}`) : error;
   }
@@ -55,7 +55,7 @@ export function decodeObject(kind: KindInfo, value: unknown, cluster?: Versioned
     throw statusErrors.invalid({ group: kind.group, kind: given.kind }, name, [error]);
   }
   if (given.apiVersion !== version || given.kind !== kind.kind)
-    throw statusErrors.badRequest(otherKindText(kind, String(given.apiVersion), String(given.kind)));
+    throw statusErrors.badRequest(wrongKindMessage(kind, String(given.apiVersion), String(given.kind)));
   if (kind.custom !== undefined) return decodeCustom(kind.custom, { ...value, ...given }, version, kind.kind);
   if (!hasType(kind.schema)) throw new Error(`no schema for ${kind.schema}`);
   const { object, unknownFields } = decodeAs(
@@ -72,7 +72,7 @@ export function decodeObject(kind: KindInfo, value: unknown, cluster?: Versioned
   };
 }
 
-function otherKindText(kind: KindInfo, apiVersion: string, name: string): string {
+function wrongKindMessage(kind: KindInfo, apiVersion: string, name: string): string {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const text = `${name} in version "${version}" cannot be handled as a ${kind.kind}`;
   if (kind.custom !== undefined || findKind({ group, version, kind: name }) !== undefined) return text;
@@ -93,8 +93,9 @@ function decodeCustom(
   const { object, unknownFields } = decodeAs(metadataSchema, value.metadata ?? {}, label);
   const name = typeof object.name === 'string' ? object.name : '';
   const decoded: KubeObject = { ...deepClone(value), apiVersion, kind, metadata: { ...object, name } };
-  const [fault] = custom.undecodable?.(decoded) ?? [];
-  if (fault !== undefined) throw statusErrors.badRequest(`${label}: ${fault.field}: ${fault.message}`);
+  const [firstError] = custom.undecodable?.(decoded) ?? [];
+  if (firstError !== undefined)
+    throw statusErrors.badRequest(`${label}: ${firstError.field}: ${firstError.message}`);
   const dropped = custom.prune(decoded);
   return {
     object: decoded,
@@ -104,7 +105,7 @@ function decodeCustom(
 
 const metadataSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
-class Walk {
+class Decoder {
   readonly unknownFields: string[] = [];
   readonly #label: string;
   readonly #cluster: Versioned | undefined;
@@ -127,10 +128,10 @@ class Walk {
         result[name] = given;
         continue;
       }
-      const here = path === '' ? name : `${path}.${name}`;
-      if (field === undefined) this.unknownFields.push(here);
+      const fieldPath = path === '' ? name : `${path}.${name}`;
+      if (field === undefined) this.unknownFields.push(fieldPath);
       else if (given !== null && given !== undefined) {
-        const decoded = this.#field(typeName, field, given, here);
+        const decoded = this.#field(typeName, field, given, fieldPath);
         if (decoded !== undefined) result[name] = decoded;
       }
     }
@@ -156,9 +157,9 @@ class Walk {
     if (name === 'dependencies') {
       if (!isObject(value)) throw new MismatchError(type, value);
       const entries = Object.entries(value).map(([key, item]) => {
-        const here = `${path}.${key}`;
+        const fieldPath = `${path}.${key}`;
         if (!Array.isArray(item))
-          return [key, isObject(item) ? this.object(schemaOfSchemas, item, here) : undefined];
+          return [key, isObject(item) ? this.object(schemaOfSchemas, item, fieldPath) : undefined];
         return [key, item.map((entry) => this.#scalar('string', entry))];
       });
       return Object.fromEntries(entries.filter(([, item]) => item !== undefined));
@@ -166,7 +167,7 @@ class Walk {
     if (isObject(value)) return this.object(schemaOfSchemas, value, path);
     if (name !== 'items') {
       if (typeof value === 'boolean') return value;
-      throw this.#bad('boolean or JSON schema expected');
+      throw this.#badRequest('boolean or JSON schema expected');
     }
     if (!Array.isArray(value)) return undefined;
     return value.map((item, at) => this.object(schemaOfSchemas, item, `${path}[${at}]`));
@@ -209,7 +210,7 @@ class Walk {
       case 'bytes': {
         if (typeof value !== 'string') throw mismatch(type, value);
         const bytes = canonicalBase64(value);
-        if (bytes === undefined) throw this.#bad(base64Error(value));
+        if (bytes === undefined) throw this.#badRequest(base64Error(value));
         return bytes;
       }
       case 'time':
@@ -217,7 +218,7 @@ class Walk {
         if (typeof value !== 'string') throw mismatch(type, value);
         const time = canonicalTime(value, type === 'microTime');
         if (time === undefined || (type === 'microTime' && !/\.\d{6}\D/.test(value)))
-          throw this.#bad(timeError(value, type));
+          throw this.#badRequest(timeError(value, type));
         return time;
       }
       case 'boolean':
@@ -245,11 +246,11 @@ class Walk {
   #quantity(value: unknown): string {
     const text = typeof value === 'object' ? '' : String(value).trim();
     const quantity = parseQuantity(text);
-    if (quantity === undefined) throw this.#bad(quantityError(text));
+    if (quantity === undefined) throw this.#badRequest(quantityError(text));
     return quantity.text;
   }
 
-  #bad(text: string) {
+  #badRequest(text: string) {
     return statusErrors.badRequest(`${this.#label}: ${text}`);
   }
 }

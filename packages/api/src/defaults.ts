@@ -38,7 +38,7 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
     return;
   }
   kindDefaults[key]?.(object);
-  fill(kind.schema, object);
+  defaultType(kind.schema, object);
 }
 
 function dropZeros(kind: KindInfo, object: KubeObject): void {
@@ -51,10 +51,10 @@ function dropZeros(kind: KindInfo, object: KubeObject): void {
 /* ---------------------------------------------------------------- by rules */
 
 /** Applies the defaults of a type and of its nested types, in place. */
-function fill(typeName: string, object: JsonObject): void {
+function defaultType(typeName: string, object: JsonObject): void {
   const short = shortType(typeName);
   if (short === 'core.v1.PodSpec') {
-    podSpec(object);
+    defaultPodSpec(object);
     return;
   }
   for (const [name, value] of Object.entries(rulesOf(typeName).defaults)) {
@@ -63,28 +63,28 @@ function fill(typeName: string, object: JsonObject): void {
     if (Array.isArray(value) && Array.isArray(given) && given.length === 0) delete object[name];
     object[name] ??= typeof value === 'object' ? deepClone(value) : value;
   }
-  for (const name of structs(typeName)) object[name] ??= {};
+  for (const name of structFields(typeName)) object[name] ??= {};
   conditionalDefaults[short]?.(object);
-  for (const { name, type } of filledFields(typeName)) fillValue(type, object[name]);
+  for (const { name, type } of defaultableFields(typeName)) defaultValue(type, object[name]);
 }
 
-function fillValue(type: FieldType, value: unknown): void {
+function defaultValue(type: FieldType, value: unknown): void {
   if (type.is === 'object') {
-    if (isObject(value)) fill(type.name, value);
+    if (isObject(value)) defaultType(type.name, value);
   } else if (type.is === 'list') {
-    for (const item of Array.isArray(value) ? value : []) fillValue(type.of, item);
+    for (const item of Array.isArray(value) ? value : []) defaultValue(type.of, item);
   } else if (type.is === 'map') {
-    for (const item of isObject(value) ? Object.values(value) : []) fillValue(type.of, item);
+    for (const item of isObject(value) ? Object.values(value) : []) defaultValue(type.of, item);
   }
 }
 
-const filled = new Map<string, readonly { name: string; type: FieldType }[]>();
+const defaultableFieldsCache = new Map<string, readonly { name: string; type: FieldType }[]>();
 
 /** Fields that may need defaults somewhere below them. Others are skipped. */
-function filledFields(typeName: string): readonly { name: string; type: FieldType }[] {
-  const known = filled.get(typeName);
+function defaultableFields(typeName: string): readonly { name: string; type: FieldType }[] {
+  const known = defaultableFieldsCache.get(typeName);
   if (known !== undefined) return known;
-  filled.set(typeName, []); // Ends the recursion for types that contain themselves.
+  defaultableFieldsCache.set(typeName, []); // Ends the recursion for types that contain themselves.
   const fields = [...objectType(typeName).values()].filter(({ name, type }) => {
     const inner = innerType(type);
     if (inner === undefined || name === 'metadata' || name === 'status') return false;
@@ -93,16 +93,16 @@ function filledFields(typeName: string): readonly { name: string; type: FieldTyp
       shortName === 'core.v1.PodSpec' ||
       conditionalDefaults[shortName] !== undefined ||
       Object.keys(rulesOf(inner).defaults).length > 0 ||
-      structs(inner).length > 0 ||
-      filledFields(inner).length > 0
+      structFields(inner).length > 0 ||
+      defaultableFields(inner).length > 0
     );
   });
-  filled.set(typeName, fields);
+  defaultableFieldsCache.set(typeName, fields);
   return fields;
 }
 
 /** Non-pointer struct fields: Go always serializes them, even when they are empty. */
-function structs(typeName: string): readonly string[] {
+function structFields(typeName: string): readonly string[] {
   return goType(typeName).present.flatMap(({ name, type }) =>
     type.is === 'object' && name !== 'metadata' && name !== 'status' ? [name] : [],
   );
@@ -128,7 +128,7 @@ const kindDefaults: Readonly<Record<string, Defaulter>> = {
   'batch/Job': (object) => {
     shareTemplateLabels(object);
     object.spec ??= {};
-    if (isObject(object.spec)) job(object.spec);
+    if (isObject(object.spec)) defaultJobSpec(object.spec);
   },
 };
 
@@ -147,7 +147,7 @@ function shareTemplateLabels({ metadata, spec }: KubeObject): void {
 }
 
 /** These defaults belong to the kind Job, because the JobSpec in a CronJob's template gets none. */
-function job(spec: JsonObject): void {
+function defaultJobSpec(spec: JsonObject): void {
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
   spec.backoffLimit ??= spec.backoffLimitPerIndex === undefined ? 6 : 2 ** 31 - 1;
@@ -166,10 +166,10 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
   '/Pod': (object) => {
     const spec: PodSpec = Object.assign({ containers: [] }, object.spec);
     object.spec = spec;
-    podSpec(spec);
-    podOnly(spec);
+    defaultPodSpec(spec);
+    defaultPodOnlyFields(spec);
   },
-  '/Service': (object) => service(object as Service),
+  '/Service': (object) => defaultService(object as Service),
   '/Namespace': (object) => {
     object.status = { phase: 'Active', ...(isObject(object.status) ? object.status : {}) };
     object.metadata.labels = {
@@ -177,12 +177,12 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
       'kubernetes.io/metadata.name': object.metadata.name,
     };
   },
-  '/Secret': (object) => secret(object as Secret),
-  '/Node': (object) => node(object as Node),
-  'apps/Deployment': (object) => deployment(object as Deployment),
-  'apps/ReplicaSet': (object) => replicaSet(object as ReplicaSet),
-  'rbac.authorization.k8s.io/RoleBinding': subjects,
-  'rbac.authorization.k8s.io/ClusterRoleBinding': subjects,
+  '/Secret': (object) => defaultSecret(object as Secret),
+  '/Node': (object) => defaultNode(object as Node),
+  'apps/Deployment': (object) => defaultDeployment(object as Deployment),
+  'apps/ReplicaSet': (object) => defaultReplicaSet(object as ReplicaSet),
+  'rbac.authorization.k8s.io/RoleBinding': defaultRoleBinding,
+  'rbac.authorization.k8s.io/ClusterRoleBinding': defaultRoleBinding,
   '/Endpoints': (object) => {
     for (const subset of Array.isArray(object.subsets) ? object.subsets.filter(isObject) : [])
       for (const port of Array.isArray(subset.ports) ? subset.ports.filter(isObject) : [])
@@ -199,13 +199,13 @@ const defaulters: Readonly<Record<string, Defaulter>> = {
   },
 };
 
-function podTemplate(owner: { template?: PodTemplateSpec }): void {
+function defaultPodTemplate(owner: { template?: PodTemplateSpec }): void {
   owner.template ??= {};
   owner.template.spec ??= { containers: [] };
-  podSpec(owner.template.spec);
+  defaultPodSpec(owner.template.spec);
 }
 
-function podSpec(spec: Partial<PodSpec>): void {
+function defaultPodSpec(spec: Partial<PodSpec>): void {
   spec.restartPolicy ??= 'Always';
   spec.dnsPolicy ??= 'ClusterFirst';
   spec.schedulerName ??= 'default-scheduler';
@@ -218,15 +218,15 @@ function podSpec(spec: Partial<PodSpec>): void {
     ...(spec.containers ?? []),
     ...(spec.ephemeralContainers ?? []),
   ])
-    container(item);
-  for (const item of spec.volumes ?? []) volume(item);
+    defaultContainer(item);
+  for (const item of spec.volumes ?? []) defaultVolume(item);
 }
 
 /**
  * Defaults for pods but not for pod templates. Requests default to the limits only in the pod, so changing a
  * template's limits also changes the requests of its future pods.
  */
-function podOnly(spec: PodSpec): void {
+function defaultPodOnlyFields(spec: PodSpec): void {
   spec.enableServiceLinks ??= true;
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   for (const { resources, ports = [] } of [...(spec.initContainers ?? []), ...spec.containers]) {
@@ -235,7 +235,7 @@ function podOnly(spec: PodSpec): void {
   }
 }
 
-function container(item: Container): void {
+function defaultContainer(item: Container): void {
   item.terminationMessagePath ??= '/dev/termination-log';
   item.terminationMessagePolicy ??= 'File';
   item.imagePullPolicy ??= defaultPullPolicy(item.image);
@@ -245,8 +245,9 @@ function container(item: Container): void {
     if (env.valueFrom?.fieldRef !== undefined) env.valueFrom.fieldRef.apiVersion ??= 'v1';
   }
   for (const declaredProbe of [item.livenessProbe, item.readinessProbe, item.startupProbe])
-    if (declaredProbe !== undefined) probe(declaredProbe);
-  for (const handler of [item.lifecycle?.postStart, item.lifecycle?.preStop]) httpGet(handler?.httpGet);
+    if (declaredProbe !== undefined) defaultProbe(declaredProbe);
+  for (const handler of [item.lifecycle?.postStart, item.lifecycle?.preStop])
+    defaultHttpGet(handler?.httpGet);
 }
 
 const pathPart = '[a-z\\d]+(([._]|__|-+)[a-z\\d]+)*';
@@ -259,16 +260,16 @@ export function defaultPullPolicy(image = ''): string {
   return image.length <= 255 && latestImage.test(image) ? 'Always' : 'IfNotPresent';
 }
 
-function probe(item: Probe): void {
+function defaultProbe(item: Probe): void {
   item.timeoutSeconds ??= 1;
   item.periodSeconds ??= 10;
   item.successThreshold ??= 1;
   item.failureThreshold ??= 3;
-  httpGet(item.httpGet);
+  defaultHttpGet(item.httpGet);
   if (item.grpc !== undefined) item.grpc.service ??= '';
 }
 
-function httpGet(action: { path?: string; scheme?: string } | undefined): void {
+function defaultHttpGet(action: { path?: string; scheme?: string } | undefined): void {
   if (action === undefined) return;
   action.path ??= '/';
   action.scheme ??= 'HTTP';
@@ -277,12 +278,12 @@ function httpGet(action: { path?: string; scheme?: string } | undefined): void {
 /** Mode 0644. */
 const fileMode = 420;
 
-function volume(item: Volume): void {
+function defaultVolume(item: Volume): void {
   const sources = Object.keys(item).filter((key) => key !== 'name');
   if (sources.length === 0) item.emptyDir = {};
   for (const source of [item.secret, item.configMap, item.downwardAPI, item.projected])
     if (source !== undefined) source.defaultMode ??= fileMode;
-  if (isObject(item)) fill('io.k8s.api.core.v1.Volume', item);
+  if (isObject(item)) defaultType('io.k8s.api.core.v1.Volume', item);
   for (const source of item.projected?.sources ?? []) {
     if (source.serviceAccountToken !== undefined) source.serviceAccountToken.expirationSeconds ??= 3600;
   }
@@ -298,9 +299,13 @@ export function qosClass(spec: PodSpec): string {
   const all = (spec.resources !== undefined ? [spec] : [...containers, ...initContainers]).map(
     (item) => item.resources ?? {},
   );
-  const named = (list: Record<string, string> | undefined) =>
+  const nonZeroResources = (list: Record<string, string> | undefined) =>
     ['cpu', 'memory'].filter((name) => (list?.[name] ?? '0') !== '0');
-  if (all.every(({ limits, requests }) => named(limits).length + named(requests).length === 0))
+  if (
+    all.every(
+      ({ limits, requests }) => nonZeroResources(limits).length + nonZeroResources(requests).length === 0,
+    )
+  )
     return 'BestEffort';
   const guaranteed = all.every(({ limits, requests }) =>
     ['cpu', 'memory'].every(
@@ -310,7 +315,7 @@ export function qosClass(spec: PodSpec): string {
   return guaranteed ? 'Guaranteed' : 'Burstable';
 }
 
-function service(object: Service): void {
+function defaultService(object: Service): void {
   object.spec ??= {};
   const { spec } = object;
   spec.type ??= 'ClusterIP';
@@ -334,7 +339,7 @@ function service(object: Service): void {
   object.status ??= { loadBalancer: {} };
 }
 
-function node({ spec = {}, status }: Node): void {
+function defaultNode({ spec = {}, status }: Node): void {
   if (status?.capacity !== undefined) status.allocatable ??= status.capacity;
   // Old clients know only `podCIDR`, so it wins.
   if (spec.podCIDR === undefined) {
@@ -343,7 +348,7 @@ function node({ spec = {}, status }: Node): void {
 }
 
 /** Moves stringData, which clients can only write, to data. */
-function secret(object: Secret): void {
+function defaultSecret(object: Secret): void {
   object.type ??= 'Opaque';
   const { stringData } = object;
   if (stringData === undefined) return;
@@ -355,7 +360,7 @@ function secret(object: Secret): void {
   delete object.stringData;
 }
 
-function deployment(object: Deployment): void {
+function defaultDeployment(object: Deployment): void {
   const spec: Partial<DeploymentSpec> = object.spec ?? {};
   Object.assign(object, { spec });
   spec.replicas ??= 1;
@@ -366,18 +371,18 @@ function deployment(object: Deployment): void {
   if (spec.strategy.type === 'RollingUpdate') {
     spec.strategy.rollingUpdate = { maxSurge: '25%', maxUnavailable: '25%', ...spec.strategy.rollingUpdate };
   }
-  podTemplate(spec);
+  defaultPodTemplate(spec);
   object.status ??= {};
 }
 
-function replicaSet(object: ReplicaSet): void {
+function defaultReplicaSet(object: ReplicaSet): void {
   const spec = { replicas: 1, ...object.spec };
   Object.assign(object, { spec });
-  podTemplate(spec);
+  defaultPodTemplate(spec);
   object.status ??= { replicas: 0 };
 }
 
-function subjects(object: KubeObject): void {
+function defaultRoleBinding(object: KubeObject): void {
   const list = Array.isArray(object.subjects) ? object.subjects.filter(isObject) : [];
   for (const subject of list)
     if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ??= 'rbac.authorization.k8s.io';

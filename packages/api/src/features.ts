@@ -172,18 +172,18 @@ export function isEnforced(cluster: Versioned, name: FeatureName): boolean {
   return cluster.kubernetesVersion?.isStrict === true && hasFeature(cluster, name);
 }
 
-let owners: ReadonlyMap<string, Feature> | undefined;
+let featureByName: ReadonlyMap<string, Feature> | undefined;
 
 /** Returns the feature of a built-in `Kind` or `Type.field`. */
 export function featureOf(name: string): Feature | undefined {
-  owners ??= new Map(
+  featureByName ??= new Map(
     Object.values(features).flatMap((feature) =>
       [...(feature.kinds ?? []), ...(feature.fields?.split(/\s+/) ?? [])].map(
         (key) => [key, feature] as const,
       ),
     ),
   );
-  return owners.get(name);
+  return featureByName.get(name);
 }
 
 /** Returns undefined for a field that all versions keep. */

@@ -25,9 +25,9 @@ export {
   decodeIntent,
   isUntypedIntent,
   undeclaredText,
-  untypedIntent,
+  untypedIntentError,
 } from './patch/declared.js';
-export { managedFieldsFault } from './patch/entries.js';
+export { managedFieldsError } from './patch/entries.js';
 export type { ConvertVersion } from './patch/field-versions.js';
 export { goText } from './patch/go-text.js';
 export { type FailedOperation, jsonPatch } from './patch/json-patch.js';
@@ -39,7 +39,7 @@ export {
   type WriteContext,
 } from './patch/managed-fields.js';
 export { mergePatch } from './patch/merge-patch.js';
-export { ownersFromScale, ownersOfScale } from './patch/scale-owners.js';
+export { managedFieldsFromScale, managedFieldsOfScale } from './patch/scale-owners.js';
 export { strategicMergePatch } from './patch/strategic.js';
 export { rulesOf } from './rules/index.js';
 export { type Field, type FieldType, hasType, objectType } from './schema.js';
@@ -57,12 +57,12 @@ export * from './shared/pod-references.js';
 export { programName } from './shared/program-name.js';
 export {
   addResources,
-  changingScopes,
   containerResources,
   countedBy,
   isPodLevelResource,
   matchesQuotaScopes,
-  missingOfQuota,
+  missingResourcesMessage,
+  mutableScopeFields,
   podResources,
   quotaUsage,
   type Resources,

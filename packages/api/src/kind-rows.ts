@@ -21,14 +21,14 @@ export function parseResource(line: string): KindRow {
     schema,
     verbs: verbs.split(','),
     subresources: subs.map((sub) => {
-      const [name = '', its = '', body] = sub.split(':');
+      const [name = '', subresourceVerbs = '', body] = sub.split(':');
       const [bodyGroup = '', bodyVersion = '', bodyKind = ''] = body?.split('/') ?? [];
-      const own = {
+      const bodyType = {
         ...(bodyGroup === '-' ? {} : { group: bodyGroup }),
         version: bodyVersion,
         kind: bodyKind,
       };
-      return { name, verbs: its.split(','), ...(body === undefined ? {} : own) };
+      return { name, verbs: subresourceVerbs.split(','), ...(body === undefined ? {} : bodyType) };
     }),
   };
 }

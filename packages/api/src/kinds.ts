@@ -76,7 +76,7 @@ export const roleKind = storedKind('Role');
 export const roleBindingKind = storedKind('RoleBinding');
 export const clusterRoleKind = storedKind('ClusterRole');
 export const clusterRoleBindingKind = storedKind('ClusterRoleBinding');
-export const definitionKind = storedKind('CustomResourceDefinition');
+export const crdKind = storedKind('CustomResourceDefinition');
 export const networkPolicyKind = storedKind('NetworkPolicy');
 
 function storedKind(name: string): KindInfo {
@@ -178,10 +178,10 @@ export function findResource(group: string, version: string, resource: string): 
  * Examples: `deploy`, `deployments.apps`.
  */
 export function findResourceByName(word: string): KindInfo | undefined {
-  return [...kinds, ...viewKinds].find((kind) => isCalled(kind, word));
+  return [...kinds, ...viewKinds].find((kind) => isKindNamed(kind, word));
 }
 
-export function isCalled(kind: KindInfo, word: string): boolean {
+export function isKindNamed(kind: KindInfo, word: string): boolean {
   const [name = '', ...group] = word.toLowerCase().split('.');
   if (group.length > 0 && kind.group !== group.join('.')) return false;
   return [kind.resource, kind.singular, kind.kind.toLowerCase(), ...kind.shortNames].includes(name);

@@ -56,7 +56,7 @@ export type ObjectType = ReadonlyMap<string, Field>;
 const parsed = new Map<string, ObjectType>();
 /** Types that are made when they are first used. */
 const lazyTypes = new Map<string, () => ObjectType>();
-const nothing: ObjectType = new Map();
+const emptyType: ObjectType = new Map();
 
 /**
  * Returns the fields of a type, or none if it is unknown. They are parsed at the first call,
@@ -72,7 +72,7 @@ export function objectType(name: string): ObjectType {
     return made;
   }
   const text = table[name];
-  if (text === undefined) return nothing;
+  if (text === undefined) return emptyType;
   const fields = new Map(
     text === ''
       ? []

@@ -53,7 +53,7 @@ export function apiError(
   });
 }
 
-function about(resource: Resource, name: string): Details {
+function detailsOf(resource: Resource, name: string): Details {
   return {
     ...(name === '' ? {} : { name }),
     ...(resource.group === '' ? {} : { group: resource.group }),
@@ -70,22 +70,22 @@ export const statusErrors = {
       'Forbidden',
       `${qualifiedResource(resource)}${name === '' ? '' : ` "${name}"`} is forbidden: ${why}`,
       {
-        details: { ...about(resource, name), ...(causes === undefined ? {} : { causes }) },
+        details: { ...detailsOf(resource, name), ...(causes === undefined ? {} : { causes }) },
       },
     ),
   notFound: (resource: Resource, name: string) =>
     apiError('NotFound', `${qualifiedResource(resource)} "${name}" not found`, {
-      details: about(resource, name),
+      details: detailsOf(resource, name),
     }),
   alreadyExists: (resource: Resource, name: string) =>
     apiError('AlreadyExists', `${qualifiedResource(resource)} "${name}" already exists`, {
-      details: about(resource, name),
+      details: detailsOf(resource, name),
     }),
   conflict: (resource: Resource, name: string, why: string) =>
     apiError(
       'Conflict',
       `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${why}`,
-      { details: about(resource, name) },
+      { details: detailsOf(resource, name) },
     ),
   modified: (resource: Resource, name: string) =>
     statusErrors.conflict(
@@ -154,22 +154,25 @@ export const fieldErrors = {
   required: (field: string, detail = ''): FieldError => ({
     reason: 'FieldValueRequired',
     field,
-    message: detailed('Required value', detail),
+    message: withDetail('Required value', detail),
   }),
   invalid: (field: string, value: unknown, detail: string): FieldError => ({
     reason: 'FieldValueInvalid',
     field,
-    message: detailed(value === omittedValue ? 'Invalid value' : `Invalid value: ${show(value)}`, detail),
+    message: withDetail(
+      value === omittedValue ? 'Invalid value' : `Invalid value: ${formatValue(value)}`,
+      detail,
+    ),
   }),
   notSupported: (field: string, value: unknown, supported: readonly string[]): FieldError => ({
     reason: 'FieldValueNotSupported',
     field,
-    message: `Unsupported value: ${show(value)}: supported values: ${supported.map((choice) => `"${choice}"`).join(', ')}`,
+    message: `Unsupported value: ${formatValue(value)}: supported values: ${supported.map((choice) => `"${choice}"`).join(', ')}`,
   }),
   duplicate: (field: string, value: unknown, detail = ''): FieldError => ({
     reason: 'FieldValueDuplicate',
     field,
-    message: detailed(`Duplicate value: ${show(value)}`, detail),
+    message: withDetail(`Duplicate value: ${formatValue(value)}`, detail),
   }),
   forbidden: (field: string, detail: string): FieldError => ({
     reason: 'FieldValueForbidden',
@@ -184,7 +187,7 @@ export const fieldErrors = {
   notFound: (field: string, value: unknown, detail = ''): FieldError => ({
     reason: 'FieldValueNotFound',
     field,
-    message: detailed(`Not found: ${show(value)}`, detail),
+    message: withDetail(`Not found: ${formatValue(value)}`, detail),
   }),
   tooMany: (field: string, count: number, max: number): FieldError => ({
     reason: 'FieldValueTooMany',
@@ -198,7 +201,7 @@ export const fieldErrors = {
   }),
 } as const;
 
-function show(value: unknown): string {
+function formatValue(value: unknown): string {
   if (typeof value === 'string') return goQuoted(value);
   if (typeof value === 'number') return goFloat(value);
   return typeof value === 'object' ? escapedLikeGo(jsonText(value)) : jsonText(value);
@@ -209,6 +212,6 @@ export function escapedLikeGo(json: string): string {
   return json.replace(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
 }
 
-function detailed(message: string, detail: string): string {
+function withDetail(message: string, detail: string): string {
   return detail === '' ? message : `${message}: ${detail}`;
 }

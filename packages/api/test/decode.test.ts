@@ -22,10 +22,10 @@ import {
   serviceKind,
   timestamp,
 } from '../src/index.js';
-import { accepted, podWith, refusal } from './support.js';
+import { apiErrorOf, decodeWithDefaults, podWith } from './support.js';
 
-const refused = (body: unknown) => refusal(() => decodeObject(podKind, body));
-const cannot = '400 Pod in version "v1" cannot be handled as a Pod';
+const podDecodeError = (body: unknown) => apiErrorOf(() => decodeObject(podKind, body));
+const errorPrefix = '400 Pod in version "v1" cannot be handled as a Pod';
 
 t.test('for a wrong type, the error has the path and the expected type', async (t) => {
   const rows: [object, string][] = [
@@ -54,25 +54,29 @@ t.test('for a wrong type, the error has the path and the expected type', async (
       'string into Go struct field PodSpec.spec.nodeSelector of type map[string]string',
     ],
   ];
-  for (const [body, text] of rows) t.equal(refused(body), `${cannot}: json: cannot unmarshal ${text}`);
-  for (const body of [null, 1, 'x', []]) t.match(refused(body), /^400 .*expected an object/);
+  for (const [body, text] of rows)
+    t.equal(podDecodeError(body), `${errorPrefix}: json: cannot unmarshal ${text}`);
+  for (const body of [null, 1, 'x', []]) t.match(podDecodeError(body), /^400 .*expected an object/);
 });
 
 t.test('texts that are invalid for their type are refused', async (t) => {
   t.match(
-    refused(podWith({}, { resources: { limits: { cpu: '1 core' } } })),
+    podDecodeError(podWith({}, { resources: { limits: { cpu: '1 core' } } })),
     /^400 .*: quantities must match the regular expression/,
   );
-  t.match(refused({ metadata: { creationTimestamp: 'noon' } }), /^400 .*: parsing time "noon"/);
+  t.match(podDecodeError({ metadata: { creationTimestamp: 'noon' } }), /^400 .*: parsing time "noon"/);
   t.match(
-    refusal(() => decodeObject(secretKind, { data: { a: '%' } })),
+    apiErrorOf(() => decodeObject(secretKind, { data: { a: '%' } })),
     /^400 .*: illegal base64 data at input byte 0/,
   );
 });
 
 t.test('another kind or version is refused', async (t) => {
-  t.equal(refused({ kind: 'Service' }), '400 Service in version "v1" cannot be handled as a Pod');
-  t.match(refused({ apiVersion: 'apps/v2' }), '400 Pod in version "v2" cannot be handled as a Pod: no kind');
+  t.equal(podDecodeError({ kind: 'Service' }), '400 Service in version "v1" cannot be handled as a Pod');
+  t.match(
+    podDecodeError({ apiVersion: 'apps/v2' }),
+    '400 Pod in version "v2" cannot be handled as a Pod: no kind',
+  );
 });
 
 t.test('schema fields that allow several types are decoded by the type of their value', async (t) => {
@@ -108,11 +112,11 @@ t.test('schema fields that allow several types are decoded by the type of their 
   for (const [given, kept, unknownFields] of rows)
     t.same(decoded(given), { kept, unknownFields }, JSON.stringify(given));
   t.match(
-    refusal(() => decodeObject(crd, body({ additionalProperties: 'a' }))),
+    apiErrorOf(() => decodeObject(crd, body({ additionalProperties: 'a' }))),
     /boolean or JSON schema expected/,
   );
   t.match(
-    refusal(() => decodeObject(crd, body({ items: [1] }))),
+    apiErrorOf(() => decodeObject(crd, body({ items: [1] }))),
     /items of type v1.JSONSchemaProps/,
   );
 });
@@ -167,7 +171,7 @@ t.test('every kind has a schema, and is found by each of its names', async (t) =
 t.test('defaults of a pod', async (t) => {
   const probe = { httpGet: { port: 80 } };
   const container = { ports: [{ containerPort: 80 }], readinessProbe: probe };
-  t.same(accepted(podKind, podWith({ volumes: [{ name: 'v' }] }, container)), {
+  t.same(decodeWithDefaults(podKind, podWith({ volumes: [{ name: 'v' }] }, container)), {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p' },
@@ -211,8 +215,8 @@ t.test('applying defaults twice gives the same result', async (t) => {
     [namespaceKind, { metadata: { name: 'n' } }],
   ] as const;
   for (const [kind, body] of bodies) {
-    const once = accepted(kind, body);
-    t.same(accepted(kind, structuredClone(once)), once, kind.kind);
+    const once = decodeWithDefaults(kind, body);
+    t.same(decodeWithDefaults(kind, structuredClone(once)), once, kind.kind);
   }
 });
 
@@ -226,7 +230,11 @@ t.test('the default imagePullPolicy depends on the tag', async (t) => {
     ['i@sha256:0', 'IfNotPresent'],
   ];
   for (const [image, imagePullPolicy] of rows)
-    t.match(accepted(podKind, podWith({}, { image })).spec, { containers: [{ imagePullPolicy }] }, image);
+    t.match(
+      decodeWithDefaults(podKind, podWith({}, { image })).spec,
+      { containers: [{ imagePullPolicy }] },
+      image,
+    );
 });
 
 t.test('the QoS class depends on requests and limits', async (t) => {
@@ -240,14 +248,14 @@ t.test('the QoS class depends on requests and limits', async (t) => {
     [{ limits: { cpu: '1' } }, 'Burstable'],
   ];
   for (const [resources, wanted] of rows) {
-    const { spec }: Pod = accepted(podKind, podWith({}, { resources }));
+    const { spec }: Pod = decodeWithDefaults(podKind, podWith({}, { resources }));
     t.equal(spec && qosClass(spec), wanted, JSON.stringify(resources));
   }
 });
 
 t.test('defaults of other kinds', async (t) => {
-  const spec = (kind: Parameters<typeof accepted>[0], given: object) =>
-    accepted(kind, { metadata: { name: 'x' }, spec: given }).spec;
+  const spec = (kind: Parameters<typeof decodeWithDefaults>[0], given: object) =>
+    decodeWithDefaults(kind, { metadata: { name: 'x' }, spec: given }).spec;
   t.match(spec(deploymentKind, {}), {
     replicas: 1,
     revisionHistoryLimit: 10,
@@ -266,29 +274,30 @@ t.test('defaults of other kinds', async (t) => {
     internalTrafficPolicy: 'Cluster',
   });
 
-  t.same(accepted(namespaceKind, { metadata: { name: 'n' } }).metadata.labels, {
+  t.same(decodeWithDefaults(namespaceKind, { metadata: { name: 'n' } }).metadata.labels, {
     'kubernetes.io/metadata.name': 'n',
   });
-  t.match(accepted(secretKind, { stringData: { a: 'ü' }, data: { a: 'eA==', b: 'eA==' } }), {
+  t.match(decodeWithDefaults(secretKind, { stringData: { a: 'ü' }, data: { a: 'eA==', b: 'eA==' } }), {
     type: 'Opaque',
     data: { a: 'w7w=', b: 'eA==' },
     stringData: undefined,
   });
-  t.has(accepted(nodeKind, { status: { capacity: { cpu: '2' } } }).status, {
+  t.has(decodeWithDefaults(nodeKind, { status: { capacity: { cpu: '2' } } }).status, {
     capacity: { cpu: '2' },
     allocatable: { cpu: '2' },
   });
-  t.notOk('data' in accepted(configMapKind, {}));
+  t.notOk('data' in decodeWithDefaults(configMapKind, {}));
 });
 
 t.test('ports of endpoints are TCP by default', async (t) => {
   const subsets = [{ addresses: [{ ip: '10.0.0.1' }], ports: [{ port: 1 }, { port: 2, protocol: 'UDP' }] }];
-  t.match(accepted(endpointsKind, { subsets }).subsets, [
+  t.match(decodeWithDefaults(endpointsKind, { subsets }).subsets, [
     { ports: [{ protocol: 'TCP' }, { protocol: 'UDP' }] },
   ]);
-  t.match(accepted(endpointSliceKind, { addressType: 'IPv4', endpoints: [], ports: [{ port: 1 }] }).ports, [
-    { name: '', protocol: 'TCP' },
-  ]);
+  t.match(
+    decodeWithDefaults(endpointSliceKind, { addressType: 'IPv4', endpoints: [], ports: [{ port: 1 }] }).ports,
+    [{ name: '', protocol: 'TCP' }],
+  );
 });
 
 t.test('a subject has the API group of its kind', async (t) => {
@@ -297,7 +306,7 @@ t.test('a subject has the API group of its kind', async (t) => {
     { kind: 'User', name: 'u' },
     { kind: 'ServiceAccount', name: 's' },
   ];
-  const object = accepted(roleBindingKind, { roleRef: { kind: 'Role', name: 'r' }, subjects });
+  const object = decodeWithDefaults(roleBindingKind, { roleRef: { kind: 'Role', name: 'r' }, subjects });
   t.match(object, { roleRef: { apiGroup: group }, subjects: [{ apiGroup: group }, { apiGroup: undefined }] });
 });
 

@@ -1,20 +1,21 @@
 import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { findResourceByName } from '../src/index.js';
-import { accepted } from './support.js';
+import { decodeWithDefaults } from './support.js';
 
 const containers = [{ name: 'c', image: 'i' }];
 const labels = { a: 'b' };
 const template = { metadata: { labels }, spec: { containers } };
 const selector = { matchLabels: labels };
 const webhook = { name: 'h', clientConfig: {}, rules: [{}] };
-const onPod = (spec: object, container: object = {}) => ({
+const podWith = (spec: object, container: object = {}) => ({
   spec: { containers: [{ ...containers[0], ...container }], ...spec },
 });
-const probe = (given: object = {}) => onPod({}, { livenessProbe: { httpGet: { port: 80 }, ...given } });
-const ofVolume = (source: object) => onPod({ volumes: [{ name: 'v', ...source }] });
-const jobs = (spec: object) => ({ spec: { template, ...spec } });
-const ports = (spec: object) => ({ spec: { ports: [{ port: 80 }], ...spec } });
+const podWithProbe = (given: object = {}) =>
+  podWith({}, { livenessProbe: { httpGet: { port: 80 }, ...given } });
+const podWithVolume = (source: object) => podWith({ volumes: [{ name: 'v', ...source }] });
+const jobWith = (spec: object) => ({ spec: { template, ...spec } });
+const serviceWith = (spec: object) => ({ spec: { ports: [{ port: 80 }], ...spec } });
 const firstContainer = 'spec.containers.0';
 const volume = 'spec.volumes.0';
 
@@ -23,117 +24,127 @@ const volume = 'spec.volumes.0';
  * defaults are from the API reference ("Defaults to ...") and the documentation of the defaulting functions.
  */
 const rows: readonly (readonly [kind: string, body: object, path: string, value: unknown])[] = [
-  ['pods', onPod({}), 'spec.restartPolicy', 'Always'],
-  ['pods', onPod({ restartPolicy: 'Never' }), 'spec.restartPolicy', 'Never'],
-  ['pods', onPod({}), 'spec.dnsPolicy', 'ClusterFirst'],
-  ['pods', onPod({}), 'spec.schedulerName', 'default-scheduler'],
-  ['pods', onPod({}), 'spec.terminationGracePeriodSeconds', 30],
-  ['pods', onPod({ terminationGracePeriodSeconds: 0 }), 'spec.terminationGracePeriodSeconds', 0],
-  ['pods', onPod({}), 'spec.securityContext', {}],
-  ['pods', onPod({}), 'spec.enableServiceLinks', true],
-  ['pods', onPod({ enableServiceLinks: false }), 'spec.enableServiceLinks', false],
-  ['pods', onPod({}), `${firstContainer}.imagePullPolicy`, 'Always'],
-  ['pods', onPod({}, { image: 'i:latest' }), `${firstContainer}.imagePullPolicy`, 'Always'],
-  ['pods', onPod({}, { image: 'i:1' }), `${firstContainer}.imagePullPolicy`, 'IfNotPresent'],
-  ['pods', onPod({}, { image: 'h:5000/i' }), `${firstContainer}.imagePullPolicy`, 'Always'],
-  ['pods', onPod({}, { image: 'h:5000/i:1' }), `${firstContainer}.imagePullPolicy`, 'IfNotPresent'],
+  ['pods', podWith({}), 'spec.restartPolicy', 'Always'],
+  ['pods', podWith({ restartPolicy: 'Never' }), 'spec.restartPolicy', 'Never'],
+  ['pods', podWith({}), 'spec.dnsPolicy', 'ClusterFirst'],
+  ['pods', podWith({}), 'spec.schedulerName', 'default-scheduler'],
+  ['pods', podWith({}), 'spec.terminationGracePeriodSeconds', 30],
+  ['pods', podWith({ terminationGracePeriodSeconds: 0 }), 'spec.terminationGracePeriodSeconds', 0],
+  ['pods', podWith({}), 'spec.securityContext', {}],
+  ['pods', podWith({}), 'spec.enableServiceLinks', true],
+  ['pods', podWith({ enableServiceLinks: false }), 'spec.enableServiceLinks', false],
+  ['pods', podWith({}), `${firstContainer}.imagePullPolicy`, 'Always'],
+  ['pods', podWith({}, { image: 'i:latest' }), `${firstContainer}.imagePullPolicy`, 'Always'],
+  ['pods', podWith({}, { image: 'i:1' }), `${firstContainer}.imagePullPolicy`, 'IfNotPresent'],
+  ['pods', podWith({}, { image: 'h:5000/i' }), `${firstContainer}.imagePullPolicy`, 'Always'],
+  ['pods', podWith({}, { image: 'h:5000/i:1' }), `${firstContainer}.imagePullPolicy`, 'IfNotPresent'],
   [
     'pods',
-    onPod({}, { image: `i@sha256:${'0'.repeat(64)}` }),
+    podWith({}, { image: `i@sha256:${'0'.repeat(64)}` }),
     `${firstContainer}.imagePullPolicy`,
     'IfNotPresent',
   ],
-  ['pods', onPod({}, { imagePullPolicy: 'Never' }), `${firstContainer}.imagePullPolicy`, 'Never'],
-  ['pods', onPod({}), `${firstContainer}.terminationMessagePath`, '/dev/termination-log'],
-  ['pods', onPod({}), `${firstContainer}.terminationMessagePolicy`, 'File'],
-  ['pods', onPod({}), `${firstContainer}.resources`, {}],
-  ['pods', onPod({}, { ports: [{ containerPort: 80 }] }), `${firstContainer}.ports.0.protocol`, 'TCP'],
+  ['pods', podWith({}, { imagePullPolicy: 'Never' }), `${firstContainer}.imagePullPolicy`, 'Never'],
+  ['pods', podWith({}), `${firstContainer}.terminationMessagePath`, '/dev/termination-log'],
+  ['pods', podWith({}), `${firstContainer}.terminationMessagePolicy`, 'File'],
+  ['pods', podWith({}), `${firstContainer}.resources`, {}],
+  ['pods', podWith({}, { ports: [{ containerPort: 80 }] }), `${firstContainer}.ports.0.protocol`, 'TCP'],
   [
     'pods',
-    onPod({ hostNetwork: true }, { ports: [{ containerPort: 80 }] }),
+    podWith({ hostNetwork: true }, { ports: [{ containerPort: 80 }] }),
     `${firstContainer}.ports.0.hostPort`,
     80,
   ],
-  ['pods', onPod({}, { ports: [{ containerPort: 80 }] }), `${firstContainer}.ports.0.hostPort`, undefined],
-  ['pods', probe(), `${firstContainer}.livenessProbe.timeoutSeconds`, 1],
-  ['pods', probe(), `${firstContainer}.livenessProbe.periodSeconds`, 10],
-  ['pods', probe(), `${firstContainer}.livenessProbe.successThreshold`, 1],
-  ['pods', probe(), `${firstContainer}.livenessProbe.failureThreshold`, 3],
-  ['pods', probe(), `${firstContainer}.livenessProbe.initialDelaySeconds`, undefined],
-  ['pods', probe(), `${firstContainer}.livenessProbe.httpGet.scheme`, 'HTTP'],
-  ['pods', probe(), `${firstContainer}.livenessProbe.httpGet.path`, '/'],
-  ['pods', probe({ timeoutSeconds: 7 }), `${firstContainer}.livenessProbe.timeoutSeconds`, 7],
+  ['pods', podWith({}, { ports: [{ containerPort: 80 }] }), `${firstContainer}.ports.0.hostPort`, undefined],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.timeoutSeconds`, 1],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.periodSeconds`, 10],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.successThreshold`, 1],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.failureThreshold`, 3],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.initialDelaySeconds`, undefined],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.httpGet.scheme`, 'HTTP'],
+  ['pods', podWithProbe(), `${firstContainer}.livenessProbe.httpGet.path`, '/'],
+  ['pods', podWithProbe({ timeoutSeconds: 7 }), `${firstContainer}.livenessProbe.timeoutSeconds`, 7],
   [
     'pods',
-    onPod({}, { livenessProbe: { grpc: { port: 1 } } }),
+    podWith({}, { livenessProbe: { grpc: { port: 1 } } }),
     `${firstContainer}.livenessProbe.grpc.service`,
     '',
   ],
   [
     'pods',
-    onPod({}, { lifecycle: { preStop: { httpGet: { port: 1 } } } }),
+    podWith({}, { lifecycle: { preStop: { httpGet: { port: 1 } } } }),
     `${firstContainer}.lifecycle.preStop.httpGet.scheme`,
     'HTTP',
   ],
   [
     'pods',
-    onPod({}, { env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }] }),
+    podWith({}, { env: [{ name: 'E', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }] }),
     `${firstContainer}.env.0.valueFrom.fieldRef.apiVersion`,
     'v1',
   ],
   [
     'pods',
-    onPod({}, { resources: { limits: { cpu: '1' } } }),
+    podWith({}, { resources: { limits: { cpu: '1' } } }),
     `${firstContainer}.resources.requests`,
     { cpu: '1' },
   ],
   [
     'pods',
-    onPod({}, { resources: { limits: { cpu: '1', memory: '1Gi' }, requests: { cpu: '500m' } } }),
+    podWith({}, { resources: { limits: { cpu: '1', memory: '1Gi' }, requests: { cpu: '500m' } } }),
     `${firstContainer}.resources.requests`,
     { cpu: '500m', memory: '1Gi' },
   ],
-  ['pods', onPod({ initContainers: containers }), 'spec.initContainers.0.imagePullPolicy', 'Always'],
-  ['pods', ofVolume({}), `${volume}.emptyDir`, {}],
-  ['pods', ofVolume({ secret: { secretName: 's' } }), `${volume}.secret.defaultMode`, 0o644],
-  ['pods', ofVolume({ secret: { secretName: 's', defaultMode: 0 } }), `${volume}.secret.defaultMode`, 0],
-  ['pods', ofVolume({ configMap: { name: 's' } }), `${volume}.configMap.defaultMode`, 0o644],
-  ['pods', ofVolume({ downwardAPI: {} }), `${volume}.downwardAPI.defaultMode`, 0o644],
-  ['pods', ofVolume({ projected: { sources: [] } }), `${volume}.projected.defaultMode`, 0o644],
+  ['pods', podWith({ initContainers: containers }), 'spec.initContainers.0.imagePullPolicy', 'Always'],
+  ['pods', podWithVolume({}), `${volume}.emptyDir`, {}],
+  ['pods', podWithVolume({ secret: { secretName: 's' } }), `${volume}.secret.defaultMode`, 0o644],
+  ['pods', podWithVolume({ secret: { secretName: 's', defaultMode: 0 } }), `${volume}.secret.defaultMode`, 0],
+  ['pods', podWithVolume({ configMap: { name: 's' } }), `${volume}.configMap.defaultMode`, 0o644],
+  ['pods', podWithVolume({ downwardAPI: {} }), `${volume}.downwardAPI.defaultMode`, 0o644],
+  ['pods', podWithVolume({ projected: { sources: [] } }), `${volume}.projected.defaultMode`, 0o644],
   [
     'pods',
-    ofVolume({ projected: { sources: [{ serviceAccountToken: { path: 't' } }] } }),
+    podWithVolume({ projected: { sources: [{ serviceAccountToken: { path: 't' } }] } }),
     `${volume}.projected.sources.0.serviceAccountToken.expirationSeconds`,
     3600,
   ],
-  ['pods', ofVolume({ hostPath: { path: '/' } }), `${volume}.hostPath.type`, ''],
+  ['pods', podWithVolume({ hostPath: { path: '/' } }), `${volume}.hostPath.type`, ''],
   [
     'pods',
-    ofVolume({ iscsi: { targetPortal: 'p', iqn: 'i', lun: 0 } }),
+    podWithVolume({ iscsi: { targetPortal: 'p', iqn: 'i', lun: 0 } }),
     `${volume}.iscsi.iscsiInterface`,
     'default',
   ],
-  ['pods', ofVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.pool`, 'rbd'],
-  ['pods', ofVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.user`, 'admin'],
-  ['pods', ofVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.keyring`, '/etc/ceph/keyring'],
-  // Helm charts often use an empty value to request the default.
-  ['pods', onPod({ restartPolicy: '' }), 'spec.restartPolicy', 'Always'],
-  ['pods', onPod({ dnsPolicy: '' }), 'spec.dnsPolicy', 'ClusterFirst'],
-  ['pods', onPod({ schedulerName: '' }), 'spec.schedulerName', 'default-scheduler'],
-  ['pods', onPod({ hostNetwork: false }), 'spec.hostNetwork', undefined],
-  ['pods', onPod({ enableServiceLinks: false }), 'spec.enableServiceLinks', false],
-  ['pods', onPod({}, { imagePullPolicy: '' }), `${firstContainer}.imagePullPolicy`, 'Always'],
-  ['pods', onPod({}, { terminationMessagePolicy: '' }), `${firstContainer}.terminationMessagePolicy`, 'File'],
-  ['pods', probe({ successThreshold: 0 }), `${firstContainer}.livenessProbe.successThreshold`, 1],
-  ['pods', probe({ periodSeconds: 0 }), `${firstContainer}.livenessProbe.periodSeconds`, 10],
+  ['pods', podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.pool`, 'rbd'],
+  ['pods', podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.user`, 'admin'],
   [
     'pods',
-    probe({ httpGet: { port: 80, scheme: '' } }),
+    podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }),
+    `${volume}.rbd.keyring`,
+    '/etc/ceph/keyring',
+  ],
+  // Helm charts often use an empty value to request the default.
+  ['pods', podWith({ restartPolicy: '' }), 'spec.restartPolicy', 'Always'],
+  ['pods', podWith({ dnsPolicy: '' }), 'spec.dnsPolicy', 'ClusterFirst'],
+  ['pods', podWith({ schedulerName: '' }), 'spec.schedulerName', 'default-scheduler'],
+  ['pods', podWith({ hostNetwork: false }), 'spec.hostNetwork', undefined],
+  ['pods', podWith({ enableServiceLinks: false }), 'spec.enableServiceLinks', false],
+  ['pods', podWith({}, { imagePullPolicy: '' }), `${firstContainer}.imagePullPolicy`, 'Always'],
+  [
+    'pods',
+    podWith({}, { terminationMessagePolicy: '' }),
+    `${firstContainer}.terminationMessagePolicy`,
+    'File',
+  ],
+  ['pods', podWithProbe({ successThreshold: 0 }), `${firstContainer}.livenessProbe.successThreshold`, 1],
+  ['pods', podWithProbe({ periodSeconds: 0 }), `${firstContainer}.livenessProbe.periodSeconds`, 10],
+  [
+    'pods',
+    podWithProbe({ httpGet: { port: 80, scheme: '' } }),
     `${firstContainer}.livenessProbe.httpGet.scheme`,
     'HTTP',
   ],
-  ['services', ports({ type: '' }), 'spec.type', 'ClusterIP'],
-  ['services', ports({ sessionAffinity: '' }), 'spec.sessionAffinity', 'None'],
+  ['services', serviceWith({ type: '' }), 'spec.type', 'ClusterIP'],
+  ['services', serviceWith({ sessionAffinity: '' }), 'spec.sessionAffinity', 'None'],
   ['services', { spec: { ports: [{ port: 80, protocol: '' }] } }, 'spec.ports.0.protocol', 'TCP'],
   ['services', { spec: { ports: [{ port: 80, targetPort: 0 }] } }, 'spec.ports.0.targetPort', 80],
   ['services', { spec: { ports: [{ port: 80, targetPort: '' }] } }, 'spec.ports.0.targetPort', 80],
@@ -169,25 +180,25 @@ const rows: readonly (readonly [kind: string, body: object, path: string, value:
     'roleRef.apiGroup',
     'rbac.authorization.k8s.io',
   ],
-  ['services', ports({}), 'spec.type', 'ClusterIP'],
-  ['services', ports({}), 'spec.sessionAffinity', 'None'],
-  ['services', ports({}), 'spec.internalTrafficPolicy', 'Cluster'],
-  ['services', ports({}), 'spec.ports.0.protocol', 'TCP'],
-  ['services', ports({}), 'spec.ports.0.targetPort', 80],
+  ['services', serviceWith({}), 'spec.type', 'ClusterIP'],
+  ['services', serviceWith({}), 'spec.sessionAffinity', 'None'],
+  ['services', serviceWith({}), 'spec.internalTrafficPolicy', 'Cluster'],
+  ['services', serviceWith({}), 'spec.ports.0.protocol', 'TCP'],
+  ['services', serviceWith({}), 'spec.ports.0.targetPort', 80],
   ['services', { spec: { ports: [{ port: 80, targetPort: 'http' }] } }, 'spec.ports.0.targetPort', 'http'],
-  ['services', ports({ type: 'NodePort' }), 'spec.externalTrafficPolicy', 'Cluster'],
-  ['services', ports({}), 'spec.externalTrafficPolicy', undefined],
-  ['services', ports({ type: 'LoadBalancer' }), 'spec.allocateLoadBalancerNodePorts', true],
-  ['services', ports({ type: 'NodePort' }), 'spec.allocateLoadBalancerNodePorts', undefined],
+  ['services', serviceWith({ type: 'NodePort' }), 'spec.externalTrafficPolicy', 'Cluster'],
+  ['services', serviceWith({}), 'spec.externalTrafficPolicy', undefined],
+  ['services', serviceWith({ type: 'LoadBalancer' }), 'spec.allocateLoadBalancerNodePorts', true],
+  ['services', serviceWith({ type: 'NodePort' }), 'spec.allocateLoadBalancerNodePorts', undefined],
   [
     'services',
-    ports({ sessionAffinity: 'ClientIP' }),
+    serviceWith({ sessionAffinity: 'ClientIP' }),
     'spec.sessionAffinityConfig.clientIP.timeoutSeconds',
     10_800,
   ],
   [
     'services',
-    ports({ sessionAffinity: 'None', sessionAffinityConfig: { clientIP: { timeoutSeconds: 10_800 } } }),
+    serviceWith({ sessionAffinity: 'None', sessionAffinityConfig: { clientIP: { timeoutSeconds: 10_800 } } }),
     'spec.sessionAffinityConfig',
     undefined,
   ],
@@ -207,10 +218,10 @@ const rows: readonly (readonly [kind: string, body: object, path: string, value:
   ['replicasets', { spec: { selector, template } }, 'spec.replicas', 1],
   ['daemonsets', { spec: { selector, template } }, 'spec.updateStrategy.rollingUpdate.maxUnavailable', 1],
   ['statefulsets', { spec: { selector, template } }, 'spec.podManagementPolicy', 'OrderedReady'],
-  ['jobs', jobs({}), 'spec.backoffLimit', 6],
-  ['jobs', jobs({}), 'spec.completionMode', 'NonIndexed'],
-  ['jobs', jobs({}), 'spec.suspend', false],
-  ['jobs', jobs({ completionMode: 'Indexed', completions: 2 }), 'spec.completionMode', 'Indexed'],
+  ['jobs', jobWith({}), 'spec.backoffLimit', 6],
+  ['jobs', jobWith({}), 'spec.completionMode', 'NonIndexed'],
+  ['jobs', jobWith({}), 'spec.suspend', false],
+  ['jobs', jobWith({ completionMode: 'Indexed', completions: 2 }), 'spec.completionMode', 'Indexed'],
   [
     'cronjobs',
     { spec: { schedule: '@daily', jobTemplate: { spec: { template } } } },
@@ -255,7 +266,7 @@ const rows: readonly (readonly [kind: string, body: object, path: string, value:
   ['configmaps', {}, 'data', undefined],
 ];
 
-function lookAt(value: unknown, path: string): unknown {
+function valueAtPath(value: unknown, path: string): unknown {
   return valueAt(value, ...path.split('.'));
 }
 
@@ -265,9 +276,9 @@ for (const [name, body, path, value] of rows) {
     async (t) => {
       const kind = findResourceByName(name);
       if (kind === undefined) throw new Error(`no kind ${name}`);
-      const object = accepted(kind, { metadata: { name: 'x' }, ...body });
-      t.strictSame(lookAt(object, path), value);
-      const again = accepted(kind, object);
+      const object = decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
+      t.strictSame(valueAtPath(object, path), value);
+      const again = decodeWithDefaults(kind, object);
       t.strictSame(again, object, 'applying the defaults again changes nothing');
     },
   );

@@ -1,12 +1,12 @@
 import t from 'tap';
 import { findResourceByName, podKind } from '../src/index.js';
-import { accepted, podWith } from './support.js';
+import { decodeWithDefaults, podWith } from './support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const of = (name: string, body: object) => {
+const defaulted = (name: string, body: object) => {
   const kind = findResourceByName(name);
   if (kind === undefined) throw new Error(`no kind ${name}`);
-  return accepted(kind, { metadata: { name: 'x' }, ...body });
+  return decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
 };
 
 /** A kind, an object, and the fields that Kubernetes adds to it. */
@@ -185,15 +185,15 @@ const cases: readonly (readonly [kind: string, body: object, filled: object])[] 
 
 t.test('each kind gets the same defaults as in Kubernetes', async (t) => {
   for (const [name, body, filled] of cases) {
-    const object = of(name, body);
+    const object = defaulted(name, body);
     t.match(object, filled, `${name} ${JSON.stringify(body).slice(0, 80)}`);
-    t.same(of(name, object), object, 'applying the defaults again changes nothing');
+    t.same(defaulted(name, object), object, 'applying the defaults again changes nothing');
   }
 });
 
 t.test('given values are kept, and volumes of pods get the defaults of PersistentVolumes', async (t) => {
-  t.match(of('sc', { provisioner: 'p', reclaimPolicy: 'Retain' }), { reclaimPolicy: 'Retain' });
-  t.match(of('cj', { spec: { suspend: true, failedJobsHistoryLimit: 0 } }), {
+  t.match(defaulted('sc', { provisioner: 'p', reclaimPolicy: 'Retain' }), { reclaimPolicy: 'Retain' });
+  t.match(defaulted('cj', { spec: { suspend: true, failedJobsHistoryLimit: 0 } }), {
     spec: { suspend: true, failedJobsHistoryLimit: 0 },
   });
   const volumes = [
@@ -201,7 +201,7 @@ t.test('given values are kept, and volumes of pods get the defaults of Persisten
     { name: 'b', azureDisk: { diskName: 'd', diskURI: 'u' } },
     { name: 'c', ephemeral: { volumeClaimTemplate: { spec: { accessModes: ['ReadWriteOnce'] } } } },
   ];
-  t.match(accepted(podKind, podWith({ volumes })).spec, {
+  t.match(decodeWithDefaults(podKind, podWith({ volumes })).spec, {
     volumes: [
       { hostPath: { type: '' } },
       { azureDisk: { cachingMode: 'ReadWrite', fsType: 'ext4', kind: 'Shared', readOnly: false } },

@@ -19,10 +19,10 @@ function innerType(type: FieldType): string | undefined {
 }
 
 t.test('every kind and every list has a description', (t) => {
-  const ofKinds = resources.map((line) => parseResource(line).schema);
-  t.ok(ofKinds.length > 60);
+  const kindSchemas = resources.map((line) => parseResource(line).schema);
+  t.ok(kindSchemas.length > 60);
   t.same(
-    [...ofKinds, ...typeNames.filter((type) => type.endsWith('List'))].filter(
+    [...kindSchemas, ...typeNames.filter((type) => type.endsWith('List'))].filter(
       (type) => typeDescription(type) === undefined,
     ),
     [],
@@ -47,18 +47,18 @@ t.test('every field has a description, unless it occurs only within alpha fields
 });
 
 t.test('every description belongs to a type or field that exists', (t) => {
-  const own = new Set([
+  const specificKeys = new Set([
     ...typeNames.map(shortType),
     ...fields.map(({ type, field }) => `${shortType(type)}/${field.name}`),
   ]);
-  const shared = new Set([
+  const sharedKeys = new Set([
     '*List',
     ...fields
       .filter(({ type, field }) => !keys.includes(`${shortType(type)}/${field.name}`))
       .map(({ type, field }) => `${type.endsWith('List') ? '*List' : '*'}/${field.name}`),
   ]);
   t.same(
-    keys.filter((key) => !(key.startsWith('*') ? shared : own).has(key)),
+    keys.filter((key) => !(key.startsWith('*') ? sharedKeys : specificKeys).has(key)),
     [],
   );
   t.end();
@@ -73,11 +73,12 @@ t.test('no type or field has two descriptions', (t) => {
 });
 
 t.test('a description is short, ends with a full stop and does not begin with the name', (t) => {
-  const begins = (key: string, text: string) =>
+  const beginsWithName = (key: string, text: string) =>
     (/[^./]*$/.exec(key)?.[0] ?? '').toLowerCase() === (/^\w*/.exec(text)?.[0] ?? '').toLowerCase();
   t.same(
     described.filter(
-      ([key, text]) => text.length > 400 || !text.endsWith('.') || text.includes('  ') || begins(key, text),
+      ([key, text]) =>
+        text.length > 400 || !text.endsWith('.') || text.includes('  ') || beginsWithName(key, text),
     ),
     [],
   );
@@ -101,13 +102,13 @@ t.test('no field repeats the description of its type, because kubectl prints bot
 t.test("a field's description mentions its default and its enum values", (t) => {
   const missing = typeNames.flatMap((type) => {
     const { defaults, enums } = rulesOf(type);
-    const claims = [
+    const expectedMentions = [
       ...Object.entries(defaults).map(
         ([name, value]) => [name, typeof value === 'object' ? '' : value] as const,
       ),
       ...Object.entries(enums).flatMap(([name, values]) => values.map((value) => [name, value] as const)),
     ];
-    return claims
+    return expectedMentions
       .filter(([name, value]) => fieldDescription(type, name)?.includes(String(value)) !== true)
       .map(([name, value]) => `${shortType(type)}.${name}: ${value}`);
   });
@@ -128,9 +129,9 @@ t.test('fields with the same name share a description, unless their type has its
 });
 
 t.test('lines are parsed as documented in texts.ts', (t) => {
-  const area =
+  const source =
     '\n@ a.v1\nOne, Two: Both.\n  name: How it is\n      called.\nOne:\n  at: When.\n@ b.v1\nThree: 3.\n';
-  t.same(parseTexts(area), [
+  t.same(parseTexts(source), [
     ['a.v1.One', 'Both.'],
     ['a.v1.Two', 'Both.'],
     ['a.v1.One/name', 'How it is called.'],

@@ -16,16 +16,16 @@ import {
 } from '../src/index.js';
 import { parseResource } from '../src/kind-rows.js';
 import { kinds, reviewKinds, viewKinds } from '../src/kinds.js';
-import { ruledTypes, shortType } from '../src/rules/index.js';
+import { shortType, typesWithRules } from '../src/rules/index.js';
 
-import { accepted } from './support.js';
+import { decodeWithDefaults } from './support.js';
 
 const everyKind = [...kinds, ...viewKinds, ...reviewKinds];
 /** These two are implemented separately, so they are not in `everyKind`. */
 const unserved = ['ComponentStatus', 'Binding'];
 
 /** OpenAPI has only the action `connect`. Discovery lists the RBAC verb for each HTTP method instead. */
-const connects = (subresource: string) =>
+const connectVerbs = (subresource: string) =>
   subresource === 'proxy' ? ['create', 'delete', 'get', 'patch', 'update'] : ['create', 'get'];
 
 t.test(
@@ -45,14 +45,16 @@ t.test(
       );
       t.same([...kind.verbs].sort(), [...published.verbs].sort(), `verbs of ${published.kind}`);
       for (const sub of kind.subresources) {
-        const its = published.subresources.find(({ name }) => name === sub.name);
-        const verbs = (its?.verbs ?? []).flatMap((verb) => (verb === 'connect' ? connects(sub.name) : verb));
+        const publishedSubresource = published.subresources.find(({ name }) => name === sub.name);
+        const verbs = (publishedSubresource?.verbs ?? []).flatMap((verb) =>
+          verb === 'connect' ? connectVerbs(sub.name) : verb,
+        );
         t.same([...sub.verbs].sort(), verbs.sort(), `${published.resource}/${sub.name}`);
       }
-      const named = (name: string) =>
+      const hasSubresource = (name: string) =>
         [published, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
       for (const name of ['status', 'scale'])
-        t.same(named(name)[0], named(name)[1], `${published.resource}/${name}`);
+        t.same(hasSubresource(name)[0], hasSubresource(name)[1], `${published.resource}/${name}`);
     }
     t.equal(everyKind.length, resources.length - unserved.length);
   },
@@ -76,7 +78,7 @@ t.test('each name and short name identifies one kind', async (t) => {
 
 t.test('rules exist only for existing types and fields', async (t) => {
   const names = new Map(Object.keys(schema).map((name) => [shortType(name), name]));
-  for (const type of ruledTypes) {
+  for (const type of typesWithRules) {
     const name = names.get(type) ?? '';
     t.ok(hasType(name), type);
     const { defaults, enums } = rulesOf(name);
@@ -92,13 +94,13 @@ t.test('rules exist only for existing types and fields', async (t) => {
 });
 
 t.test('HPAs and Events convert between API versions without loss', async (t) => {
-  const form = (group: string, version: string, kind: string) => {
+  const requireKind = (group: string, version: string, kind: string) => {
     const found = findKind({ group, version, kind });
     if (found === undefined) throw new Error('no such kind');
     return found;
   };
-  const v1 = form('autoscaling', 'v1', 'HorizontalPodAutoscaler');
-  const v2 = form('autoscaling', 'v2', 'HorizontalPodAutoscaler');
+  const v1 = requireKind('autoscaling', 'v1', 'HorizontalPodAutoscaler');
+  const v2 = requireKind('autoscaling', 'v2', 'HorizontalPodAutoscaler');
   const pods = {
     type: 'Pods',
     pods: { metric: { name: 'rps' }, target: { type: 'AverageValue', averageValue: '5' } },
@@ -107,7 +109,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     type: 'Resource',
     resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 70 } },
   };
-  const stored = accepted(v2, {
+  const stored = decodeWithDefaults(v2, {
     metadata: { name: 'x' },
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
@@ -126,20 +128,20 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
   ]);
   t.same(toStored(v1, seen), stored);
-  const given = accepted(v1, {
+  const given = decodeWithDefaults(v1, {
     metadata: { name: 'x' },
     spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'D', name: 'd' }, maxReplicas: 3 },
   });
   t.match(toStored(v1, given).spec, { metrics: [{ resource: { target: { averageUtilization: 80 } } }] });
-  const spoiled = {
+  const withInvalidAnnotation = {
     ...given,
     metadata: { ...given.metadata, annotations: { 'autoscaling.alpha.kubernetes.io/metrics': '{' } },
   };
-  t.same(toStored(v1, spoiled), toStored(v1, given));
+  t.same(toStored(v1, withInvalidAnnotation), toStored(v1, given));
 
-  const core = form('', 'v1', 'Event');
-  const eventForm = form('events.k8s.io', 'v1', 'Event');
-  const event = accepted(core, {
+  const core = requireKind('', 'v1', 'Event');
+  const eventsApiKind = requireKind('events.k8s.io', 'v1', 'Event');
+  const event = decodeWithDefaults(core, {
     metadata: { name: 'e' },
     involvedObject: { kind: 'Pod', name: 'p' },
     message: 'm',
@@ -148,7 +150,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     reportingComponent: 'r',
     reason: 'R',
   });
-  t.match(fromStored(eventForm, event), {
+  t.match(fromStored(eventsApiKind, event), {
     apiVersion: 'events.k8s.io/v1',
     regarding: { name: 'p' },
     note: 'm',
@@ -157,5 +159,5 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     reportingController: 'r',
     reason: 'R',
   });
-  t.same(toStored(eventForm, fromStored(eventForm, event)), event);
+  t.same(toStored(eventsApiKind, fromStored(eventsApiKind, event)), event);
 });

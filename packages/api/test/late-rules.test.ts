@@ -1,6 +1,6 @@
 import t from 'tap';
 import { applyLateRules, deepClone, deploymentKind, replicaSetKind, validate } from '../src/index.js';
-import { accepted, texts } from './support.js';
+import { decodeWithDefaults, errorTexts } from './support.js';
 
 const container = { name: 'c', image: 'i', lifecycle: { stopSignal: 'SIGINT' } };
 const volume = {
@@ -19,35 +19,38 @@ const workload = (pod: object = {}, metadata: object = {}) => ({
 });
 
 t.test('a new object loses disabled fields and gets all defaults', async (t) => {
-  const object = accepted(deploymentKind, workload());
+  const object = decodeWithDefaults(deploymentKind, workload());
   applyLateRules(deploymentKind, object);
   t.notMatch(JSON.stringify(object.spec), 'stopSignal');
   t.match(JSON.stringify(object.spec), '"apiVersion":"v1"');
 });
 
 t.test('a template of an earlier release does not change, nor does its copy in a ReplicaSet', async (t) => {
-  const stored = accepted(deploymentKind, workload());
+  const stored = decodeWithDefaults(deploymentKind, workload());
   const updated = deepClone(stored);
   applyLateRules(deploymentKind, updated, stored);
   t.same(updated, stored);
-  const set = accepted(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
+  const set = decodeWithDefaults(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
   const created = deepClone(set);
   applyLateRules(replicaSetKind, created);
   t.same(created, set);
 });
 
 t.test('an update may keep a stored validation error, but not add one', async (t) => {
-  const stored = accepted(deploymentKind, workload({ hostname: 'a.b' }));
+  const stored = decodeWithDefaults(deploymentKind, workload({ hostname: 'a.b' }));
   t.same(validate(deploymentKind, deepClone(stored), stored), []);
-  const worse = accepted(deploymentKind, workload({ hostname: 'a.b', subdomain: 'c.d' }));
-  t.same(texts(validate(deploymentKind, worse, stored)), [
+  const worse = decodeWithDefaults(deploymentKind, workload({ hostname: 'a.b', subdomain: 'c.d' }));
+  t.same(errorTexts(validate(deploymentKind, worse, stored)), [
     'spec.template.spec.subdomain: Invalid value: "c.d": must not contain dots',
   ]);
 });
 
 t.test('the number of errors is limited if each error repeats a long list', async (t) => {
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: 'a', controller: true };
-  const object = accepted(deploymentKind, workload({}, { ownerReferences: Array(5_000).fill(owner) }));
+  const object = decodeWithDefaults(
+    deploymentKind,
+    workload({}, { ownerReferences: Array(5_000).fill(owner) }),
+  );
   const { length } = validate(deploymentKind, object);
   t.ok(length > 0 && length < 20, `${length} errors`);
 });

@@ -8,20 +8,20 @@ const workload = (kind: string, spec: object, status: object): KubeObject => ({
   spec,
   status: { observedGeneration: 2, ...status },
 });
-const one = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
-const oldDaemon = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
+const oneReady = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
+const outdatedDaemonSet = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
 const onDelete = { updateStrategy: { type: 'OnDelete' } };
 
 t.test('ready pods of an old template do not complete a rollout', async (t) => {
   for (const [kind, spec, status, stage] of [
-    ['Deployment', {}, one, 'complete'],
-    ['Deployment', {}, { ...one, observedGeneration: 1 }, 'unobserved'],
-    ['Deployment', {}, { ...one, updatedReplicas: 0 }, 'updating'],
-    ['Deployment', {}, { ...one, replicas: 2 }, 'terminating'],
-    ['Deployment', {}, { ...one, availableReplicas: 0 }, 'unavailable'],
-    ['DaemonSet', {}, oldDaemon, 'updating'],
-    ['DaemonSet', onDelete, oldDaemon, 'complete'],
-    ['StatefulSet', {}, { ...one, currentRevision: 'a', updateRevision: 'b' }, 'updating'],
+    ['Deployment', {}, oneReady, 'complete'],
+    ['Deployment', {}, { ...oneReady, observedGeneration: 1 }, 'unobserved'],
+    ['Deployment', {}, { ...oneReady, updatedReplicas: 0 }, 'updating'],
+    ['Deployment', {}, { ...oneReady, replicas: 2 }, 'terminating'],
+    ['Deployment', {}, { ...oneReady, availableReplicas: 0 }, 'unavailable'],
+    ['DaemonSet', {}, outdatedDaemonSet, 'updating'],
+    ['DaemonSet', onDelete, outdatedDaemonSet, 'complete'],
+    ['StatefulSet', {}, { ...oneReady, currentRevision: 'a', updateRevision: 'b' }, 'updating'],
     [
       'StatefulSet',
       { updateStrategy: { rollingUpdate: { partition: 1 } } },
@@ -49,6 +49,6 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
 });
 
 t.test('a Deployment with surplus pods is not settled', async (t) => {
-  t.ok(isDeploymentSettled(workload('Deployment', {}, one)));
-  t.notOk(isDeploymentSettled(workload('Deployment', { replicas: 0 }, one)));
+  t.ok(isDeploymentSettled(workload('Deployment', {}, oneReady)));
+  t.notOk(isDeploymentSettled(workload('Deployment', { replicas: 0 }, oneReady)));
 });

@@ -10,7 +10,7 @@ import {
 } from '../src/index.js';
 
 /** Decodes an object and adds defaults, like the apiserver before it stores one. */
-export function accepted(kind: KindInfo, body: object): KubeObject {
+export function decodeWithDefaults(kind: KindInfo, body: object): KubeObject {
   const { object } = decodeObject(kind, body);
   applyDefaults(kind, object);
   normalizeObject(kind, object);
@@ -19,17 +19,17 @@ export function accepted(kind: KindInfo, body: object): KubeObject {
 
 /** Returns all validation errors as `field: message`. */
 export function findings(kind: KindInfo, body: object, old?: object, subresource = ''): string[] {
-  const before = old === undefined ? undefined : accepted(kind, old);
-  return texts(validate(kind, accepted(kind, body), before, subresource));
+  const before = old === undefined ? undefined : decodeWithDefaults(kind, old);
+  return errorTexts(validate(kind, decodeWithDefaults(kind, body), before, subresource));
 }
 
 /** Formats errors as `field: message`, without the diff that follows some messages. */
-export function texts(errors: readonly FieldError[]): string[] {
+export function errorTexts(errors: readonly FieldError[]): string[] {
   return errors.map((error) => `${error.field}: ${error.message.split('\n@@')[0]}`);
 }
 
 /** Returns the error that `body` throws, as `CODE MESSAGE`. */
-export function refusal(body: () => unknown): string {
+export function apiErrorOf(body: () => unknown): string {
   try {
     const value = body();
     return `no refusal, but ${JSON.stringify(value)}`;

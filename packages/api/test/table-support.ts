@@ -10,7 +10,7 @@ export type Table = readonly [kind: string, rows: readonly Row[], body: (part: o
 export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
 /** Rows may contain only the start of a message, because explanations of name formats are long. */
-function fits(found: readonly string[], wanted: readonly string[]): boolean {
+function matchesPrefixes(found: readonly string[], wanted: readonly string[]): boolean {
   return found.length === wanted.length && wanted.every((text, at) => found[at]?.startsWith(text) === true);
 }
 
@@ -22,10 +22,10 @@ export function testTables(tables: readonly Table[], atLeast: number): void {
     t.test(`validation of ${name} matches Kubernetes`, async (t) => {
       const kind = findResourceByName(name);
       if (kind === undefined) throw new Error(`no kind ${name}`);
-      for (const [part, ...wrong] of rows) {
+      for (const [part, ...expectedErrors] of rows) {
         const found = findings(kind, body(part));
-        if (fits(found, wrong)) t.pass(JSON.stringify(part));
-        else t.same(found, wrong, JSON.stringify(part));
+        if (matchesPrefixes(found, expectedErrors)) t.pass(JSON.stringify(part));
+        else t.same(found, expectedErrors, JSON.stringify(part));
       }
     });
 }

@@ -15,7 +15,7 @@ import {
   objectType,
   parseVersion,
 } from '../src/index.js';
-import { accepted } from './support.js';
+import { decodeWithDefaults } from './support.js';
 
 const read = (path: string) =>
   readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
@@ -81,7 +81,7 @@ t.test('only new objects get the defaults of a later version', async (t) => {
     containers: [{ name: 'c', image: 'i' }],
     volumes: [{ name: 'v', image: { reference: 'a' } }],
   };
-  const stored = accepted(kind, { metadata: { name: 'a' }, spec: { template: { spec } } });
+  const stored = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec } } });
   const [updated, created] = [deepClone(stored), deepClone(stored)];
   applyLateRules(kind, updated, stored, cluster('1.37'));
   t.same(updated, stored);

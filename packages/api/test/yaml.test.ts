@@ -1,7 +1,7 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { parseFirstDocument, parseJson, parseManifests, parseYaml, yamlTextOf } from '../src/index.js';
-import { refusal } from './support.js';
+import { apiErrorOf } from './support.js';
 
 const tooDeep = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
 
@@ -61,57 +61,57 @@ t.test('anchors and merge keys are resolved', async (t) => {
 });
 
 t.test('brackets and spaces inside texts and comments do not count as nesting', async (t) => {
-  const open = '[{'.repeat(200);
-  t.same(parseYaml(`a: "${open}"`), { a: open });
-  t.same(parseYaml(`a: '${open}'`), { a: open });
-  t.same(parseYaml(`a: x${open}`), { a: `x${open}` });
-  t.same(parseYaml(`# ${open}\na: 1 # ${open}\n`), { a: 1 });
-  t.same(parseYaml(`a: |\n  ${open}\n  ${' '.repeat(500)}x\nb: 1\n`), {
-    a: `${open}\n${' '.repeat(500)}x\n`,
+  const brackets = '[{'.repeat(200);
+  t.same(parseYaml(`a: "${brackets}"`), { a: brackets });
+  t.same(parseYaml(`a: '${brackets}'`), { a: brackets });
+  t.same(parseYaml(`a: x${brackets}`), { a: `x${brackets}` });
+  t.same(parseYaml(`# ${brackets}\na: 1 # ${brackets}\n`), { a: 1 });
+  t.same(parseYaml(`a: |\n  ${brackets}\n  ${' '.repeat(500)}x\nb: 1\n`), {
+    a: `${brackets}\n${' '.repeat(500)}x\n`,
     b: 1,
   });
   t.same(parseYaml(`a: "x\n${' '.repeat(500)}y"\n`), { a: 'x y' });
-  t.same(parseYaml(`- "]]]]"\n- "${open}"\n`), [']]]]', open]);
+  t.same(parseYaml(`- "]]]]"\n- "${brackets}"\n`), [']]]]', brackets]);
 });
 
 t.test('nesting is limited in each style', async (t) => {
-  const steps = Array.from({ length: 150 }, (_, at) => `${' '.repeat(at)}a:`).join('\n');
+  const nestedKeys = Array.from({ length: 150 }, (_, at) => `${' '.repeat(at)}a:`).join('\n');
   t.match(
-    refusal(() => parseYaml('['.repeat(5000))),
+    apiErrorOf(() => parseYaml('['.repeat(5000))),
     tooDeep,
   );
   t.match(
-    refusal(() => parseYaml(`"]]]]]": ${'{a: '.repeat(150)}`)),
+    apiErrorOf(() => parseYaml(`"]]]]]": ${'{a: '.repeat(150)}`)),
     tooDeep,
   );
   t.match(
-    refusal(() => parseYaml(`${'- '.repeat(150)}a`)),
+    apiErrorOf(() => parseYaml(`${'- '.repeat(150)}a`)),
     tooDeep,
   );
   t.match(
-    refusal(() => parseYaml(`${'- '.repeat(500_000)}a`)),
+    apiErrorOf(() => parseYaml(`${'- '.repeat(500_000)}a`)),
     tooDeep,
     'deep nesting is refused before the parser recurses',
   );
   t.match(
-    refusal(() => parseYaml(`a:\n  ${'- '.repeat(500_000)}a`)),
+    apiErrorOf(() => parseYaml(`a:\n  ${'- '.repeat(500_000)}a`)),
     tooDeep,
   );
   t.match(
-    refusal(() => parseYaml(`${'? '.repeat(500_000)}a`)),
+    apiErrorOf(() => parseYaml(`${'? '.repeat(500_000)}a`)),
     tooDeep,
   );
   t.match(
-    refusal(() => parseYaml(steps)),
+    apiErrorOf(() => parseYaml(nestedKeys)),
     tooDeep,
   );
   t.match(
-    refusal(() => parseJson(new TextEncoder().encode('['.repeat(101) + ']'.repeat(101)))),
+    apiErrorOf(() => parseJson(new TextEncoder().encode('['.repeat(101) + ']'.repeat(101)))),
     /^400 error decoding JSON: nested deeper than 100 levels$/,
   );
   const long = `${'['.repeat(100_000)}1234567890123456789${']'.repeat(100_000)}`;
   t.match(
-    refusal(() => parseJson(Buffer.from(long))),
+    apiErrorOf(() => parseJson(Buffer.from(long))),
     /^400 error decoding JSON: nested deeper than 100 levels$/,
   );
   t.ok(parseYaml(`${'['.repeat(100)}${']'.repeat(100)}`));
@@ -120,19 +120,19 @@ t.test('nesting is limited in each style', async (t) => {
 t.test('an alias that expands too far, or contains itself, is refused', async (t) => {
   const ten = (name: string) => `[${Array.from({ length: 10 }, () => name).join(', ')}]`;
   const line = (name: string, of: string) => `${name}: &${name} ${ten(of)}\n`;
-  const laughs = ['x', '*a', '*b', '*c', '*d', '*e', '*f', '*g', '*h']
+  const billionLaughs = ['x', '*a', '*b', '*c', '*d', '*e', '*f', '*g', '*h']
     .map((of, at) => line('abcdefghi'.charAt(at), of))
     .join('');
   t.match(
-    refusal(() => parseYaml(laughs)),
+    apiErrorOf(() => parseYaml(billionLaughs)),
     /^400 .*document contains excessive aliasing/,
   );
   t.match(
-    refusal(() => parseYaml('a: &a [*a]')),
+    apiErrorOf(() => parseYaml('a: &a [*a]')),
     tooDeep,
   );
   t.match(
-    refusal(() => parseYaml('a: *x')),
+    apiErrorOf(() => parseYaml('a: *x')),
     /^400 error converting YAML to JSON: yaml: unknown anchor 'x' referenced/,
   );
 });
@@ -146,7 +146,7 @@ t.test('each alias is a separate value, and many are allowed', async (t) => {
 
 t.test('the error for a duplicate key has its line', async (t) => {
   t.equal(
-    refusal(() => parseYaml('a: 1\nb:\n  c: 1\n  "c": 2\n')),
+    apiErrorOf(() => parseYaml('a: 1\nb:\n  c: 1\n  "c": 2\n')),
     '400 error converting YAML to JSON: yaml: line 4: key "c" already set in map',
   );
 });
@@ -154,7 +154,7 @@ t.test('the error for a duplicate key has its line', async (t) => {
 t.test('a key that is not a string is refused', async (t) => {
   for (const text of ['? [a]\n: 1\n', '{{a: 1}: 2}', '? {a: 1}\n'])
     t.match(
-      refusal(() => parseYaml(text)),
+      apiErrorOf(() => parseYaml(text)),
       /^400 .*line 1: a key has to be a string/,
       text,
     );
@@ -190,7 +190,7 @@ t.test('a map with many keys takes linear time', async (t) => {
 t.test('for invalid YAML, the error names the problem', async (t) => {
   for (const text of ['a: [1', 'a: "x', '\tb: 1', 'a: b: c', '- a\nb: 1'])
     t.match(
-      refusal(() => parseYaml(text)),
+      apiErrorOf(() => parseYaml(text)),
       /^400 error converting YAML to JSON: yaml: /,
       text,
     );
@@ -263,22 +263,22 @@ t.test('JSON in a YAML document is read by the rules of YAML', async (t) => {
   t.strictSame(parseYaml('{"a": [1, {"b": null}], "c": "\\u00e9"}'), { a: [1, { b: null }], c: 'é' });
   t.strictSame(parseYaml('{a: "\\x41", b: 0644}'), { a: 'A', b: 420 }, 'flow style is not parsed as JSON');
   t.match(
-    refusal(() => parseYaml('{"a": 1, "a": 2}')),
+    apiErrorOf(() => parseYaml('{"a": 1, "a": 2}')),
     /^400 .*key "a" already set in map$/,
   );
   t.match(
-    refusal(() => parseYaml(`{"a":${'['.repeat(200)}${']'.repeat(200)}}`)),
+    apiErrorOf(() => parseYaml(`{"a":${'['.repeat(200)}${']'.repeat(200)}}`)),
     tooDeep,
   );
 });
 
 t.test('UTF-16 with a byte-order mark is decoded, and errors name other encodings', async (t) => {
   const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: crème }\n';
-  const little = Buffer.from(`\ufeff${text}`, 'utf16le');
-  for (const bytes of [little, Buffer.from(little).swap16(), Buffer.from(`\ufeff${text}`)])
+  const littleEndian = Buffer.from(`\ufeff${text}`, 'utf16le');
+  for (const bytes of [littleEndian, Buffer.from(littleEndian).swap16(), Buffer.from(`\ufeff${text}`)])
     t.match(parseManifests(yamlTextOf(bytes)), [{ metadata: { name: 'crème' } }]);
   t.match(
-    refusal(() => yamlTextOf(Buffer.from(text, 'latin1'))),
+    apiErrorOf(() => yamlTextOf(Buffer.from(text, 'latin1'))),
     /^400 .*the text is not valid UTF-8: it may be saved as Windows-1252 or Latin-1; save it as UTF-8$/,
   );
 });
@@ -296,7 +296,7 @@ t.test('indentation means nothing within brackets and quotes, like in go-yaml', 
       a: [{ args: ['x'], b: { c: 'd e' }, f: 'g\n' }],
     });
   t.match(
-    refusal(() => parseYaml(`a: [\n${'1,\n'.repeat(600)}]`)),
+    apiErrorOf(() => parseYaml(`a: [\n${'1,\n'.repeat(600)}]`)),
     /line 501: deficient indentation/,
   );
 });

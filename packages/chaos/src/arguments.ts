@@ -18,7 +18,7 @@ export interface FaultArguments {
 export class ArgumentError extends Error {}
 
 /** The command line also accepts `lose-answer` for `loseAnswer`. Returns an unknown word as it is. */
-export function nameAmong(names: readonly string[], word: string): string {
+export function canonicalName(names: readonly string[], word: string): string {
   return names.find((name) => hyphenated(name) === word) ?? word;
 }
 

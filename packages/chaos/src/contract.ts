@@ -1,6 +1,6 @@
 import type { FaultPod } from './effect.js';
 import type { Fault } from './faults.js';
-import type { Stage } from './stage.js';
+import type { Illustration } from './stage.js';
 
 export type FaultOrigin = 'command' | 'page' | 'object' | 'scenario';
 export type FaultState = 'injecting' | 'active' | 'healed' | 'failed';
@@ -162,7 +162,7 @@ export interface VerdictReport {
   };
 }
 
-export interface LabSummary extends Stage {
+export interface LabSummary extends Illustration {
   readonly name: string;
   readonly title: string;
   readonly goal: string;
@@ -181,7 +181,7 @@ export interface StepOutline {
 }
 
 /** The text and the question that a learner gets before a step, and the answer for afterwards. */
-export interface Lesson extends Stage {
+export interface Lesson extends Illustration {
   readonly explain: string;
   readonly ask?: string;
   readonly answer?: string;

@@ -58,7 +58,7 @@ export interface Resolver {
     options?: { readonly mayBeEmpty: boolean },
   ): readonly Link[];
   /** The results of the fault's lookups. */
-  readonly site?: Site | undefined;
+  readonly site?: LookupResults | undefined;
 }
 
 export interface FaultPod {
@@ -78,7 +78,7 @@ export interface Lookups {
   readonly services?: readonly ClusterService[] | undefined;
 }
 
-export interface Site {
+export interface LookupResults {
   /** The pods that a target selects. Never empty. */
   pods(target: string): readonly FaultPod[];
   /** The nodes of `zone=` or `node-of/`. Never empty. */

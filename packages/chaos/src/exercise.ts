@@ -120,7 +120,7 @@ export async function startExercise(caller: ExerciseCaller, source: ExerciseSour
       caller.onStep(event.step, event.steps);
       continue;
     }
-    const result = await perform(caller, event.task).then(
+    const result = await performTask(caller, event.task).then(
       () => ({}),
       (error: unknown) => ({ error: messageOf(error) }),
     );
@@ -132,7 +132,7 @@ export async function startExercise(caller: ExerciseCaller, source: ExerciseSour
 const exercisePath =
   /^\/(api|apis\/\w[\w.]*)\/\w+\/namespaces\/exercise(-[a-z0-9-]+)?\/[a-z]+\/\w([\w.-]|%3A)*$/;
 
-async function perform(caller: ExerciseCaller, task: CallerTask): Promise<unknown> {
+async function performTask(caller: ExerciseCaller, task: CallerTask): Promise<unknown> {
   if (task.do === 'backup') {
     if (caller.backup !== undefined) return caller.backup(exerciseBackupFile);
     throw new Error("only 'kubelab exercise start' on your own machine can write the backup");

@@ -2,7 +2,7 @@ import { faultGroup, faultVersion } from './fault-object.js';
 import { faultKinds, faultTypes } from './faults.js';
 import { list, text, time, whole } from './schema.js';
 
-const withoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
+const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
 const spec = {
   type: 'object',
@@ -15,7 +15,7 @@ const spec = {
       message: 'a fault cannot change: delete it to heal it, then create a new one',
     },
     {
-      rule: `self.kind in [${withoutTarget.join(', ')}] || has(self.target)`,
+      rule: `self.kind in [${kindsWithoutTarget.join(', ')}] || has(self.target)`,
       message: 'this kind of fault needs a target: an instance, a kind, leader, or active scheduler',
     },
     ...faultTypes.flatMap(({ rules = [] }) => rules),

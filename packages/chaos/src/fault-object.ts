@@ -42,7 +42,7 @@ export interface FaultObjectStatus {
   }[];
 }
 
-export interface FaultIntent {
+export interface ParsedFaultSpec {
   readonly fault: Fault;
   readonly schedule: FaultSchedule;
   readonly reason: string | undefined;
@@ -52,7 +52,7 @@ export interface FaultIntent {
  * Parses the spec of a fault object: the fields of a fault, and in addition `schedule`
  * and `reason`. Throws FaultError.
  */
-export function parseFaultSpec(spec: unknown): FaultIntent {
+export function parseFaultSpec(spec: unknown): ParsedFaultSpec {
   if (!isRecord(spec)) throw new FaultError('spec', 'must describe a fault');
   const { schedule, reason, ...fault } = spec;
   const intent = {
@@ -69,13 +69,13 @@ export function parseFaultSpec(spec: unknown): FaultIntent {
 
 function parseSchedule(schedule: unknown): FaultSchedule {
   const { startAfter, every, times } = isRecord(schedule) ? schedule : {};
-  const time = (value: unknown, field: string): number | undefined => {
+  const parseMs = (value: unknown, field: string): number | undefined => {
     if (value === undefined || value === null) return undefined;
     const ms = typeof value === 'string' ? parseDuration(value) : undefined;
     if (ms !== undefined && ms >= 0) return ms;
     throw new FaultError(`spec.schedule.${field}`, 'must be a duration such as 30s or 5m');
   };
-  const everyMs = time(every, 'every');
+  const everyMs = parseMs(every, 'every');
   if (
     times !== undefined &&
     times !== null &&
@@ -84,7 +84,7 @@ function parseSchedule(schedule: unknown): FaultSchedule {
     throw new FaultError('spec.schedule.times', 'must be a whole number above 0');
   const defaultTimes = everyMs === undefined ? 1 : Number.POSITIVE_INFINITY;
   return {
-    startAfterMs: time(startAfter, 'startAfter') ?? 0,
+    startAfterMs: parseMs(startAfter, 'startAfter') ?? 0,
     everyMs,
     times: typeof times === 'number' ? (everyMs === undefined ? 1 : times) : defaultTimes,
   };

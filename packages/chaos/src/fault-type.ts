@@ -1,9 +1,9 @@
 import type { FaultArguments } from './arguments.js';
 import type { Effect, Lookups, Resolver } from './effect.js';
-import type { Fields } from './fields.js';
+import type { FieldReader } from './fields.js';
 import type { FaultForm } from './form.js';
 
-export interface Lasting {
+export interface WithDuration {
   /** The fault heals by itself after this time. Absent: it lasts until somebody heals it. */
   readonly durationMs?: number;
 }
@@ -14,7 +14,7 @@ export interface FaultType<F extends { readonly kind: string }> {
   /** A one-shot fault, which needs no healing. */
   readonly isInstant?: boolean;
   /** Throws FaultError. Fields that it does not read are refused. */
-  parse(fields: Fields): F;
+  parse(fields: FieldReader): F;
   describe(fault: F): string;
   /** Throws FaultError if the cluster cannot have this fault. */
   effects(fault: F, cluster: Resolver): readonly Effect[];

@@ -7,7 +7,7 @@
 
 import { isRecord } from '@kubelab/world/helpers';
 import type { FaultType } from './fault-type.js';
-import { FaultError, Fields, show } from './fields.js';
+import { FaultError, FieldReader, show } from './fields.js';
 import { api } from './kinds/api.js';
 import { certificate } from './kinds/certificate.js';
 import { clock } from './kinds/clock.js';
@@ -20,11 +20,11 @@ import { podKill } from './kinds/pod-kill.js';
 import { podDelay, podLink, podPartition } from './kinds/pod-network.js';
 import { powerOff } from './kinds/power-off.js';
 import { processType } from './kinds/process.js';
-import { placeOf } from './place.js';
+import { parsePlacementTarget } from './place.js';
 import { formatDuration } from './quantities.js';
 
 /** All types of faults, in the order in which users see them. */
-const listed = [
+const allTypes = [
   processType('kill'),
   processType('stop'),
   processType('pause'),
@@ -44,10 +44,10 @@ const listed = [
   api,
 ] as const;
 
-export type Fault = ReturnType<(typeof listed)[number]['parse']>;
+export type Fault = ReturnType<(typeof allTypes)[number]['parse']>;
 export type FaultKind = Fault['kind'];
 
-export const faultTypes: readonly FaultType<Fault>[] = listed;
+export const faultTypes: readonly FaultType<Fault>[] = allTypes;
 export const faultKinds = faultTypes.map(({ kind }) => kind);
 
 /** Throws FaultError for an unknown kind. */
@@ -66,9 +66,9 @@ export function faultTypeOf(kind: unknown, at = 'fault'): FaultType<Fault> {
 export function parseFault(value: unknown, at = 'fault'): Fault {
   if (!isRecord(value)) throw new FaultError(at, 'must be an object with the field kind');
   const type = faultTypeOf(value.kind, at);
-  const fields = new Fields(value, at, type.kind);
+  const fields = new FieldReader(value, at, type.kind);
   const fault: Fault = { ...type.parse(fields), ...fields.duration('duration', { least: 1 }) };
-  fields.requireNoOther();
+  fields.rejectUnknownFields();
   return fault;
 }
 
@@ -85,7 +85,7 @@ export function describeHits({ hits }: { readonly hits?: number }): string | und
 
 /** Returns the instances, kinds and roles that a cluster must have for this fault. */
 export function neededTargets(fault: Fault): readonly string[] {
-  return namedTargets(fault).filter((target) => placeOf(target) === undefined);
+  return namedTargets(fault).filter((target) => parsePlacementTarget(target) === undefined);
 }
 
 /**
@@ -93,8 +93,8 @@ export function neededTargets(fault: Fault): readonly string[] {
  * continue with a warning so that existing scripts keep working.
  */
 export function isStrict(fault: Fault): boolean {
-  const hasPlace = namedTargets(fault).some((target) => placeOf(target) !== undefined);
-  return hasPlace || ['powerOff', 'isolate', 'podLink'].includes(fault.kind);
+  const hasPlacementTarget = namedTargets(fault).some((target) => parsePlacementTarget(target) !== undefined);
+  return hasPlacementTarget || ['powerOff', 'isolate', 'podLink'].includes(fault.kind);
 }
 
 function namedTargets(fault: Fault): readonly string[] {

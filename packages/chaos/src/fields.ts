@@ -28,20 +28,20 @@ export const faultLimits = {
 } as const;
 
 /** Reads the fields of an object and remembers the names that were read, in order to reject all others. */
-export class Fields {
+export class FieldReader {
   readonly #value: Readonly<Record<string, unknown>>;
-  readonly #at: string;
+  readonly #basePath: string;
   readonly #kind: string;
   readonly #known = new Set(['kind']);
 
   constructor(value: Readonly<Record<string, unknown>>, at: string, kind: string) {
     this.#value = value;
-    this.#at = at;
+    this.#basePath = at;
     this.#kind = kind;
   }
 
   path(field: string): string {
-    return `${this.#at}.${field}`;
+    return `${this.#basePath}.${field}`;
   }
 
   /** Returns a field's raw value, and marks the field as known. */
@@ -50,7 +50,7 @@ export class Fields {
     return this.#value[field] ?? undefined;
   }
 
-  requireNoOther(): void {
+  rejectUnknownFields(): void {
     const other = Object.keys(this.#value).find((field) => !this.#known.has(field));
     if (other === undefined) return;
     const known = [...this.#known].sort().join(', ');
@@ -68,16 +68,16 @@ export class Fields {
   }
 
   /** Reads a text that narrows a fault. An empty text is an error, because it would select everything. */
-  filter<F extends string>(field: F, wanted: string, form = /./): { readonly [name in F]?: string } {
+  filter<F extends string>(field: F, wanted: string, pattern = /./): { readonly [name in F]?: string } {
     const value = this.take(field);
     if (value === undefined) return {};
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
       throw new FaultError(this.path(field), `must have at most ${faultLimits.textLengthMax} characters`);
-    if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !form.test(value))
+    if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
       throw new FaultError(this.path(field), `must be ${wanted}, not ${show(value)}`);
-    const read: { [name in F]?: string } = {};
-    read[field] = value;
-    return read;
+    const result: { [name in F]?: string } = {};
+    result[field] = value;
+    return result;
   }
 
   /** Reads an optional integer from `least` to `most`. */
@@ -87,14 +87,14 @@ export class Fields {
   ): { readonly [name in F]?: number } {
     const value = this.take(field);
     if (value === undefined) return {};
-    if (!isWhole(value) || value < least || value > most)
+    if (!isInteger(value) || value < least || value > most)
       throw new FaultError(
         this.path(field),
         `must be a whole number from ${least} to ${most}, not ${show(value)}`,
       );
-    const read: { [name in F]?: number } = {};
-    read[field] = value;
-    return read;
+    const result: { [name in F]?: number } = {};
+    result[field] = value;
+    return result;
   }
 
   /** Reads a required field that has one of these values. */
@@ -140,21 +140,21 @@ export class Fields {
     field: F,
     { least = 0, most = faultLimits.durationMsMax }: { readonly least?: number; readonly most?: number } = {},
   ): { readonly [name in `${F}Ms`]?: number } {
-    const inMs: `${F}Ms` = `${field}Ms`;
-    const number = this.take(inMs);
+    const msField: `${F}Ms` = `${field}Ms`;
+    const number = this.take(msField);
     const text = this.take(field);
     if (number === undefined && text === undefined) return {};
     const ms =
       typeof number === 'number' ? number : typeof text === 'string' ? parseDuration(text) : undefined;
-    const given = number === undefined ? field : inMs;
+    const given = number === undefined ? field : msField;
     const wanted = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
       throw new FaultError(this.path(given), `must be ${wanted}, not ${show(number ?? text)}`);
     if (ms < least || ms > most)
       throw new FaultError(this.path(given), `must be at least ${least} ms and at most ${most} ms`);
-    const read: { [name in `${F}Ms`]?: number } = {};
-    read[inMs] = ms;
-    return read;
+    const result: { [name in `${F}Ms`]?: number } = {};
+    result[msField] = ms;
+    return result;
   }
 
   rate<F extends string>(field: F): { readonly [name in F]?: number } {
@@ -166,9 +166,9 @@ export class Fields {
         this.path(field),
         `must be a rate from 0 to 1, or from 0% to 100%, not ${show(value)}`,
       );
-    const read: { [name in F]?: number } = {};
-    read[field] = rate;
-    return read;
+    const result: { [name in F]?: number } = {};
+    result[field] = rate;
+    return result;
   }
 
   bandwidth(): Pick<LinkDisturbance, 'bandwidthBytesPerSecond'> {
@@ -188,7 +188,7 @@ function requireTarget(value: unknown, path: string, orElse = ''): string {
   throw new FaultError(path, `must be ${targetForms}${orElse}, not ${show(value)}`);
 }
 
-function isWhole(value: unknown): value is number {
+function isInteger(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value);
 }
 
@@ -196,5 +196,5 @@ export function show(value: unknown): string {
   return value === undefined ? 'nothing' : JSON.stringify(value);
 }
 
-export const namespaceForm = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
-export const podNameForm = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/;
+export const namespacePattern = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
+export const podNamePattern = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/;

@@ -20,7 +20,7 @@ export interface FaultForm {
   submitText(values: Readonly<Record<string, string>>): string;
 }
 
-const typed =
+const fieldOfType =
   (type: FaultField['type']) =>
   (name: string, label: string, hint: string, initial = ''): FaultField => ({
     name,
@@ -31,8 +31,8 @@ const typed =
   });
 
 export const input = {
-  text: typed('text'),
-  number: typed('number'),
+  text: fieldOfType('text'),
+  number: fieldOfType('number'),
   target: (initial: string): FaultField => ({ name: 'target', label: 'Component', type: 'target', initial }),
   flag: (name: string, label: string): FaultField => ({ name, label, type: 'flag', initial: '' }),
   choice(name: string, label: string, choices: readonly string[], initial = choices[0] ?? ''): FaultField {

@@ -1,5 +1,5 @@
 export * from './api-fault.js';
-export { ArgumentError, type FaultOptions, hyphenated, nameAmong } from './arguments.js';
+export { ArgumentError, canonicalName, type FaultOptions, hyphenated } from './arguments.js';
 export * from './components.js';
 export * from './composition.js';
 export * from './contract.js';
@@ -13,7 +13,7 @@ export { FaultError, faultLimits } from './fields.js';
 export type { FaultField } from './form.js';
 export type { LinkFault } from './kinds/link.js';
 export * from './node-fault.js';
-export { placeOf } from './place.js';
+export { parsePlacementTarget } from './place.js';
 export * from './pod-cuts.js';
 export * from './pod-fault.js';
 export { describePodSet } from './pod-set.js';

@@ -5,7 +5,7 @@ import { FaultError, faultLimits, show } from './fields.js';
 import type { PodSet } from './pod-fault.js';
 import { expandPodSet, parsePodSet } from './pod-set.js';
 
-export type Place =
+export type PlacementTarget =
   | { readonly is: 'pods' | 'nodesOfPods'; readonly pods: PodSet }
   | { readonly is: 'zone'; readonly zone: string };
 
@@ -13,7 +13,7 @@ const nodeForms = 'a node (node-1), the node of a pod (node-of/role=primary) or 
 const podForms = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
 
 /** Returns undefined for any other target, such as a component. */
-export function placeOf(target: string): Place | undefined {
+export function parsePlacementTarget(target: string): PlacementTarget | undefined {
   const [, zone] = /^zone=([-\w.]+)$/.exec(target) ?? [];
   if (zone !== undefined) return { is: 'zone', zone };
   const [, prefix, pods] = /^(pod|node-of)\/(.+)$/s.exec(target) ?? [];
@@ -22,25 +22,25 @@ export function placeOf(target: string): Place | undefined {
 }
 
 export function selectsPods(target: string): boolean {
-  return placeOf(target)?.is === 'pods';
+  return parsePlacementTarget(target)?.is === 'pods';
 }
 
 export function selectsNodes(target: string): boolean {
-  return kindOf(target) === 'kubelet' || (placeOf(target) !== undefined && !selectsPods(target));
+  return kindOf(target) === 'kubelet' || (parsePlacementTarget(target) !== undefined && !selectsPods(target));
 }
 
-type Accepted = 'components' | 'nodes' | 'pods';
+type TargetCategory = 'components' | 'nodes' | 'pods';
 
 /** Throws FaultError unless the value is a target of an accepted category. */
-export function requirePlace(value: unknown, path: string, accepted: readonly Accepted[]): string {
+export function requireTargetOf(value: unknown, path: string, accepted: readonly TargetCategory[]): string {
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
-  if (!accepted.some((sort) => tests[sort](target))) {
+  if (!accepted.some((category) => tests[category](target))) {
     const forms = { components: targetForms, nodes: nodeForms, pods: podForms };
-    const wanted = accepted.map((sort) => forms[sort]).join('; or ');
+    const wanted = accepted.map((category) => forms[category]).join('; or ');
     throw new FaultError(path, `must be ${wanted}, not ${show(value)}`);
   }
-  const place = placeOf(target);
+  const place = parsePlacementTarget(target);
   if (place !== undefined && 'pods' in place) parsePodSet(place.pods, path);
   return target;
 }

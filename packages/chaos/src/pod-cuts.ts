@@ -21,7 +21,7 @@ interface LabelledPod extends FaultPod {
 /** Compiles a label selector. This package cannot import the API's parser. */
 type CompileSelector = (selector: string) => (labels: LabelledPod['labels']) => boolean;
 
-type Reach = Omit<PodCut, 'id' | 'text'>;
+type CutScope = Omit<PodCut, 'id' | 'text'>;
 
 export function activePodCuts(
   records: readonly FaultRecord[],
@@ -29,16 +29,16 @@ export function activePodCuts(
   compile: CompileSelector,
 ): PodCut[] {
   return records.flatMap((record) => {
-    const reach = record.state === 'active' ? reachOf(record, pods, compile) : undefined;
+    const reach = record.state === 'active' ? cutScopeOf(record, pods, compile) : undefined;
     return reach === undefined ? [] : { id: record.id, text: record.text, ...reach };
   });
 }
 
-function reachOf(
+function cutScopeOf(
   { fault, nodes = [], pods: pinned = [] }: FaultRecord,
   pods: readonly LabelledPod[],
   compile: CompileSelector,
-): Reach | undefined {
+): CutScope | undefined {
   const keysOf = (isWanted: (pod: LabelledPod) => boolean) =>
     new Set(pods.filter(isWanted).map(({ namespace, name }) => `${namespace}/${name}`));
   const selected = ({ namespace, name, selector = '' }: PodSet) => {
@@ -50,7 +50,7 @@ function reachOf(
   const onNodes = (names: readonly string[]) =>
     keysOf(({ node }) => nodes.includes(node) && names.includes(node));
   const targets = keysOf(({ node, uid }) => nodes.includes(node) || pinned.some((pod) => pod.uid === uid));
-  const blocks: Reach['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
+  const blocks: CutScope['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
   switch (fault.kind) {
     case 'powerOff':
       return { state: 'powered off', targets, blocks };
@@ -76,7 +76,7 @@ function reachOf(
   }
 }
 
-function partitioned(sides: readonly ReadonlySet<string>[], isOneWay: boolean): Reach {
+function partitioned(sides: readonly ReadonlySet<string>[], isOneWay: boolean): CutScope {
   const clientSides = isOneWay ? sides.slice(0, 1) : sides;
   return {
     state: 'partitioned',

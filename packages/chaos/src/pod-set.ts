@@ -1,5 +1,5 @@
 import { isRecord } from '@kubelab/world/helpers';
-import { FaultError, Fields, namespaceForm, podNameForm, show } from './fields.js';
+import { FaultError, FieldReader, namespacePattern, podNamePattern, show } from './fields.js';
 import type { PodSet } from './pod-fault.js';
 
 /** Reads a PodSet, or its short form: `db-0`, `app=db`, `shop/db-0`, `shop/app=db`, `shop/*`. */
@@ -13,12 +13,12 @@ export function parsePodSet(given: unknown, path: string): PodSet {
   const other = Object.keys(value).find((field) => !['namespace', 'selector', 'name'].includes(field));
   if (other !== undefined)
     throw new FaultError(`${path}.${other}`, 'pods are chosen by namespace, and selector or name');
-  const fields = new Fields(value, path, 'pods');
+  const fields = new FieldReader(value, path, 'pods');
   const pods: PodSet = {
     namespace: 'default',
-    ...fields.filter('namespace', 'the name of a namespace', namespaceForm),
+    ...fields.filter('namespace', 'the name of a namespace', namespacePattern),
     ...fields.filter('selector', 'a label selector such as app=db', /\S/),
-    ...fields.filter('name', 'the name of a pod', podNameForm),
+    ...fields.filter('name', 'the name of a pod', podNamePattern),
   };
   if (pods.name !== undefined && pods.selector !== undefined)
     throw new FaultError(fields.path('selector'), 'set either a selector (app=db) or a name');
@@ -29,7 +29,7 @@ export function parsePodSet(given: unknown, path: string): PodSet {
 export function expandPodSet(text: string): PodSet {
   const [, namespace = 'default', pods = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
   if (pods === '*') return { namespace };
-  return podNameForm.test(pods) ? { namespace, name: pods } : { namespace, selector: pods };
+  return podNamePattern.test(pods) ? { namespace, name: pods } : { namespace, selector: pods };
 }
 
 export function describePodSet({ namespace, name, selector }: PodSet): string {

@@ -1,24 +1,26 @@
 // What a fault needs to know about pods and nodes. chaos-0 looks it up once, at the injection.
 import { instanceNamed, namesOnNode } from '@kubelab/topology';
 import { kindOf } from './components.js';
-import type { Effect, FaultPod, Resolver, Site } from './effect.js';
+import type { Effect, FaultPod, LookupResults, Resolver } from './effect.js';
 import { FaultError } from './fields.js';
 import type { NodeFacts } from './node-fault.js';
-import { placeOf } from './place.js';
+import { parsePlacementTarget } from './place.js';
 import type { PinnedEnds } from './pod-fault.js';
 
-export const everywhere = { ranges: ['0.0.0.0/0', '::/0'] };
+export const allAddresses = { ranges: ['0.0.0.0/0', '::/0'] };
 
 export const podKey = ({ namespace, name }: FaultPod): string => `${namespace}/${name}`;
 
-export function siteOf({ site }: Resolver): Site {
+export function requireLookupResults({ site }: Resolver): LookupResults {
   if (site === undefined) throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
   return site;
 }
 
 /** Resolves components, and also `zone=` and `node-of/`. */
-export function instancesAt(cluster: Resolver, target: string, field = 'target'): readonly string[] {
-  return placeOf(target) === undefined ? cluster.instances(target, field) : siteOf(cluster).nodes(target);
+export function resolveInstances(cluster: Resolver, target: string, field = 'target'): readonly string[] {
+  return parsePlacementTarget(target) === undefined
+    ? cluster.instances(target, field)
+    : requireLookupResults(cluster).nodes(target);
 }
 
 /** The node's kubelet and, if the cluster has one, its kube-proxy. */
@@ -30,16 +32,16 @@ export function componentsOn({ names }: Resolver, node: string): string[] {
  * The components that fail with the node's network. A kube-proxy on a shared network is left out, because it
  * carries the connections of other nodes' pods.
  */
-export function componentsBehind(cluster: Resolver, node: string): string[] {
-  const facts = siteOf(cluster).facts(node);
+export function componentsOnNodeNetwork(cluster: Resolver, node: string): string[] {
+  const facts = requireLookupResults(cluster).facts(node);
   return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOn(cluster, node);
 }
 
 type Ability = 'cut' | 'freeze' | 'crash';
 
 /** Returns why the node lacks the ability, or undefined if it has it. */
-export function problemOf(cluster: Resolver, node: string, ability: Ability): string | undefined {
-  const facts = siteOf(cluster).facts(node);
+export function unsupportedReason(cluster: Resolver, node: string, ability: Ability): string | undefined {
+  const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string') return facts;
   if (ability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
   if (ability === 'crash') return undefined;
@@ -48,9 +50,9 @@ export function problemOf(cluster: Resolver, node: string, ability: Ability): st
 
 /** Throws FaultError if the node lacks the ability. */
 export function requireAbility(cluster: Resolver, node: string, ability: Ability): NodeFacts {
-  const facts = siteOf(cluster).facts(node);
+  const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string') throw new FaultError('fault.target', facts);
-  const problem = problemOf(cluster, node, ability);
+  const problem = unsupportedReason(cluster, node, ability);
   if (problem !== undefined) throw new FaultError('fault.target', problem);
   return facts;
 }
@@ -80,7 +82,7 @@ export function podsByNode(
 
 /** Warns about pods that use the host's network, whose packets cannot be filtered separately. */
 export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
-  const facts = siteOf(cluster).facts(node);
+  const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string' || !facts.sharesNetwork) return [];
   return facts.pods
     .filter(({ isRunning, hasOwnNetwork }) => isRunning && !hasOwnNetwork)

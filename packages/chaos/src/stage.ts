@@ -1,5 +1,5 @@
 /** The picture beside one page of a chapter or a lab. Only the dashboard uses it. */
-export interface Stage {
+export interface Illustration {
   /** The parts of the cluster diagram to show. Default: all. */
   readonly show?: readonly string[];
   readonly highlight?: readonly string[];
@@ -17,9 +17,9 @@ export interface CommandResult {
  * Separates a command of one line from its comment. An interactive zsh would treat the comment as arguments.
  */
 export function splitComment(text: string): { readonly line: string; readonly comment: string } {
-  const sign = [...text.matchAll(/'[^']*'|"(?:\\.|[^"\\])*"|\\.| #/g)].find(([part]) => part === ' #');
-  if (sign === undefined || text.includes('\n')) return { line: text, comment: '' };
-  return { line: text.slice(0, sign.index).trimEnd(), comment: text.slice(sign.index + 2).trim() };
+  const marker = [...text.matchAll(/'[^']*'|"(?:\\.|[^"\\])*"|\\.| #/g)].find(([part]) => part === ' #');
+  if (marker === undefined || text.includes('\n')) return { line: text, comment: '' };
+  return { line: text.slice(0, marker.index).trimEnd(), comment: text.slice(marker.index + 2).trim() };
 }
 
 /**
@@ -27,8 +27,8 @@ export function splitComment(text: string): { readonly line: string; readonly co
  * comment begins with `fails`, and otherwise succeed. It must print each text that the comment has in double
  * quotes.
  */
-export function hasPromisedResult(comment: string, { code, output }: CommandResult): boolean {
+export function hasExpectedResult(comment: string, { code, output }: CommandResult): boolean {
   const quotes = [...comment.matchAll(/"(.*?)"/g)].map(([, quote = '']) => quote);
-  const hasRightEnd = code !== undefined && (code !== 0) === comment.startsWith('fails');
-  return hasRightEnd && quotes.every((quote) => output.includes(quote));
+  const hasExpectedExit = code !== undefined && (code !== 0) === comment.startsWith('fails');
+  return hasExpectedExit && quotes.every((quote) => output.includes(quote));
 }

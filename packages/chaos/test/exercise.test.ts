@@ -2,7 +2,7 @@ import t from 'tap';
 import { type CallerTask, courseLink, startExercise } from '../src/index.js';
 
 /** Returns the paths that a caller patches for a task, and its answer to chaos-0. */
-async function performed(task: CallerTask) {
+async function runTask(task: CallerTask) {
   const patched: string[] = [];
   const answers: object[] = [];
   const started = startExercise(
@@ -25,7 +25,7 @@ t.test("a caller uses its permissions only for objects in the exercise's namespa
     '/api/v1/namespaces/exercise/secrets/a.b',
     '/apis/rbac.authorization.k8s.io/v1/namespaces/exercise-data/roles/shop%3Areader',
   ])
-    t.same((await performed({ do: 'apply', path, body: '{}' })).patched, [path]);
+    t.same((await runTask({ do: 'apply', path, body: '{}' })).patched, [path]);
   for (const path of [
     '/api/v1/namespaces/exercise',
     '/api/v1/namespaces/exercises/secrets/a',
@@ -34,14 +34,14 @@ t.test("a caller uses its permissions only for objects in the exercise's namespa
     '/api/v1/namespaces/exercise/pods/a/proxy',
     '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/a',
   ]) {
-    const { patched, answers } = await performed({ do: 'apply', path, body: '{}' });
+    const { patched, answers } = await runTask({ do: 'apply', path, body: '{}' });
     t.same(patched, [], path);
     t.match(answers, [{ id: 't1', error: /not an object in an exercise namespace/ }]);
   }
 });
 
 t.test('the dashboard cannot write a backup, and a stream without a result is an error', async (t) => {
-  t.match(await performed({ do: 'backup' }), {
+  t.match(await runTask({ do: 'backup' }), {
     answers: [{ error: /your own machine/ }],
     failure: { message: /went down before/ },
   });

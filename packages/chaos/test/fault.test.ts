@@ -9,7 +9,7 @@ import {
   parseFaultSpec,
 } from '../src/index.js';
 
-const read: readonly (readonly [object, Fault, string])[] = [
+const validFaults: readonly (readonly [object, Fault, string])[] = [
   [{ kind: 'kill', target: 'leader' }, { kind: 'kill', target: 'leader' }, 'kill leader'],
   [
     { kind: 'kill', target: 'node-2', wholeNode: true },
@@ -133,14 +133,14 @@ const read: readonly (readonly [object, Fault, string])[] = [
 ];
 
 t.test('a fault that is formatted and parsed again is the same, and has a short description', async (t) => {
-  for (const [written, fault, text] of read) {
+  for (const [written, fault, text] of validFaults) {
     t.same(parseFault(written), fault, text);
     t.same(parseFault(parseFault(written)), fault, 'a parsed fault can be parsed again');
     t.equal(describeFault(fault), text);
   }
 });
 
-const refused: readonly (readonly [unknown, string, RegExp])[] = [
+const invalidFaults: readonly (readonly [unknown, string, RegExp])[] = [
   ['kill', 'fault', /object/],
   [{ kind: 'explode' }, 'fault.kind', /one of kill, stop.*not "explode"/],
   [{ kind: 'kill' }, 'fault.target', /leader.*not nothing/],
@@ -187,7 +187,7 @@ const refused: readonly (readonly [unknown, string, RegExp])[] = [
 ];
 
 t.test('for an invalid fault, the error has the field and its expected value', async (t) => {
-  for (const [value, path, message] of refused) {
+  for (const [value, path, message] of invalidFaults) {
     try {
       parseFault(value);
       t.fail(`${JSON.stringify(value)} was taken`);

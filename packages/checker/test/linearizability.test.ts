@@ -12,7 +12,7 @@ import {
 } from '../src/checker/models.js';
 
 const lost = Number.POSITIVE_INFINITY;
-function at<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
+function timed<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
   return { client, operation, calledAtMs, returnedAtMs };
 }
 const write = (value: string | undefined, key = 'k'): RegisterOperation => ({ type: 'write', key, value });
@@ -28,7 +28,7 @@ const swap = (
   value,
   swapped,
 });
-const refused = (expected: string | undefined, found: string | undefined): RegisterOperation => ({
+const refusedSwap = (expected: string | undefined, found: string | undefined): RegisterOperation => ({
   type: 'compareAndSwap',
   key: 'k',
   expected,
@@ -42,81 +42,85 @@ type Case<O> = readonly [string, 'linearizable' | 'violation', readonly HistoryE
 
 const registers: readonly Case<RegisterOperation>[] = [
   ['nothing happened', 'linearizable', []],
-  ['a read sees the write before it', 'linearizable', [at(0, 1, write('a')), at(2, 3, read('a'))]],
-  ['a read misses the write before it', 'violation', [at(0, 1, write('a')), at(2, 3, read(undefined))]],
+  ['a read sees the write before it', 'linearizable', [timed(0, 1, write('a')), timed(2, 3, read('a'))]],
+  ['a read misses the write before it', 'violation', [timed(0, 1, write('a')), timed(2, 3, read(undefined))]],
   [
     'a read during a write sees the old or the new value',
     'linearizable',
-    [at(0, 9, write('a')), at(1, 2, read(undefined)), at(3, 4, read('a'))],
+    [timed(0, 9, write('a')), timed(1, 2, read(undefined)), timed(3, 4, read('a'))],
   ],
   [
     'a read returns an older value than an earlier read',
     'violation',
-    [at(0, 9, write('a')), at(1, 2, read('a')), at(3, 4, read(undefined))],
+    [timed(0, 9, write('a')), timed(1, 2, read('a')), timed(3, 4, read(undefined))],
   ],
   [
     'a lost write took effect late',
     'linearizable',
-    [at(0, lost, write('a')), at(1, 2, read(undefined)), at(3, 4, read('a'))],
+    [timed(0, lost, write('a')), timed(1, 2, read(undefined)), timed(3, 4, read('a'))],
   ],
   [
     'a delete is ordered after a concurrent swap that finds no value',
     'linearizable',
-    [at(0, 9, write(undefined)), at(1, 8, swap(undefined, 'a', true)), at(10, 11, read(undefined))],
+    [timed(0, 9, write(undefined)), timed(1, 8, swap(undefined, 'a', true)), timed(10, 11, read(undefined))],
   ],
-  ['a lost write never took effect', 'linearizable', [at(0, lost, write('a')), at(5, 6, read(undefined))]],
+  [
+    'a lost write never took effect',
+    'linearizable',
+    [timed(0, lost, write('a')), timed(5, 6, read(undefined))],
+  ],
   [
     'a lost write takes effect twice',
     'violation',
     [
-      at(0, lost, write('a')),
-      at(1, 2, read('a')),
-      at(3, 4, write('b')),
-      at(5, 6, read('b')),
-      at(7, 8, read('a')),
+      timed(0, lost, write('a')),
+      timed(1, 2, read('a')),
+      timed(3, 4, write('b')),
+      timed(5, 6, read('b')),
+      timed(7, 8, read('a')),
     ],
   ],
   [
     'a read before the lost write was called sees it',
     'violation',
-    [at(0, 1, read('a')), at(2, lost, write('a'))],
+    [timed(0, 1, read('a')), timed(2, lost, write('a'))],
   ],
   [
     'two swaps from the same value both succeed',
     'violation',
-    [at(0, 1, write('a')), at(2, 5, swap('a', 'b', true)), at(3, 6, swap('a', 'c', true))],
+    [timed(0, 1, write('a')), timed(2, 5, swap('a', 'b', true)), timed(3, 6, swap('a', 'c', true))],
   ],
   [
     'one of two swaps wins',
     'linearizable',
     [
-      at(0, 1, write('a')),
-      at(2, 5, swap('a', 'b', false)),
-      at(3, 6, swap('a', 'c', true)),
-      at(7, 8, read('c')),
+      timed(0, 1, write('a')),
+      timed(2, 5, swap('a', 'b', false)),
+      timed(3, 6, swap('a', 'c', true)),
+      timed(7, 8, read('c')),
     ],
   ],
   [
     'a lost swap may have won',
     'linearizable',
-    [at(0, 1, write('a')), at(2, lost, swap('a', 'b', undefined)), at(3, 4, read('b'))],
+    [timed(0, 1, write('a')), timed(2, lost, swap('a', 'b', undefined)), timed(3, 4, read('b'))],
   ],
   [
     'a refused swap reports a value that was never written',
     'violation',
-    [at(0, 1, write('a')), at(2, 3, refused('x', 'y'))],
+    [timed(0, 1, write('a')), timed(2, 3, refusedSwap('x', 'y'))],
   ],
   [
     'a lost write explains a refused swap',
     'linearizable',
-    [at(0, lost, write('b')), at(1, 2, write('a')), at(2, 3, refused('a', 'b'))],
+    [timed(0, lost, write('b')), timed(1, 2, write('a')), timed(2, 3, refusedSwap('a', 'b'))],
   ],
   [
     'a read after a delete finds no value',
     'linearizable',
-    [at(0, 1, write('a')), at(2, 3, write(undefined)), at(4, 5, read(undefined))],
+    [timed(0, 1, write('a')), timed(2, 3, write(undefined)), timed(4, 5, read(undefined))],
   ],
-  ['keys are independent', 'linearizable', [at(0, 1, write('a', 'x')), at(2, 3, read(undefined, 'y'))]],
+  ['keys are independent', 'linearizable', [timed(0, 1, write('a', 'x')), timed(2, 3, read(undefined, 'y'))]],
 ];
 for (const [name, verdict, history] of registers)
   t.test(`register: ${name}: ${verdict}`, async (t) => {
@@ -130,19 +134,27 @@ const sets: readonly Case<SetOperation>[] = [
   [
     'a list has all added elements',
     'linearizable',
-    [at(0, 1, add('b')), at(2, 3, add('a')), at(4, 5, list('a', 'b'))],
+    [timed(0, 1, add('b')), timed(2, 3, add('a')), timed(4, 5, list('a', 'b'))],
   ],
-  ['a list misses an element', 'violation', [at(0, 1, add('a')), at(2, 3, add('b')), at(4, 5, list('b'))]],
-  ['an element comes back', 'violation', [at(0, 1, add('a')), at(2, 3, remove('a')), at(4, 5, list('a'))]],
+  [
+    'a list misses an element',
+    'violation',
+    [timed(0, 1, add('a')), timed(2, 3, add('b')), timed(4, 5, list('b'))],
+  ],
+  [
+    'an element comes back',
+    'violation',
+    [timed(0, 1, add('a')), timed(2, 3, remove('a')), timed(4, 5, list('a'))],
+  ],
   [
     'a lost removal',
     'linearizable',
-    [at(0, 1, add('a')), at(2, lost, remove('a')), at(4, 5, list('a')), at(6, 7, list())],
+    [timed(0, 1, add('a')), timed(2, lost, remove('a')), timed(4, 5, list('a')), timed(6, 7, list())],
   ],
   [
     'two lists disagree about the order of two additions',
     'violation',
-    [at(0, 9, add('a')), at(0, 9, add('b')), at(1, 2, list('a')), at(3, 4, list('b'))],
+    [timed(0, 9, add('a')), timed(0, 9, add('b')), timed(1, 2, list('a')), timed(3, 4, list('b'))],
   ],
 ];
 for (const [name, verdict, history] of sets)
@@ -159,7 +171,7 @@ const txn = (operation: Partial<TxnOperation>): TxnOperation => ({
   found: [],
   ...operation,
 });
-const both = (value: string) =>
+const putBoth = (value: string) =>
   txn({
     puts: [
       ['x', value],
@@ -171,9 +183,9 @@ const txns: readonly Case<TxnOperation>[] = [
     'both keys change at once',
     'linearizable',
     [
-      at(0, 9, both('1')),
-      at(1, 2, txn({ found: [['x', undefined]] })),
-      at(
+      timed(0, 9, putBoth('1')),
+      timed(1, 2, txn({ found: [['x', undefined]] })),
+      timed(
         3,
         4,
         txn({
@@ -189,8 +201,8 @@ const txns: readonly Case<TxnOperation>[] = [
     'a read sees half of a transaction',
     'violation',
     [
-      at(0, 9, both('1')),
-      at(
+      timed(0, 9, putBoth('1')),
+      timed(
         1,
         2,
         txn({
@@ -206,17 +218,17 @@ const txns: readonly Case<TxnOperation>[] = [
     'a read misses one write of a transaction after another was seen',
     'violation',
     [
-      at(0, 9, both('1')),
-      at(1, 2, txn({ found: [['x', '1']] })),
-      at(3, 4, txn({ found: [['y', undefined]] })),
+      timed(0, 9, putBoth('1')),
+      timed(1, 2, txn({ found: [['x', '1']] })),
+      timed(3, 4, txn({ found: [['y', undefined]] })),
     ],
   ],
   [
     'two transactions that exclude each other both succeed',
     'violation',
     [
-      at(0, 3, txn({ compare: [['x', undefined]], puts: [['y', '1']] })),
-      at(1, 4, txn({ compare: [['y', undefined]], puts: [['x', '1']] })),
+      timed(0, 3, txn({ compare: [['x', undefined]], puts: [['y', '1']] })),
+      timed(1, 4, txn({ compare: [['y', undefined]], puts: [['x', '1']] })),
     ],
   ],
 ];
@@ -229,19 +241,23 @@ for (const [name, verdict, history] of txns)
  * Simulates a real register with several concurrent clients. Each operation takes effect
  * between its call and its return.
  */
-function recorded(count: number, clients: number, lostEvery: number): HistoryEntry<RegisterOperation>[] {
+function simulateHistory(
+  count: number,
+  clients: number,
+  lostEvery: number,
+): HistoryEntry<RegisterOperation>[] {
   let seed = 7;
   const random = () => {
     seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
     return seed / 2 ** 32;
   };
-  const free = Array.from({ length: clients }, () => 0);
+  const idleAtMs = Array.from({ length: clients }, () => 0);
   const planned = Array.from({ length: count }, (_, number) => {
     const client = number % clients;
-    const calledAtMs = (free[client] ?? 0) + random();
+    const calledAtMs = (idleAtMs[client] ?? 0) + random();
     const effectMs = calledAtMs + random() * 5;
     const returnedAtMs = effectMs + random() * 5;
-    free[client] = returnedAtMs;
+    idleAtMs[client] = returnedAtMs;
     return { number, client, calledAtMs, effectMs, returnedAtMs, draw: random() };
   }).sort((a, b) => a.effectMs - b.effectMs);
   const values = new Map<string, string>();
@@ -249,15 +265,15 @@ function recorded(count: number, clients: number, lostEvery: number): HistoryEnt
     const key = `k${number % 3}`;
     const value = values.get(key);
     const isLost = draw >= 0.5 && number % lostEvery === 0;
-    if (draw < 0.5) return at(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
+    if (draw < 0.5) return timed(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
     if (!isLost || draw < 0.75) values.set(key, `v${number}`);
-    return at(calledAtMs, isLost ? lost : returnedAtMs, write(`v${number}`, key), `c${client}`);
+    return timed(calledAtMs, isLost ? lost : returnedAtMs, write(`v${number}`, key), `c${client}`);
   });
 }
 
 t.test('30,000 operations of ten clients, some without a response, are checked quickly', async (t) => {
-  const history = recorded(30_000, 10, 50);
+  const history = simulateHistory(30_000, 10, 50);
   const started = performance.now();
   const result = checkLinearizable(registerModel, history);
   t.comment(`${result.configurations} configurations, ${(performance.now() - started).toFixed(0)} ms`);
@@ -268,16 +284,16 @@ t.test('30,000 operations of ten clients, some without a response, are checked q
 t.test(
   'one stale read among thirty thousand operations is found and shrunk to the few that prove it',
   async (t) => {
-    const history = recorded(30_000, 10, 50);
-    const of = (entry: HistoryEntry<RegisterOperation>) => entry.operation;
+    const history = simulateHistory(30_000, 10, 50);
+    const operationOf = (entry: HistoryEntry<RegisterOperation>) => entry.operation;
     const write = history.findIndex(
-      (entry, at) => at > 15_000 && of(entry).type === 'write' && entry.returnedAtMs !== lost,
+      (entry, at) => at > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== lost,
     );
-    const value = of(history[write] ?? at(0, 0, read('')));
+    const value = operationOf(history[write] ?? timed(0, 0, read('')));
     const victim = history.findIndex(
       (entry) =>
-        of(entry).type === 'read' &&
-        of(entry).key === value.key &&
+        operationOf(entry).type === 'read' &&
+        operationOf(entry).key === value.key &&
         entry.calledAtMs > (history[write]?.returnedAtMs ?? 0) + 200,
     );
     const broken = history.map((entry, index) =>
@@ -300,8 +316,8 @@ t.test(
 );
 
 t.test('a search that reaches its limit is undecided', async (t) => {
-  const writes = Array.from({ length: 14 }, (_, number) => at(0, 100, write(`v${number}`)));
-  const reads = [at(200, 201, read('v1')), at(202, 203, read('v2'))];
+  const writes = Array.from({ length: 14 }, (_, number) => timed(0, 100, write(`v${number}`)));
+  const reads = [timed(200, 201, read('v1')), timed(202, 203, read('v2'))];
   const result = checkLinearizable(registerModel, [...writes, ...reads], { configurationsMax: 1_000 });
   t.equal(result.verdict, 'undecided');
   t.same(result.undecided, ['k']);
@@ -309,11 +325,11 @@ t.test('a search that reaches its limit is undecided', async (t) => {
 
 t.test('a shrunk history is still a real violation: each read keeps the write that it saw', async (t) => {
   const history = [
-    at(0, 1, write('a')),
-    at(2, 3, read('a')),
-    at(4, 5, write('b')),
-    at(6, 7, read('b')),
-    at(8, 9, read('a')),
+    timed(0, 1, write('a')),
+    timed(2, 3, read('a')),
+    timed(4, 5, write('b')),
+    timed(6, 7, read('b')),
+    timed(8, 9, read('a')),
   ];
   const found = findCounterexample(registerModel, history);
   t.same(

@@ -32,17 +32,17 @@ export async function applyManifest(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (isUntypedIntent(error) && error.message.includes('duplicate entries for key')) {
-      const placed = { ...intent, metadata: { ...intent.metadata, namespace: target.namespace } };
-      return objects.patch(target, 'merge', placed, context).catch((cause: unknown) => {
-        if (cause instanceof ApiError && cause.code === 404) return objects.create(placed, context);
+      const namespaced = { ...intent, metadata: { ...intent.metadata, namespace: target.namespace } };
+      return objects.patch(target, 'merge', namespaced, context).catch((cause: unknown) => {
+        if (cause instanceof ApiError && cause.code === 404) return objects.create(namespaced, context);
         throw cause;
       });
     }
     if (isUntypedIntent(error)) throw statusErrors.badRequest(error.message);
     if (error.reason !== 'Invalid') throw error;
-    const refused = new Set(error.status.details?.causes?.map(({ field }) => field));
+    const invalidPaths = new Set(error.status.details?.causes?.map(({ field }) => field));
     const corrected = structuredClone(object);
-    if (removeNulls(corrected, '', refused) === 0) throw error;
+    if (removeNulls(corrected, '', invalidPaths) === 0) throw error;
     return applyManifest(objects, target, corrected, context);
   }
 }

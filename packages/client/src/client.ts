@@ -67,7 +67,7 @@ export class KindClient<T extends KubeObject> {
     { resourceVersion, ...context }: CallContext & { readonly resourceVersion?: string | undefined } = {},
   ): Promise<T> {
     const query = resourceVersion === undefined ? {} : { query: { resourceVersion } };
-    return this.#object({
+    return this.#requestObject({
       method: 'GET',
       path: objectPath(this.kind, namespace, name),
       ...query,
@@ -84,11 +84,11 @@ export class KindClient<T extends KubeObject> {
       deadlineMs: 30_000,
       ...context,
     });
-    return this.#list(value);
+    return this.#parseList(value);
   }
 
   create(object: T, context?: CallContext): Promise<T> {
-    return this.#object({
+    return this.#requestObject({
       method: 'POST',
       path: objectPath(this.kind, object.metadata.namespace),
       body: encode(object),
@@ -112,7 +112,7 @@ export class KindClient<T extends KubeObject> {
   ): Promise<T> {
     const { fieldManager, force, ...rest } = context ?? {};
     const subresource = target.subresource === undefined ? '' : `/${target.subresource}`;
-    return this.#object({
+    return this.#requestObject({
       method: 'PATCH',
       path: `${objectPath(this.kind, target.namespace, target.name)}${subresource}`,
       query: { fieldManager, force: force === undefined ? undefined : String(force) },
@@ -210,22 +210,22 @@ export class KindClient<T extends KubeObject> {
       if (stream.code >= 400) continue;
       const lines = rest.split('\n');
       rest = lines.pop() ?? '';
-      for (const line of lines) if (line !== '') yield this.#event(line, trace);
+      for (const line of lines) if (line !== '') yield this.#parseEvent(line, trace);
     }
     if (stream.code >= 400) throw toApiError(stream, rest);
   }
 
-  #event(line: string, trace: Traceparent | undefined): TracedEvent<T> {
+  #parseEvent(line: string, trace: Traceparent | undefined): TracedEvent<T> {
     const value = parseResponse(line);
     if (!isEvent<T>(value)) throw statusErrors.internal('a watch event was not understood');
-    if (value.type === 'ERROR') throw statusOf(value.object);
+    if (value.type === 'ERROR') throw watchError(value.object);
     if (value.type === 'BOOKMARK') return { trace, ...value };
     return { type: value.type, object: withoutNulls(this.kind, value.object), trace };
   }
 
   #put(subresource: string, object: T, context?: CallContext): Promise<T> {
     const { namespace, name } = object.metadata;
-    return this.#object({
+    return this.#requestObject({
       method: 'PUT',
       path: `${objectPath(this.kind, namespace, name)}${subresource}`,
       body: encode(object),
@@ -233,9 +233,9 @@ export class KindClient<T extends KubeObject> {
     });
   }
 
-  async #object(request: ApiRequest): Promise<T> {
+  async #requestObject(request: ApiRequest): Promise<T> {
     const value = await this.#call(request);
-    if (!this.#hasOwnKind(value))
+    if (!this.#hasExpectedKind(value))
       throw statusErrors.internal(`${request.method} ${request.path} did not return a ${this.kind.kind}`);
     return withoutNulls(this.kind, value);
   }
@@ -245,11 +245,11 @@ export class KindClient<T extends KubeObject> {
   }
 
   /** Checks only the name of the kind, which determines the type. */
-  #hasOwnKind(value: unknown): value is T {
+  #hasExpectedKind(value: unknown): value is T {
     return isKubeObject(value) && value.kind === this.kind.kind;
   }
 
-  #list(value: unknown): ListResult<T> {
+  #parseList(value: unknown): ListResult<T> {
     const { items, metadata } = propertiesOf(value);
     if (!Array.isArray(items) || typeof metadata !== 'object' || metadata === null)
       throw statusErrors.internal('a list was not understood');
@@ -257,7 +257,7 @@ export class KindClient<T extends KubeObject> {
     const { apiVersion } = propertiesOf(value);
     const typed = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
     return {
-      items: typed.filter((item) => this.#hasOwnKind(item)).map((item) => withoutNulls(this.kind, item)),
+      items: typed.filter((item) => this.#hasExpectedKind(item)).map((item) => withoutNulls(this.kind, item)),
       resourceVersion: String(propertiesOf(metadata).resourceVersion),
     };
   }
@@ -342,14 +342,14 @@ function encode(value: unknown): Uint8Array {
 
 /** The header Retry-After becomes `details.retryAfterSeconds`. */
 export function toApiError({ code, headers }: Omit<ApiResponse, 'body'>, text: string): ApiError {
-  const status = statusIn(text, code);
+  const status = parseStatus(text, code);
   const retryAfterSeconds = Number(headers['retry-after']);
   return new ApiError(
     retryAfterSeconds > 0 ? { ...status, details: { ...status.details, retryAfterSeconds } } : status,
   );
 }
 
-function statusIn(text: string, code: number): Status {
+function parseStatus(text: string, code: number): Status {
   try {
     const value: unknown = JSON.parse(text);
     if (isStatus(value)) return value;
@@ -359,7 +359,7 @@ function statusIn(text: string, code: number): Status {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message: text, code };
 }
 
-function statusOf(object: object): ApiError {
+function watchError(object: object): ApiError {
   if (isStatus(object)) return new ApiError(object);
   return statusErrors.internal('a watch ended with an error that was not understood');
 }

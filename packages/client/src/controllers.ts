@@ -94,7 +94,7 @@ export async function runControllers<Base extends ControllerBase>(
   signal: AbortSignal,
 ): Promise<void> {
   const { log, tracer } = base;
-  const traced = tracer === undefined ? {} : { tracer };
+  const tracerOption = tracer === undefined ? {} : { tracer };
   const informers = new SharedInformers(base);
   let requested: Map<KindInfo, AnyInformer> | undefined;
   const run: ControllerRun = {
@@ -106,8 +106,8 @@ export async function runControllers<Base extends ControllerBase>(
     release: (kind) => informers.release(kind),
     stopping: signal,
   };
-  const ofVersion = controllers.filter(({ feature }) => !feature || hasFeature(base.world, feature));
-  const started = ofVersion.map((controller) => {
+  const enabled = controllers.filter(({ feature }) => !feature || hasFeature(base.world, feature));
+  const started = enabled.map((controller) => {
     const queue = new WorkQueue(base.world, base.queueMetrics?.of(controller.name));
     const events = base.events.as(controller.eventSource ?? `${controller.name}-controller`);
     requested = new Map();
@@ -131,7 +131,7 @@ export async function runControllers<Base extends ControllerBase>(
         log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');
         await Promise.race([Promise.all(missing.map(([, informer]) => informer.whenSynced())), stopped]);
       }
-      await runWorkers(queue, reconcile, { workers, log, name, ...traced });
+      await runWorkers(queue, reconcile, { workers, log, name, ...tracerOption });
     }),
   );
 }

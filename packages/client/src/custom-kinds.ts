@@ -1,14 +1,14 @@
-import { type CustomResourceDefinition, definitionKind, type KindInfo } from '@kubelab/api';
+import { type CustomResourceDefinition, crdKind, type KindInfo } from '@kubelab/api';
 import type { Client, ListOptions } from './client.js';
 
-/** Finds a custom kind for which `fits` is true. Prefers the version in which objects are stored. */
+/** Finds a custom kind for which `matches` is true. Prefers the version in which objects are stored. */
 export async function findCustomKind(
   client: Client,
-  fits: (kind: KindInfo) => boolean,
+  matches: (kind: KindInfo) => boolean,
   options: ListOptions = {},
 ): Promise<KindInfo | undefined> {
-  const { items } = await client.for<CustomResourceDefinition>(definitionKind).list(options);
-  return items.flatMap(kindsOf).find(fits);
+  const { items } = await client.for<CustomResourceDefinition>(crdKind).list(options);
+  return items.flatMap(kindsOf).find(matches);
 }
 
 function kindsOf({ spec }: CustomResourceDefinition): KindInfo[] {

@@ -4,11 +4,11 @@ const similarWindowMs = 600_000;
 const similarMax = 10;
 const combinedPrefix = '(combined from similar events): ';
 /** Size limit of each cache. The least recently used record is evicted first. */
-const rememberedMax = 4_096;
+const cacheSizeMax = 4_096;
 /** Rate limit per source, object and type: this many events at once, then one every five minutes. */
 const burst = 25;
 const refillMs = 300_000;
-const forgetEveryMs = 60_000;
+const pruneIntervalMs = 60_000;
 
 /** Identifies an event. */
 export interface EventIdentity {
@@ -39,26 +39,26 @@ export interface CorrelatedEvent {
  * limited. Its only state is a limited number of records.
  */
 export class EventCorrelator {
-  readonly #similar = new Recent<{ messages: Set<string>; atMs: number }>();
-  readonly #known = new Recent<KnownEvent>();
-  readonly #allowance = new Recent<{ tokens: number; atMs: number }>();
-  #forgottenMs = 0;
+  readonly #similar = new LruCache<{ messages: Set<string>; atMs: number }>();
+  readonly #known = new LruCache<KnownEvent>();
+  readonly #tokenBuckets = new LruCache<{ tokens: number; atMs: number }>();
+  #prunedAtMs = 0;
 
   /** `newName` is called if the event is new. */
   correlate(event: EventIdentity, nowMs: number, newName: () => string): CorrelatedEvent {
-    if (nowMs - this.#forgottenMs >= forgetEveryMs) this.#forget(nowMs);
+    if (nowMs - this.#prunedAtMs >= pruneIntervalMs) this.#prune(nowMs);
     const { message, key } = this.#combine(event, nowMs);
     const known = this.#known.get(key) ?? { name: newName(), firstMs: nowMs, count: 0 };
     known.count += 1;
     this.#known.put(key, known);
-    return { message, known, dropped: !this.#allows(event.subject, nowMs) };
+    return { message, known, dropped: !this.#takeToken(event.subject, nowMs) };
   }
 
   /** Drops the records that no longer affect any event. */
-  #forget(nowMs: number): void {
-    this.#forgottenMs = nowMs;
+  #prune(nowMs: number): void {
+    this.#prunedAtMs = nowMs;
     this.#similar.deleteIf(({ atMs }) => nowMs - atMs > similarWindowMs);
-    this.#allowance.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillMs >= burst);
+    this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillMs >= burst);
   }
 
   #combine(
@@ -80,16 +80,16 @@ export class EventCorrelator {
     return { message: combinedPrefix + message, key: group };
   }
 
-  #allows(subject: string, nowMs: number): boolean {
-    const { tokens, atMs } = this.#allowance.get(subject) ?? { tokens: burst, atMs: nowMs };
+  #takeToken(subject: string, nowMs: number): boolean {
+    const { tokens, atMs } = this.#tokenBuckets.get(subject) ?? { tokens: burst, atMs: nowMs };
     const available = Math.min(burst, tokens + (nowMs - atMs) / refillMs);
     const allowed = available >= 1;
-    this.#allowance.put(subject, { tokens: allowed ? available - 1 : available, atMs: nowMs });
+    this.#tokenBuckets.put(subject, { tokens: allowed ? available - 1 : available, atMs: nowMs });
     return allowed;
   }
 }
 
-class Recent<T> {
+class LruCache<T> {
   readonly #entries = new Map<string, T>();
 
   get(key: string): T | undefined {
@@ -105,6 +105,6 @@ class Recent<T> {
     this.#entries.delete(key);
     this.#entries.set(key, value);
     const [oldest] = this.#entries.keys();
-    if (this.#entries.size > rememberedMax && oldest !== undefined) this.#entries.delete(oldest);
+    if (this.#entries.size > cacheSizeMax && oldest !== undefined) this.#entries.delete(oldest);
   }
 }

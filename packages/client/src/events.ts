@@ -34,7 +34,7 @@ export class EventRecorder {
   readonly #events: KindClient<Event>;
   readonly #source: { readonly component: string; readonly host?: string };
   readonly #options: RecorderOptions;
-  readonly #others = new Map<string, EventRecorder>();
+  readonly #children = new Map<string, EventRecorder>();
   readonly #correlator = new EventCorrelator();
   #queue: { readonly object: KubeObject; readonly input: EventInput }[] = [];
   #lastNanos = 0n;
@@ -60,7 +60,7 @@ export class EventRecorder {
       return;
     }
     this.#queue.push({ object, input });
-    if (!this.#writing) void this.#write();
+    if (!this.#writing) void this.#drainQueue();
   }
 
   /**
@@ -68,20 +68,20 @@ export class EventRecorder {
    * It stops together with this one.
    */
   as(component: string): EventRecorder {
-    const known = this.#others.get(component);
+    const known = this.#children.get(component);
     if (known !== undefined) return known;
     const other = new EventRecorder({ ...this.#options, component });
-    this.#others.set(component, other);
+    this.#children.set(component, other);
     return other;
   }
 
   stop(): void {
-    for (const other of this.#others.values()) other.stop();
+    for (const other of this.#children.values()) other.stop();
     this.#stopped = true;
     this.#queue = [];
   }
 
-  async #write(): Promise<void> {
+  async #drainQueue(): Promise<void> {
     this.#writing = true;
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       try {
@@ -121,7 +121,7 @@ export class EventRecorder {
         if (!isNotFound(error)) throw error; // The Event has expired or was deleted, so create it again.
       }
     }
-    const event = this.#event(object, input, { namespace, name: known.name }, now);
+    const event = this.#buildEvent(object, input, { namespace, name: known.name }, now);
     // In client-go, a combined Event has only a source.
     const combined =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
@@ -134,16 +134,16 @@ export class EventRecorder {
    * creation. If the result is invalid, as for the object `system:node` or a very long name, the Event gets a
    * random name.
    */
-  #newName(of: string): string {
+  #newName(objectName: string): string {
     const now = BigInt(Math.floor(this.#world.clock.nowMs())) * 1_000_000n;
     // A random part distinguishes recorders that write about the same object within a millisecond.
     const later = this.#lastNanos < now ? now : this.#lastNanos + 1n;
     this.#lastNanos = later + BigInt(this.#world.random.int(1_000));
-    const name = `${of}.${this.#lastNanos.toString(16)}`;
+    const name = `${objectName}.${this.#lastNanos.toString(16)}`;
     return nameDetails('subdomain', name).length === 0 ? name : this.#world.random.uuid();
   }
 
-  #event(
+  #buildEvent(
     object: KubeObject,
     input: EventInput,
     metadata: { namespace: string; name: string },

@@ -60,7 +60,7 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
 export class HealthChecks {
   readonly #world: World;
   readonly #openProbe: OpenProbe;
-  readonly #byName = new Map<string, Checked>();
+  readonly #byName = new Map<string, CheckedBackend>();
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   /** Callers that wait for the running checks. The proxy's connection limit bounds this list. */
   #waiting: (() => void)[] | undefined;
@@ -80,11 +80,11 @@ export class HealthChecks {
     }
     for (const target of targets)
       if (!this.#byName.has(target.name))
-        this.#byName.set(target.name, new Checked(target.address, this.#openProbe(target)));
+        this.#byName.set(target.name, new CheckedBackend(target.address, this.#openProbe(target)));
   }
 
   /** Calls `then` as soon as the results of `of()` are fresh. Under steady traffic they always are. */
-  whenKnown(then: () => void): void {
+  whenKnown(callback: () => void): void {
     const nowMs = this.#world.clock.monotonicMs();
     const ageMs = nowMs - this.#checkedAtMs;
     if (ageMs > refreshMs) {
@@ -92,8 +92,8 @@ export class HealthChecks {
       const checks = Promise.all([...this.#byName.values()].map((checked) => checked.check(nowMs)));
       if (ageMs > staleMs) this.#holdUntil(checks);
     }
-    if (this.#waiting === undefined) then();
-    else this.#waiting.push(then);
+    if (this.#waiting === undefined) callback();
+    else this.#waiting.push(callback);
   }
 
   /** An unknown component counts as healthy. */
@@ -111,7 +111,7 @@ export class HealthChecks {
     const release = () => {
       timer.cancel();
       if (this.#waiting === waiting) this.#waiting = undefined;
-      for (const then of waiting.splice(0)) then();
+      for (const callback of waiting.splice(0)) callback();
     };
     // Adds 10 ms, because a timer may fire early, and an unresponsive component must count as slow by then.
     const timer = this.#world.timers.setTimeout(release, slowMs + 10);
@@ -119,7 +119,7 @@ export class HealthChecks {
   }
 }
 
-class Checked {
+class CheckedBackend {
   readonly address: Address;
   readonly probe: Probe;
   #isDown = false;

@@ -31,7 +31,7 @@ export { type EndpointChange, endpointChanges, podSubject } from './steps.js';
 export type * from './transport.js';
 export { apiTransportOver, connectApiserver, mayHaveHappened } from './wire-transport.js';
 export {
-  isNamespaceEnding,
+  isNamespaceTerminating,
   type Reconcile,
   type ReconcileResult,
   runWorkers,

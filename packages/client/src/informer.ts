@@ -65,18 +65,18 @@ class ObjectIndex<T extends KubeObject> implements Index<T> {
     return [...(this.#byKey.get(key)?.values() ?? [])];
   }
 
-  replace(own: string, old: T | undefined, object: T | undefined): void {
+  replace(objectKey: string, old: T | undefined, object: T | undefined): void {
     const keep = new Set(object === undefined ? [] : this.#keysOf(object));
     for (const key of old === undefined ? [] : this.#keysOf(old)) {
       if (keep.has(key)) continue;
       const group = this.#byKey.get(key);
-      group?.delete(own);
+      group?.delete(objectKey);
       if (group?.size === 0) this.#byKey.delete(key);
     }
     if (object === undefined) return;
     for (const key of keep) {
       const group = this.#byKey.get(key) ?? new Map<string, T>();
-      group.set(own, object);
+      group.set(objectKey, object);
       this.#byKey.set(key, group);
     }
   }
@@ -186,7 +186,7 @@ export class Informer<T extends KubeObject> {
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (signal.aborted) return;
-        if (!this.#synced) this.#noteRefusal(error);
+        if (!this.#synced) this.#handleListError(error);
         // Retry quickly while no server is reachable: it causes no load, and the watch resumes sooner.
         if (version !== undefined && error.code === 503) delayMs = retryDelayMinMs;
         retryAfterMs = Math.min(retryAfterMaxMs, (error.status.details?.retryAfterSeconds ?? 0) * 1000);
@@ -222,7 +222,7 @@ export class Informer<T extends KubeObject> {
     for (const wake of [...this.#syncWaiters.splice(0), ...this.#settleWaiters.splice(0)]) wake();
   }
 
-  #noteRefusal({ code, message }: ApiError): void {
+  #handleListError({ code, message }: ApiError): void {
     const { world, log, mayBeAbsent } = this.#options;
     const { resource, group, version } = this.#client.kind;
     if (code === 404 && mayBeAbsent === true) {

@@ -26,15 +26,15 @@ const firstPauseStepMs = 50;
 const releaseDeadlineMs = 5_000;
 const namespace = 'kube-system';
 /** Annotation of the Lease with its holder's address, HOST:PORT. */
-const holderAddress = 'kubelab.dev/holder-address';
+const holderAddressKey = 'kubelab.dev/holder-address';
 /**
  * Annotation with the identity to which that address belongs. client-go keeps all annotations when it takes a
  * Lease, so the address may be that of an earlier holder, whose exit does not mean that the current holder
  * has exited.
  */
-const addressOwner = 'kubelab.dev/holder-address-of';
+const addressOwnerKey = 'kubelab.dev/holder-address-of';
 /** Annotation with the name of the holder's instance, if its program has chosen another identity. */
-const holderName = 'kubelab.dev/holder-name';
+const holderNameKey = 'kubelab.dev/holder-name';
 
 /** Returns the annotations that let standbys take over as soon as nobody listens at the address. */
 export function holderAnnotations(
@@ -42,8 +42,8 @@ export function holderAnnotations(
   { host, port }: Address,
   name = identity,
 ): Record<string, string> {
-  const named: Record<string, string> = name === identity ? {} : { [holderName]: name };
-  return { [holderAddress]: `${host}:${port}`, [addressOwner]: identity, ...named };
+  const named: Record<string, string> = name === identity ? {} : { [holderNameKey]: name };
+  return { [holderAddressKey]: `${host}:${port}`, [addressOwnerKey]: identity, ...named };
 }
 
 /**
@@ -51,11 +51,11 @@ export function holderAnnotations(
  * is free.
  */
 export function holderNameOf(lease: Lease): string | undefined {
-  return annotationOfHolder(lease, holderName) ?? (lease.spec?.holderIdentity || undefined);
+  return annotationOfHolder(lease, holderNameKey) ?? (lease.spec?.holderIdentity || undefined);
 }
 
 function annotationOfHolder({ metadata: { annotations }, spec }: Lease, key: string): string | undefined {
-  return annotations?.[addressOwner] === spec?.holderIdentity ? annotations?.[key] : undefined;
+  return annotations?.[addressOwnerKey] === spec?.holderIdentity ? annotations?.[key] : undefined;
 }
 
 export interface ElectionOptions {
@@ -104,7 +104,7 @@ export class LeaderElector {
   /** The last holder that this instance has seen, even if that holder has released the lease. */
   #lastHolder: string | undefined;
   #holder: { readonly address: string; readonly watch: ProcessWatch } | undefined;
-  #waking = new AbortController();
+  #wakeUp = new AbortController();
   #done: Promise<void> | undefined;
 
   constructor(options: ElectionOptions) {
@@ -125,13 +125,13 @@ export class LeaderElector {
 
   /** Call this when `isUrgent` has become true, so that the lease is shortened immediately. */
   hurry(): void {
-    this.#waking.abort();
+    this.#wakeUp.abort();
   }
 
   /** Stops leading and releases the lease, so that another instance can take over immediately. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.#waking.abort();
+    this.#wakeUp.abort();
     await this.#done;
   }
 
@@ -140,24 +140,28 @@ export class LeaderElector {
     const { signal } = this.#stopping;
     let work: Promise<void> | undefined;
     while (!signal.aborted) {
-      this.#waking = new AbortController();
+      this.#wakeUp = new AbortController();
       const startedMs = world.clock.monotonicMs();
       const held = await this.#tryAcquireOrRenew();
       if (held) this.#renewedMs = startedMs;
-      const late = world.clock.monotonicMs() - this.#renewedMs >= electionTimes.renewDeadlineMs;
+      const isPastDeadline = world.clock.monotonicMs() - this.#renewedMs >= electionTimes.renewDeadlineMs;
       if (held && this.#leading === undefined) {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
         this.#leading = new AbortController();
         work = this.#options.lead(this.#leading.signal);
-      } else if (this.#leading !== undefined && !held && (late || this.#heldByAnother())) {
+      } else if (this.#leading !== undefined && !held && (isPastDeadline || this.#heldByAnother())) {
         log.warn({ lease: this.#options.name, identity }, 'stopped leading');
-        recordLeaseLost(this.#options, late ? electionTimes.renewDeadlineMs : undefined);
+        recordLeaseLost(this.#options, isPastDeadline ? electionTimes.renewDeadlineMs : undefined);
         this.#leading.abort();
         await work;
         this.#leading = undefined;
       }
-      await sleepQuietly(world, held ? this.#ownTimes().renewPeriodMs : this.#pauseMs(), this.#waking.signal);
+      await sleepQuietly(
+        world,
+        held ? this.#holderTimings().renewPeriodMs : this.#pauseMs(),
+        this.#wakeUp.signal,
+      );
     }
     const wasLeading = this.#leading !== undefined;
     this.#leading?.abort();
@@ -167,7 +171,7 @@ export class LeaderElector {
     if (wasLeading) await this.#release();
   }
 
-  #ownTimes(): { readonly leaseDurationMs: number; readonly renewPeriodMs: number } {
+  #holderTimings(): { readonly leaseDurationMs: number; readonly renewPeriodMs: number } {
     const { shortensLeases, leaseRenewMs } = timingsOf(this.#options.world);
     if (shortensLeases && this.#options.isUrgent?.() === true) return urgentTimes;
     return { leaseDurationMs: electionTimes.leaseDurationMs, renewPeriodMs: leaseRenewMs };
@@ -183,10 +187,10 @@ export class LeaderElector {
       this.#firstPauseMs = Math.min(retryPeriodMs, this.#firstPauseMs + firstPauseStepMs);
       return this.#firstPauseMs;
     }
-    const leftMs = this.#heldByAnother() ? this.#leftMs() : 0;
+    const leftMs = this.#heldByAnother() ? this.#untilExpiryMs() : 0;
     const isShort = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
-    const lookMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
-    return leftMs > 0 ? Math.min(lookMs, leftMs + 1) : retryPeriodMs;
+    const pollMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
+    return leftMs > 0 ? Math.min(pollMs, leftMs + 1) : retryPeriodMs;
   }
 
   #heldByAnother(): boolean {
@@ -196,15 +200,15 @@ export class LeaderElector {
 
   async #tryAcquireOrRenew(): Promise<boolean> {
     try {
-      if (this.#leading !== undefined && (await this.#renewKnown())) return true;
+      if (this.#leading !== undefined && (await this.#renewCachedLease())) return true;
       const lease = await this.#get();
       if (lease === undefined) return await this.#create();
       this.#observe(lease);
-      if (this.#heldByAnother() && this.#leftMs() > 0 && !(await this.#holderExited())) return false;
-      const expiredAfterMs = this.#leftMs() > 0 ? undefined : this.#leaseDurationMs();
+      if (this.#heldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#holderExited())) return false;
+      const expiredAfterMs = this.#untilExpiryMs() > 0 ? undefined : this.#leaseDurationMs();
       const takeover = { before: this.#lastHolder, isReleased: !this.#heldByAnother(), expiredAfterMs };
       const timeMs = this.#options.tracer?.nowMs();
-      this.#observe(await this.#leases.update(this.#claimed(lease), this.#callOptions()));
+      this.#observe(await this.#leases.update(this.#withSelfAsHolder(lease), this.#callOptions()));
       if (this.#leading === undefined)
         recordTakeover(this.#options, { ...takeover, timeMs, hasLed: this.#hasLed });
       return true;
@@ -222,10 +226,10 @@ export class LeaderElector {
   /**
    * Renews the lease without reading it first. Returns false if another instance has written or deleted it.
    */
-  async #renewKnown(): Promise<boolean> {
+  async #renewCachedLease(): Promise<boolean> {
     if (this.#lease === undefined || this.#heldByAnother()) return false;
     try {
-      this.#observe(await this.#leases.update(this.#claimed(this.#lease), this.#callOptions()));
+      this.#observe(await this.#leases.update(this.#withSelfAsHolder(this.#lease), this.#callOptions()));
       return true;
     } catch (error) {
       if (isConflict(error) || isNotFound(error)) return false;
@@ -276,26 +280,26 @@ export class LeaderElector {
       // As in client-go, the first holder does not count as a transition.
       spec: { holderIdentity: this.#options.identity },
     };
-    this.#observe(await this.#leases.create(this.#claimed(lease), this.#callOptions()));
+    this.#observe(await this.#leases.create(this.#withSelfAsHolder(lease), this.#callOptions()));
     return true;
   }
 
-  #claimed(lease: Lease): Lease {
+  #withSelfAsHolder(lease: Lease): Lease {
     const now = microTimestamp(this.#options.world.clock.nowMs());
-    const mine = lease.spec?.holderIdentity === this.#options.identity;
+    const isHolder = lease.spec?.holderIdentity === this.#options.identity;
     const { address } = this.#options.watchable ?? {};
     const annotations = { ...lease.metadata.annotations };
-    for (const key of [holderAddress, addressOwner, holderName]) delete annotations[key];
+    for (const key of [holderAddressKey, addressOwnerKey, holderNameKey]) delete annotations[key];
     const holderFields = address === undefined ? {} : holderAnnotations(this.#options.identity, address);
     return {
       ...lease,
       metadata: { ...lease.metadata, annotations: { ...annotations, ...holderFields } },
       spec: {
         holderIdentity: this.#options.identity,
-        leaseDurationSeconds: Math.ceil(this.#ownTimes().leaseDurationMs / 1000),
-        acquireTime: mine ? (lease.spec?.acquireTime ?? now) : now,
+        leaseDurationSeconds: Math.ceil(this.#holderTimings().leaseDurationMs / 1000),
+        acquireTime: isHolder ? (lease.spec?.acquireTime ?? now) : now,
         renewTime: now,
-        leaseTransitions: (lease.spec?.leaseTransitions ?? 0) + (mine ? 0 : 1),
+        leaseTransitions: (lease.spec?.leaseTransitions ?? 0) + (isHolder ? 0 : 1),
       },
     };
   }
@@ -312,7 +316,7 @@ export class LeaderElector {
 
   #watchHolder(lease: Lease | undefined): void {
     if (!timingsOf(this.#options.world).noticesEndedProcesses) return;
-    const address = lease && annotationOfHolder(lease, holderAddress);
+    const address = lease && annotationOfHolder(lease, holderAddressKey);
     if (this.#holder?.address === address) return;
     this.#holder?.watch.close();
     this.#holder = undefined;
@@ -323,13 +327,13 @@ export class LeaderElector {
     const watch = watchable.watch({
       address: { host, port: Number(port) },
       to: this.#lastHolder ?? '',
-      ended: () => this.#waking.abort(),
+      ended: () => this.#wakeUp.abort(),
     });
     this.#holder = { address, watch };
   }
 
   /** Time until the lease expires; 0 or less if it has expired. */
-  #leftMs(): number {
+  #untilExpiryMs(): number {
     return this.#leaseDurationMs() - (this.#time.look() - (this.#observed?.atMs ?? 0));
   }
 

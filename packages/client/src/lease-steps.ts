@@ -27,13 +27,13 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   const { before, isReleased, expiredAfterMs, timeMs } = takeover;
   const subject = `lease/${name}` as const;
   const ownLoss: StepCause = { kind: 'lease.lost', subject, otherwise: true };
-  const acquired = (cause: StepCause) => {
+  const recordAcquired = (cause: StepCause) => {
     const text = `takes the Lease ${name}, and is the active one`;
     tracer?.step({ kind: 'lease.acquired', subject, text, causes: [cause] });
   };
   if (before === undefined || before === identity) {
     const start = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
-    acquired(takeover.hasLed ? ownLoss : start);
+    recordAcquired(takeover.hasLed ? ownLoss : start);
     return;
   }
   const hasExpired = !isReleased && expiredAfterMs !== undefined;
@@ -57,13 +57,13 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     wait,
     timeMs,
   });
-  acquired({ kind: 'lease.holderLost', subject });
+  recordAcquired({ kind: 'lease.holderLost', subject });
 }
 
 /** `deadlineMs` is given if the instance stops because it could not renew its Lease for that long. */
 export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs: number | undefined): void {
   const kubernetes = '10 s (--leader-elect-renew-deadline), and the process ends';
-  const guess = (kind: StepCause['kind'], subject: Subject): StepCause => {
+  const inferredCause = (kind: StepCause['kind'], subject: Subject): StepCause => {
     return { kind, subject, withinMs: 2 * (deadlineMs ?? 0), inferred: true, otherwise: true };
   };
   const isLate = deadlineMs !== undefined;
@@ -74,9 +74,9 @@ export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs:
     text: `is no longer active: ${isLate ? `it could not renew the Lease ${name}` : 'another instance holds its Lease'}`,
     causes: [
       { ...failureOf(identity), inferred: true },
-      guess('connection.lost', `link/${identity}/apiserver`),
-      guess('raft.steppedDown', 'component/etcd-raft'),
-      guess('raft.leaderLost', 'component/etcd-raft'),
+      inferredCause('connection.lost', `link/${identity}/apiserver`),
+      inferredCause('raft.steppedDown', 'component/etcd-raft'),
+      inferredCause('raft.leaderLost', 'component/etcd-raft'),
     ],
     wait: isLate
       ? {

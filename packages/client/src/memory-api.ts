@@ -53,27 +53,27 @@ export class MemoryApi implements ApiTransport {
 
   /** Creates or replaces an object, and notifies watchers. */
   put(resource: string, object: KubeObject, trace?: string): void {
-    const objects = this.#of(resource);
-    const key = keyIn(object);
+    const objects = this.#objectsOf(resource);
+    const key = objectKey(object);
     const type = objects.has(key) ? 'MODIFIED' : 'ADDED';
-    const stored = this.#next({ ...object, metadata: { uid: `uid-${key}`, ...object.metadata } });
+    const stored = this.#withNextRevision({ ...object, metadata: { uid: `uid-${key}`, ...object.metadata } });
     objects.set(key, stored);
     this.#notifyWatchers(resource, type, stored, trace);
   }
 
   remove(resource: string, key: string, trace?: string): void {
-    const object = this.#of(resource).get(key);
+    const object = this.#objectsOf(resource).get(key);
     if (object === undefined) return;
-    this.#of(resource).delete(key);
-    this.#notifyWatchers(resource, 'DELETED', this.#next(object), trace);
+    this.#objectsOf(resource).delete(key);
+    this.#notifyWatchers(resource, 'DELETED', this.#withNextRevision(object), trace);
   }
 
   get(resource: string, key: string): KubeObject | undefined {
-    return this.#of(resource).get(key);
+    return this.#objectsOf(resource).get(key);
   }
 
   list(resource: string): KubeObject[] {
-    return [...this.#of(resource).values()];
+    return [...this.#objectsOf(resource).values()];
   }
 
   /** The number of write requests with this method and resource, such as `POST pods/binding`. */
@@ -103,8 +103,8 @@ export class MemoryApi implements ApiTransport {
       this.#counts.set(name, this.count(name) + 1);
     }
     const refused = this.refuse?.(method, path);
-    if (refused !== undefined) return failed(refused, `refused: ${path}`);
-    if (target === undefined) return failed(404, `no resource at ${path}`);
+    if (refused !== undefined) return errorResponse(refused, `refused: ${path}`);
+    if (target === undefined) return errorResponse(404, `no resource at ${path}`);
     return method === 'GET' ? this.#read(target) : this.#write(request, target, body);
   }
 
@@ -146,7 +146,7 @@ export class MemoryApi implements ApiTransport {
 
   async close(): Promise<void> {}
 
-  #of(resource: string): Map<string, KubeObject> {
+  #objectsOf(resource: string): Map<string, KubeObject> {
     const known = this.#objects.get(resource);
     if (known !== undefined) return known;
     const objects = new Map<string, KubeObject>();
@@ -154,7 +154,7 @@ export class MemoryApi implements ApiTransport {
     return objects;
   }
 
-  #next(object: KubeObject): KubeObject {
+  #withNextRevision(object: KubeObject): KubeObject {
     this.#revision += 1;
     return { ...object, metadata: { ...object.metadata, resourceVersion: String(this.#revision) } };
   }
@@ -177,7 +177,9 @@ export class MemoryApi implements ApiTransport {
         items: this.list(kind.resource),
       });
     const found = this.get(kind.resource, key);
-    return found === undefined ? failed(404, `${kind.resource} "${key}" not found`) : respond(200, found);
+    return found === undefined
+      ? errorResponse(404, `${kind.resource} "${key}" not found`)
+      : respond(200, found);
   }
 
   #write(request: ApiRequest, target: Target, body: Record<string, unknown>): ApiResponse {
@@ -185,14 +187,14 @@ export class MemoryApi implements ApiTransport {
     const { resource } = kind;
     const { method, trace } = request;
     if (method === 'POST' && subresource === '') {
-      if (!isKubeObject(body)) return failed(400, 'not an object');
-      if (this.get(resource, keyIn(body)) !== undefined)
-        return failed(409, `${resource} "${body.metadata.name}" already exists`);
+      if (!isKubeObject(body)) return errorResponse(400, 'not an object');
+      if (this.get(resource, objectKey(body)) !== undefined)
+        return errorResponse(409, `${resource} "${body.metadata.name}" already exists`);
       this.put(resource, body, trace);
       return respond(201, body);
     }
     const found = this.get(resource, key);
-    if (found === undefined) return failed(404, `${resource} "${key}" not found`);
+    if (found === undefined) return errorResponse(404, `${resource} "${key}" not found`);
     if (method === 'POST' && subresource === 'binding') return this.#bind(found, body);
     if (method === 'DELETE') {
       this.remove(resource, key, trace);
@@ -200,7 +202,7 @@ export class MemoryApi implements ApiTransport {
     }
     const isStrategic = request.headers?.['content-type']?.includes('strategic') === true;
     const patched = isStrategic ? strategicMergePatch(kind.schema, found, body) : mergePatch(found, body);
-    if (!isKubeObject(patched)) return failed(400, 'not an object');
+    if (!isKubeObject(patched)) return errorResponse(400, 'not an object');
     this.put(resource, patched, trace);
     return respond(200, patched);
   }
@@ -209,7 +211,7 @@ export class MemoryApi implements ApiTransport {
     const spec = isObject(pod.spec) ? pod.spec : {};
     const target = isObject(body.target) ? body.target : {};
     if (typeof spec.nodeName === 'string' && spec.nodeName !== '')
-      return failed(409, `pod ${pod.metadata.name} is already assigned to node "${spec.nodeName}"`);
+      return errorResponse(409, `pod ${pod.metadata.name} is already assigned to node "${spec.nodeName}"`);
     const condition = { type: 'PodScheduled', status: 'True' };
     const status = { ...(isObject(pod.status) ? pod.status : {}), conditions: [condition] };
     this.put('pods', { ...pod, spec: { ...spec, nodeName: target.name }, status });
@@ -223,7 +225,7 @@ function nameOf(target: Target | undefined): string | undefined {
   return subresource === '' ? kind.resource : `${kind.resource}/${subresource}`;
 }
 
-function keyIn({ metadata }: KubeObject): string {
+function objectKey({ metadata }: KubeObject): string {
   return metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`;
 }
 
@@ -248,7 +250,7 @@ function respond(code: number, value: unknown): ApiResponse {
   return { code, headers: {}, body: encoder.encode(JSON.stringify(value)) };
 }
 
-function failed(code: number, message: string): ApiResponse {
+function errorResponse(code: number, message: string): ApiResponse {
   const reason = code === 404 ? 'NotFound' : code === 409 ? 'Conflict' : 'InternalError';
   return respond(code, {
     kind: 'Status',

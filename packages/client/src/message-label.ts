@@ -12,7 +12,7 @@ const searchedBytes = [1_024, 32 * 1_024];
 type Label = { readonly kind: string; readonly key: string } | undefined;
 
 /** Caches the last label, because all watchers receive the same payload in turn. */
-let latest: { readonly payload: Uint8Array; readonly label: Label } | undefined;
+let lastLabel: { readonly payload: Uint8Array; readonly label: Label } | undefined;
 
 /** Labels a message for traces. Both ends use it, so a client's record can replace that of a dead server. */
 export function describeApiMessage(
@@ -35,8 +35,8 @@ export function describeApiMessage(
  * such as logs. The resource of a custom kind is guessed from its name.
  */
 export function eventLabel(payload: Uint8Array): Label {
-  if (latest?.payload !== payload) latest = { payload, label: labelOf(payload) };
-  return latest.label;
+  if (lastLabel?.payload !== payload) lastLabel = { payload, label: labelOf(payload) };
+  return lastLabel.label;
 }
 
 function labelOf(payload: Uint8Array): Label {
@@ -46,13 +46,13 @@ function labelOf(payload: Uint8Array): Label {
   let found = { kind: '', name: '' };
   for (const size of searchedBytes)
     if (found.name === '' || found.kind === '')
-      found = identityIn(bytes.toString('utf8', start.length, size));
+      found = scanKindAndName(bytes.toString('utf8', start.length, size));
   const { kind, name } = found;
   return { kind: `watch ${resources.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
 }
 
 /** Follows the nesting, because owners, annotations and the data of a Secret may have a `name` too. */
-function identityIn(fields: string): { kind: string; name: string } {
+function scanKindAndName(fields: string): { kind: string; name: string } {
   const found = { kind: '', name: '' };
   const tokens = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
   let [depth, outer, field] = [0, '', ''];

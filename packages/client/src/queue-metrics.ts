@@ -18,8 +18,8 @@ export class QueueMetrics {
   readonly #depth: Counter;
   readonly #adds: Counter;
   readonly #retries: Counter;
-  readonly #waited: Histogram;
-  readonly #worked: Histogram;
+  readonly #queueDuration: Histogram;
+  readonly #workDuration: Histogram;
   readonly #unfinished: Counter;
   readonly #longest: Counter;
   /** Monotonic milliseconds by queue and key, one entry per key in the queues. */
@@ -35,13 +35,13 @@ export class QueueMetrics {
       'Number of keys that were added to the queue.',
       name,
     );
-    this.#waited = metrics.histogram(
+    this.#queueDuration = metrics.histogram(
       'workqueue_queue_duration_seconds',
       'Time that a key waits in the queue.',
       name,
       buckets,
     );
-    this.#worked = metrics.histogram(
+    this.#workDuration = metrics.histogram(
       'workqueue_work_duration_seconds',
       'Time that processing a key takes.',
       name,
@@ -58,7 +58,7 @@ export class QueueMetrics {
       name,
     );
     this.#retries = metrics.counter('workqueue_retries_total', 'Number of retries.', name);
-    metrics.collect(() => this.#look());
+    metrics.collect(() => this.#updateGauges());
   }
 
   of(name: string): QueueObserver {
@@ -77,19 +77,19 @@ export class QueueMetrics {
       begun: (key) => {
         const sinceMs = waiting.get(key);
         waiting.delete(key);
-        if (sinceMs !== undefined) this.#waited.observe(labels, seconds(sinceMs));
+        if (sinceMs !== undefined) this.#queueDuration.observe(labels, seconds(sinceMs));
         working.set(key, this.#world.clock.monotonicMs());
       },
       done: (key) => {
         const sinceMs = working.get(key);
         working.delete(key);
-        if (sinceMs !== undefined) this.#worked.observe(labels, seconds(sinceMs));
+        if (sinceMs !== undefined) this.#workDuration.observe(labels, seconds(sinceMs));
       },
       retried: () => this.#retries.add(labels),
     };
   }
 
-  #look(): void {
+  #updateGauges(): void {
     const nowMs = this.#world.clock.monotonicMs();
     for (const [name, waiting] of this.#waiting) {
       const times = [...(this.#working.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);

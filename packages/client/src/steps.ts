@@ -23,19 +23,22 @@ export function endpointChanges(
   before: readonly Endpoint[],
   after: readonly Endpoint[],
 ): EndpointChange[] {
-  const podsOf = (endpoints: readonly Endpoint[], counts: (conditions: Endpoint['conditions']) => boolean) =>
+  const podsOf = (endpoints: readonly Endpoint[], matches: (conditions: Endpoint['conditions']) => boolean) =>
     new Set(
-      endpoints.flatMap(({ targetRef, conditions }) => (counts(conditions) ? (targetRef?.name ?? []) : [])),
+      endpoints.flatMap(({ targetRef, conditions }) => (matches(conditions) ? (targetRef?.name ?? []) : [])),
     );
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
-  const [was, is] = [podsOf(before, isReady), podsOf(after, isReady)];
+  const [readyBefore, readyAfter] = [podsOf(before, isReady), podsOf(after, isReady)];
   const staying = podsOf(after, (conditions) => conditions?.terminating !== true);
-  const changed = [...[...was].filter((pod) => !is.has(pod)), ...[...is].filter((pod) => !was.has(pod))];
+  const changed = [
+    ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),
+    ...[...readyAfter].filter((pod) => !readyBefore.has(pod)),
+  ];
   return changed.map((pod) => ({
     subject: `endpoint/${namespace}/${service}/${pod}`,
     service: `${namespace}/${service}`,
     pod,
-    isAdded: is.has(pod),
+    isAdded: readyAfter.has(pod),
     isLeaving: !staying.has(pod),
   }));
 }

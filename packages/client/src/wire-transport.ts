@@ -1,5 +1,5 @@
 import { ApiError, type Status, statusErrors } from '@kubelab/api';
-import { apiRequestContent, requestOfWire } from '@kubelab/telemetry/contents';
+import { apiRequestContent, parseRequestHead } from '@kubelab/telemetry/contents';
 import {
   type DialOptions,
   dialWire,
@@ -35,7 +35,7 @@ export function connectApiserver(
     ...options,
     to: 'apiserver',
     describe: describeApiMessage,
-    reveal: (_method, { head, payload }) => apiRequestContent(requestOfWire(head), payload),
+    reveal: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
     lost: (server, how) => steps.lost(server, how),
     opened: () => steps.reached(client.server),
   });
@@ -46,19 +46,19 @@ export function connectApiserver(
 export function apiTransportOver(context: WireContext, client: WireClient): ApiTransport {
   return {
     request: (request) => send(context, client, request),
-    stream: (request) => open(client, request, Number.POSITIVE_INFINITY),
+    stream: (request) => openStream(client, request, Number.POSITIVE_INFINITY),
     close: () => client.close(),
   };
 }
 
 function messageOf({ method, path, query, headers, body }: ApiRequest): Message {
   return {
-    head: { method, path, query: withoutAbsent(query), headers: headers ?? {} },
+    head: { method, path, query: withoutUndefined(query), headers: headers ?? {} },
     payload: body ?? noBytes,
   };
 }
 
-function withoutAbsent(query: ApiRequest['query']): Record<string, string> {
+function withoutUndefined(query: ApiRequest['query']): Record<string, string> {
   const entries = Object.entries(query ?? {}).flatMap(([name, value]): [string, string][] =>
     value === undefined ? [] : [[name, value]],
   );
@@ -83,8 +83,12 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
       if (!(error instanceof WireError)) throw error;
       if (isRead && error.code === 'resourceExhausted' && error.mayHaveExecuted)
         return readInPieces(client, request, Math.max(1, untilMs - world.clock.monotonicMs()));
-      const repeat = error.retryable || (isRead && error.code === 'unavailable');
-      if (!repeat || world.clock.monotonicMs() + retryDelayMs >= untilMs || request.signal?.aborted === true)
+      const canRetry = error.retryable || (isRead && error.code === 'unavailable');
+      if (
+        !canRetry ||
+        world.clock.monotonicMs() + retryDelayMs >= untilMs ||
+        request.signal?.aborted === true
+      )
         throw asApiError(error);
     }
     await world.timers.sleep(retryDelayMs);
@@ -97,13 +101,13 @@ async function readInPieces(
   request: ApiRequest,
   deadlineMs: number,
 ): Promise<ApiResponse> {
-  const stream = await open(client, request, deadlineMs);
+  const stream = await openStream(client, request, deadlineMs);
   const pieces: Uint8Array[] = [];
   for await (const { bytes } of stream) pieces.push(bytes);
   return { code: stream.code, headers: stream.headers, body: Buffer.concat(pieces) };
 }
 
-async function open(client: WireClient, request: ApiRequest, deadlineMs: number): Promise<ApiStream> {
+async function openStream(client: WireClient, request: ApiRequest, deadlineMs: number): Promise<ApiStream> {
   const { signal, trace } = request;
   const stream = client.openStream('api.stream', messageOf(request), { deadlineMs, signal, trace });
   const iterator = stream[Symbol.asyncIterator]();

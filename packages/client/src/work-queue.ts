@@ -7,7 +7,7 @@ const backoffMinMs = 5;
 const backoffMaxMs = 30_000;
 
 /** Limit of earlier sampled events that are linked to a reconcile; older ones are dropped. */
-const earlierMax = 16;
+const linkedTracesMax = 16;
 const noTraces: readonly Traceparent[] = [];
 
 export interface Cause {
@@ -44,7 +44,7 @@ export class WorkQueue {
 
   add(key: string, trace?: Traceparent): void {
     if (this.#stopped) return;
-    if (trace !== undefined) this.#note(key, trace);
+    if (trace !== undefined) this.#recordTrace(key, trace);
     if (this.#dirty.has(key)) return;
     this.#dirty.add(key);
     this.#observer?.added(key);
@@ -95,11 +95,11 @@ export class WorkQueue {
     return cause;
   }
 
-  #note(key: string, trace: Traceparent): void {
+  #recordTrace(key: string, trace: Traceparent): void {
     const known = this.#traces.get(key);
     if (known === undefined || !isSampled(known.trace)) this.#traces.set(key, { trace, earlier: noTraces });
     else if (isSampled(trace) && trace !== known.trace)
-      this.#traces.set(key, { trace, earlier: [...known.earlier.slice(1 - earlierMax), known.trace] });
+      this.#traces.set(key, { trace, earlier: [...known.earlier.slice(1 - linkedTracesMax), known.trace] });
   }
 
   done(key: string): void {
@@ -179,7 +179,7 @@ async function reconcileOne(
     if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs);
   } catch (error) {
     span?.end(error);
-    if (error instanceof ApiError && isNamespaceEnding(error)) {
+    if (error instanceof ApiError && isNamespaceTerminating(error)) {
       // Objects in this namespace are being deleted anyway.
       log.debug(
         { controller: name, key, trace, error: error.message },
@@ -200,7 +200,7 @@ async function reconcileOne(
 }
 
 /** Whether a request failed because its namespace is terminating. */
-export function isNamespaceEnding({ status }: ApiError): boolean {
+export function isNamespaceTerminating({ status }: ApiError): boolean {
   return status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
 }
 

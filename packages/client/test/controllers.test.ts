@@ -17,14 +17,14 @@ t.test('a forbidden kind blocks only its own controllers, and an unserved kind b
   const api = new MemoryApi();
   const codes: Record<string, number> = { '/api/v1/pods': 403, '/api/v1/services': 404 };
   api.refuse = (_method, path) => codes[path];
-  const worked: string[] = [];
+  const reconciled: string[] = [];
   const controllerOf = (kind: KindInfo): ControllerOf<ControllerRun> => ({
     name: kind.resource,
     workers: 1,
     start: (context, queue) => {
       context.informer(kind);
       queue.add(kind.resource);
-      return async (key) => void worked.push(key);
+      return async (key) => void reconciled.push(key);
     },
   });
   const client = new Client(api);
@@ -34,7 +34,7 @@ t.test('a forbidden kind blocks only its own controllers, and an unserved kind b
   const controllers = [podKind, serviceKind, configMapKind].map(controllerOf);
   void runControllers(controllers, { world, log, client, events }, stopping.signal);
   await simulation.run({ untilMs: simulation.nowMs + 40_000 });
-  t.same(worked, ['services', 'configmaps']);
+  t.same(reconciled, ['services', 'configmaps']);
   t.match(warnings, [
     { resource: 'services' },
     { controller: 'pods', resources: ['pods'] },
@@ -43,7 +43,7 @@ t.test('a forbidden kind blocks only its own controllers, and an unserved kind b
   t.equal(warnings.length, 3);
   api.refuse = undefined;
   await simulation.run({ untilMs: simulation.nowMs + 6_000 });
-  t.equal(worked.at(-1), 'pods', 'the controller starts once its kind is allowed');
+  t.equal(reconciled.at(-1), 'pods', 'the controller starts once its kind is allowed');
 });
 
 t.test('controllers share informers, begin when those are synced, and stop with them', async (t) => {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { EventCorrelator } from '../src/event-correlator.js';
 
-const names = () => {
+const nameGenerator = () => {
   let next = 0;
   return () => {
     next += 1;
@@ -12,7 +12,7 @@ const event = (message: string, subject = 'web', reason = 'Failed') => ({ subjec
 
 t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
-  const name = names();
+  const name = nameGenerator();
   const first = correlator.correlate(event('no'), 0, name);
   t.same([first.message, first.known.count, first.known.name], ['no', 1, 'event-1']);
   const second = correlator.correlate(event('no'), 1_000, name);
@@ -25,7 +25,7 @@ t.test(
   'from the tenth message on, similar events are combined into one, with the latest message',
   async (t) => {
     const correlator = new EventCorrelator();
-    const name = names();
+    const name = nameGenerator();
     const correlated = Array.from({ length: 12 }, (_, index) =>
       correlator.correlate(event(`pod ${index}`), index * 1_000, name),
     );
@@ -39,14 +39,14 @@ t.test(
     );
     t.same(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
     t.equal(correlated[11]?.known.count, 3);
-    const apart = correlator.correlate(event('pod 0', 'db'), 12_000, name);
-    t.equal(apart.message, 'pod 0', 'events of another object are not combined');
+    const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, name);
+    t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');
   },
 );
 
 t.test('after ten minutes without similar events, events are written one by one again', async (t) => {
   const correlator = new EventCorrelator();
-  const name = names();
+  const name = nameGenerator();
   for (let index = 0; index < 11; index += 1) correlator.correlate(event(`pod ${index}`), 0, name);
   t.match(correlator.correlate(event('pod 11'), 599_000, name).message, /^\(combined/);
   t.equal(correlator.correlate(event('pod 12'), 599_000 + 600_001, name).message, 'pod 12');
@@ -56,7 +56,7 @@ t.test(
   'an object may cause 25 events at once, then one every five minutes; dropped ones are counted',
   async (t) => {
     const correlator = new EventCorrelator();
-    const name = names();
+    const name = nameGenerator();
     const written = (atMs: number) => !correlator.correlate(event('again'), atMs, name).dropped;
     const first = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
     t.equal(first.length, 25);

@@ -12,7 +12,7 @@ import { simulatedHost } from './support.js';
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
 
 /** Stores events. They can be removed, as if they had expired. */
-function memory() {
+function fakeEventApi() {
   const stored = new Map<string, Record<string, unknown>>();
   const respond = (code: number, value: unknown) => ({ code, headers: {}, body: encode(value) });
   const transport: ApiTransport = {
@@ -51,7 +51,7 @@ t.test('similar events are combined in the API; a deleted one is written again',
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('kubelet');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
-  const { stored, transport } = memory();
+  const { stored, transport } = fakeEventApi();
   const recorder = new EventRecorder({ world, log, client: new Client(transport), component: 'kubelet' });
   const record = (message: string) => recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
   for (let index = 0; index < 12; index += 1) record(`try ${index}`);
@@ -71,7 +71,7 @@ t.test('similar events are combined in the API; a deleted one is written again',
   recorder.stop();
 });
 
-function recording() {
+function setUpRecorder() {
   const host = simulatedHost();
   const api = new MemoryApi();
   return {
@@ -83,7 +83,7 @@ function recording() {
 const pulled = { type: 'Normal', reason: 'Pulled', message: 'done' } as const;
 
 t.test('an Event names its object and its source, and has the time in its name', async (t) => {
-  const { api, recorder, world, pass } = recording();
+  const { api, recorder, world, pass } = setUpRecorder();
   const metadata = { resourceVersion: '7', ...pod.metadata };
   const nowMs = Math.floor(world.clock.nowMs());
   recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulled });
@@ -103,7 +103,7 @@ t.test('an Event names its object and its source, and has the time in its name',
 });
 
 t.test('a recorder limits floods, survives API errors, and writes nothing after stop', async (t) => {
-  const { api, recorder, pass, logged } = recording();
+  const { api, recorder, pass, logged } = setUpRecorder();
   api.refuse = () => 500;
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);
   await pass(1);

@@ -8,9 +8,9 @@ import { tls } from './loopback-tls.js';
 import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
 
 const get = { method: 'GET', path: '/api/v1/pods' } as const;
-const trusting = { 'certificate-authority-data': btoa(tls.caPem) };
+const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
 
-async function connected(t: Test, user: object = { token: 'own' }, trust: object = trusting) {
+async function connectToGateway(t: Test, user: object = { token: 'own' }, trust: object = trustedCa) {
   const host = simulatedHost();
   const api = new ScriptedTransport();
   const gateway = await serveGateway({ transport: api, tls, log: host.log, token: 'own' });
@@ -28,7 +28,7 @@ async function connected(t: Test, user: object = { token: 'own' }, trust: object
 }
 
 t.test('a request arrives with its query, body, trace and headers, but without cookies', async (t) => {
-  const { api, transport, logged } = await connected(t);
+  const { api, transport, logged } = await connectToGateway(t);
   api.answer = () => reply('made', 201);
   const headers = {
     'impersonate-group': ['a', 'b'],
@@ -49,21 +49,24 @@ t.test('a request arrives with its query, body, trace and headers, but without c
 
 t.test("only the program's token gets the host's identity; others are passed to the apiserver", async (t) => {
   for (const token of ['owl', 'longer']) {
-    const { api, transport } = await connected(t, { token });
+    const { api, transport } = await connectToGateway(t, { token });
     await transport.request(get);
     t.equal(api.requests[0]?.headers?.authorization, `Bearer ${token}`);
   }
-  const { api, transport, logged, pass } = await connected(t, {});
+  const { api, transport, logged, pass } = await connectToGateway(t, {});
   for (const pauseMs of [20_000, 20_000, 20_000]) {
     await pass(pauseMs);
     t.equal((await transport.request(get)).code, 401);
   }
   t.strictSame([api.requests, logged.length], [[], 2], 'the client warns every 30 s');
-  await t.rejects(connected(t, { token: 'two words' }), /credentials cannot be used/);
+  await t.rejects(connectToGateway(t, { token: 'two words' }), /credentials cannot be used/);
 });
 
 t.test('a token file is read again after a minute, and a damaged one is ignored', async (t) => {
-  const { api, transport, world, pass, logged } = await connected(t, { token: 'own', tokenFile: 'token' });
+  const { api, transport, world, pass, logged } = await connectToGateway(t, {
+    token: 'own',
+    tokenFile: 'token',
+  });
   for (const [text, pauseMs, token] of [
     ['second', 59_000, 'first'],
     ['second', 2_000, 'second'],
@@ -79,7 +82,7 @@ t.test('a token file is read again after a minute, and a damaged one is ignored'
 });
 
 t.test('a 403 is logged only if the request was for a Lease', async (t) => {
-  const { api, transport, logged } = await connected(t);
+  const { api, transport, logged } = await connectToGateway(t);
   const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
   for (const [path, code, warnings] of [
     [get.path, 403, 0],
@@ -93,7 +96,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
 });
 
 t.test('watches and followed logs are streamed, and end when their source breaks', async (t) => {
-  const { api, transport } = await connected(t);
+  const { api, transport } = await connectToGateway(t);
   api.open = () => streamOf([line(1), line(2)]);
   const read = async (request: object) => (await readAll(transport.stream({ ...get, ...request }))).join('');
   for (const request of [
@@ -109,7 +112,7 @@ t.test('watches and followed logs are streamed, and end when their source breaks
 });
 
 t.test('a body may have 4 MiB', async (t) => {
-  const { api, transport } = await connected(t);
+  const { api, transport } = await connectToGateway(t);
   const post = async (size: number) =>
     (await transport.request({ ...get, method: 'POST', body: new Uint8Array(size) })).code;
   t.strictSame([await post(2 ** 22), await post(2 ** 22 + 1)], [200, 413]);
@@ -120,7 +123,7 @@ t.test('a body may have 4 MiB', async (t) => {
 });
 
 t.test('a request that was sent fails with 504, and one to an untrusted server with 503', async (t) => {
-  const { api, transport, logged } = await connected(t);
+  const { api, transport, logged } = await connectToGateway(t);
   const caller = new AbortController();
   const cancelled = new Promise<void>((resolve) => {
     api.answer = async ({ signal }) => {
@@ -133,7 +136,7 @@ t.test('a request that was sent fails with 504, and one to an untrusted server w
   await t.resolves(cancelled, 'the gateway also cancels the forwarded request');
   await t.rejects(transport.request({ signal: caller.signal, ...get }), /aborted/);
   t.strictSame([logged, api.requests.length], [[], 1]);
-  const untrusted = await connected(t, { token: 'own' }, {});
+  const untrusted = await connectToGateway(t, { token: 'own' }, {});
   await t.rejects(untrusted.transport.request(get), { code: 503 });
   t.match(untrusted.logged, [/cannot be reached/]);
 });

@@ -34,11 +34,11 @@ t.test(
   'results are refreshed after 500 ms, and callers wait only for those older than a second',
   async (t) => {
     const { world, pass } = simulatedHost();
-    const happened: string[] = [];
+    const events: string[] = [];
     const check = async () => {
-      happened.push('check');
+      events.push('check');
       await world.timers.sleep(10);
-      happened.push('result');
+      events.push('result');
       return true;
     };
     const checks = new HealthChecks(world, () => ({ check, close: () => undefined }));
@@ -50,9 +50,9 @@ t.test(
       [1_000, 'check result well'],
     ] as const) {
       await pass(pauseMs);
-      checks.whenKnown(() => happened.push(checks.of('a')));
+      checks.whenKnown(() => events.push(checks.of('a')));
       await pass(20);
-      t.equal(happened.splice(0).join(' '), expected);
+      t.equal(events.splice(0).join(' '), expected);
     }
   },
 );

@@ -11,7 +11,7 @@ const pod = (name: string, more: Partial<KubeObject['metadata']> = {}) => ({
   metadata: { name, ...more },
 });
 
-function scripted() {
+function setUpInformer() {
   const host = simulatedHost();
   const transport = new ScriptedTransport();
   transport.answer = () => reply({ metadata: { resourceVersion: '1' }, items: [] });
@@ -30,7 +30,7 @@ t.test('keys have a namespace only if the object has one', async (t) => {
 });
 
 t.test('a watch resumes after its last event or bookmark, and lists again only after 410', async (t) => {
-  const { transport, informer, pass } = scripted();
+  const { transport, informer, pass } = setUpInformer();
   const streams = [
     streamOf([line({ type: 'ADDED', object: pod('a', { resourceVersion: '2' }) })]),
     streamOf([line({ type: 'DELETED', object: pod('unknown', { resourceVersion: '3' }) })]),
@@ -59,7 +59,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
 t.test('a watch is reopened within 50 ms after its end, after an event, or without a server', async (t) => {
   const broken = [line({ type: 'ADDED', object: pod('a') }), line(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
-    const { transport, informer, pass } = scripted();
+    const { transport, informer, pass } = setUpInformer();
     transport.open = () => stream;
     informer.start();
     await pass(1_000);
@@ -69,7 +69,7 @@ t.test('a watch is reopened within 50 ms after its end, after an event, or witho
 
 t.test('a refused list is repeated with backoff; only a lasting 403 settles the informer', async (t) => {
   for (const code of [403, 404, 503]) {
-    const { transport, informer, pass } = scripted();
+    const { transport, informer, pass } = setUpInformer();
     transport.answer = () => reply('refused', code);
     const settledWithin = (durationMs: number) =>
       Promise.race([informer.whenSettled().then(() => true), pass(durationMs).then(() => false)]);

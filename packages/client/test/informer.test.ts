@@ -7,7 +7,7 @@ import { Informer } from '../src/informer.js';
 import type { ApiStream, ApiTransport } from '../src/transport.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
-const map = (name: string, uid: string, version: number): ConfigMap => ({
+const configMap = (name: string, uid: string, version: number): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name, namespace: 'default', uid, resourceVersion: String(version) },
@@ -27,8 +27,13 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const { log } = silentTelemetry(world, 'controller-manager', 'controller-manager-0');
-  let there = [map('same', 'a', 1), map('changed', 'b', 1), map('gone', 'c', 1), map('again', 'd', 1)];
-  const list = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: there });
+  let stored = [
+    configMap('same', 'a', 1),
+    configMap('changed', 'b', 1),
+    configMap('gone', 'c', 1),
+    configMap('again', 'd', 1),
+  ];
+  const list = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: stored });
   const transport: ApiTransport = {
     request: async () => ({ code: 200, headers: {}, body: encode(list()) }),
     stream: async () => expired,
@@ -44,7 +49,7 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   informer.start();
   await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => changes.length === 4 });
   t.same(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
-  there = [map('same', 'a', 1), map('changed', 'b', 5), map('again', 'e', 6)];
+  stored = [configMap('same', 'a', 1), configMap('changed', 'b', 5), configMap('again', 'e', 6)];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
   t.same(changes, ['-gone/c', '~changed/b', '-again/d', '+again/e'], 'a new uid is a delete and an add');
   t.same(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
@@ -85,12 +90,12 @@ t.test('refused watches are opened less and less often, and not before Retry-Aft
 });
 
 t.test('items without kind and apiVersion get those of their list', async (t) => {
-  const { metadata } = map('plain', 'a', 1);
+  const { metadata } = configMap('plain', 'a', 1);
   const list = { apiVersion: 'v1', kind: 'ConfigMapList', metadata: {}, items: [{ metadata }] };
   const client = new Client({
     request: async () => ({ code: 200, headers: {}, body: encode(list) }),
     stream: async () => expired,
     close: async () => undefined,
   });
-  t.same((await client.for(configMapKind).list()).items, [map('plain', 'a', 1)]);
+  t.same((await client.for(configMapKind).list()).items, [configMap('plain', 'a', 1)]);
 });

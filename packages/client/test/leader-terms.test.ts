@@ -66,14 +66,14 @@ class Election {
   }
 }
 
-async function pair(options: Partial<ElectionOptions> = {}) {
+async function startTwoElectors(options: Partial<ElectionOptions> = {}) {
   const election = new Election();
   return { election, a: await election.join('a', options), b: await election.join('b', options) };
 }
 
 t.test('the holder renews without reading, and a standby reads from the cache', async (t) => {
   let observations = 0;
-  const { election, a, b } = await pair({ observed: () => observations++ });
+  const { election, a, b } = await startTwoElectors({ observed: () => observations++ });
   const first = election.lease?.spec;
   await election.pass(17_000);
   t.strictSame(
@@ -91,7 +91,7 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
 });
 
 t.test('a holder that cannot renew stops before a standby takes over', async (t) => {
-  const { election, a, b } = await pair();
+  const { election, a, b } = await startTwoElectors();
   await election.pass(6_000);
   election.cutOff.add('a');
   await election.pass(20_000);
@@ -127,7 +127,7 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
 });
 
 t.test('only the holder releases the Lease when it stops, after its work has finished', async (t) => {
-  const { election, a, b } = await pair();
+  const { election, a, b } = await startTwoElectors();
   const c = await election.join('c');
   await election.host.finish(c.elector.stop());
   t.equal(election.lease?.spec?.holderIdentity, 'a');
@@ -145,7 +145,7 @@ t.test('a crashed holder is replaced immediately, a paused one when its Lease ex
     ['crash', '+b 0', /a has ended/],
     ['pause', '+b 15', /not renewed/],
   ] as const) {
-    const { election, b } = await pair();
+    const { election, b } = await startTwoElectors();
     election.host.simulation[fault]('a');
     await election.pass(20_000);
     t.strictSame(election.terms, ['+a 0', term]);
@@ -172,7 +172,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
 
 t.test('an urgent holder takes a short Lease, and is replaced within four seconds', async (t) => {
   let isUrgent = false;
-  const { election, a, b } = await pair({ isUrgent: () => isUrgent });
+  const { election, a, b } = await startTwoElectors({ isUrgent: () => isUrgent });
   isUrgent = true;
   a.elector.hurry();
   await election.pass(1);

@@ -18,20 +18,20 @@ import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
 t.test("only Kubernetes' own program gets default flags, and the user's flags override them", async (t) => {
-  const of = (path: string, args: string[]) =>
+  const argumentsFor = (path: string, args: string[]) =>
     argumentsOf({
       program: { path, args, directory: '/d' },
       lease: 'kube-scheduler',
       kubernetesFlags: { v: '1' },
     });
-  t.same(of('/bin/kube-scheduler', ['--secure-port', '7', '--v=3']), [
+  t.same(argumentsFor('/bin/kube-scheduler', ['--secure-port', '7', '--v=3']), [
     '--kubeconfig=/d/kubeconfig',
     '--bind-address=127.0.0.1',
     '--secure-port',
     '7',
     '--v=3',
   ]);
-  t.same(of('/bin/mine', ['-k=$(KUBECONFIG)']), ['-k=/d/kubeconfig']);
+  t.same(argumentsFor('/bin/mine', ['-k=$(KUBECONFIG)']), ['-k=/d/kubeconfig']);
 });
 
 t.test("the role follows the program's Lease requests and their responses", async (t) => {

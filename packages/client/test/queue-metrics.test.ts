@@ -12,12 +12,12 @@ t.test(
     const metrics = new Metrics();
     const queue = new WorkQueue(world, new QueueMetrics(world, metrics).of('deployment'));
     // Virtual time advances only from one event to the next, so an event is needed.
-    const pass = async (ms: number) => {
-      let over = false;
+    const advance = async (ms: number) => {
+      let hasElapsed = false;
       world.timers.setTimeout(() => {
-        over = true;
+        hasElapsed = true;
       }, ms);
-      await simulation.run({ untilMs: simulation.nowMs + 2 * ms, until: () => over });
+      await simulation.run({ untilMs: simulation.nowMs + 2 * ms, until: () => hasElapsed });
     };
     const value = (line: string) =>
       Number(
@@ -32,13 +32,13 @@ t.test(
       queue.add('a');
       queue.add('b');
     }, 10);
-    await pass(3_010);
+    await advance(3_010);
     const label = '{name="deployment"}';
     t.equal(value(`workqueue_adds_total${label}`), 2, 'a key that is already queued is not counted again');
     t.equal(value(`workqueue_depth${label}`), 2);
     const key = await queue.take();
     world.timers.setTimeout(() => queue.add('a'), 1_000);
-    await pass(2_000);
+    await advance(2_000);
     t.equal(value(`workqueue_depth${label}`), 2, 'a key that is added during its reconcile waits');
     t.equal(value(`workqueue_queue_duration_seconds_sum${label}`), 3);
     t.equal(value(`workqueue_longest_running_processor_seconds${label}`), 2);

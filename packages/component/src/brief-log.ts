@@ -2,7 +2,7 @@ import { formatLogLine } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
 /** Warnings are normal during startup, so they are printed only if it takes longer than this. */
-const startMs = 120_000;
+const stuckAfterMs = 120_000;
 /** A message is not repeated within this time. */
 const repeatMs = 60_000;
 /** The cache of printed messages is cleared when it reaches this size. */
@@ -19,14 +19,14 @@ export function briefLog(
   const startedMs = clock.monotonicMs();
   const printedAtMs = new Map<string, number>();
   let wasReady = false;
-  const watch = timers.setInterval(() => {
+  const readinessPoll = timers.setInterval(() => {
     wasReady = isReady();
-    if (wasReady) watch.cancel();
+    if (wasReady) readinessPoll.cancel();
   }, 1_000);
   return {
     write: (line) => {
       const nowMs = clock.monotonicMs();
-      const isStuck = !wasReady && nowMs - startedMs > startMs;
+      const isStuck = !wasReady && nowMs - startedMs > stuckAfterMs;
       if (!line.startsWith('{"level":"error"') && !(isStuck && line.startsWith('{"level":"warn"'))) return;
       const { error, ...fields } = JSON.parse(line);
       if (nowMs - (printedAtMs.get(fields.msg) ?? Number.NEGATIVE_INFINITY) < repeatMs) return;

@@ -33,10 +33,15 @@ export function programOf(flags: Flags<typeof clientFlags>) {
   if (flags.kubeconfig !== '') throw new FlagError('--program cannot be combined with --kubeconfig');
   if (!path.startsWith('/') || !directory.startsWith('/'))
     throw new FlagError('--program and --program-dir must both be absolute paths');
-  return { path, directory, args: textsOf(flags['program-args']), failureMs: flags['program-failure-ms'] };
+  return {
+    path,
+    directory,
+    args: parseProgramArgs(flags['program-args']),
+    failureMs: flags['program-failure-ms'],
+  };
 }
 
-function textsOf(json: string): string[] {
+function parseProgramArgs(json: string): string[] {
   try {
     const list: unknown = JSON.parse(json);
     if (Array.isArray(list) && list.every((item) => typeof item === 'string')) return list;

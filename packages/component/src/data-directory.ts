@@ -6,7 +6,7 @@ import type { RunningComponent } from './contract.js';
  * Time to wait for a previous process to release the directory. An orphaned process notices within a second
  * that its supervisor is gone, and then needs a moment to exit.
  */
-const predecessorMs = 5_000;
+const lockWaitMs = 5_000;
 
 /**
  * Starts a component with exclusive use of its data directory, which is created if necessary, and releases
@@ -17,7 +17,7 @@ export async function withDataDirectory(
   { directory, name, log }: { readonly directory: string; readonly name: string; readonly log: Logger },
   start: () => Promise<RunningComponent>,
 ): Promise<RunningComponent> {
-  const lock = await takeDirectory(world, directory, name);
+  const lock = await lockDirectory(world, directory, name);
   if (lock.unsupported !== undefined)
     log.warn(
       { directory, error: lock.unsupported },
@@ -32,8 +32,8 @@ export async function withDataDirectory(
   }
 }
 
-async function takeDirectory({ disk }: World, directory: string, name: string) {
-  const take = () => disk.lock(directory, { holder: name, waitMs: predecessorMs });
+async function lockDirectory({ disk }: World, directory: string, name: string) {
+  const take = () => disk.lock(directory, { holder: name, waitMs: lockWaitMs });
   try {
     return await take().catch(async (error: unknown) => {
       if (!(error instanceof DiskError) || error.code !== 'notFound') throw error;

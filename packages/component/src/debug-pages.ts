@@ -3,7 +3,7 @@ import type { WireService } from '@kubelab/wire';
 import type { Identity, Page } from '@kubelab/world';
 import { monitoringGroup, type RunningComponent } from './contract.js';
 
-const exposition = 'text/plain; version=0.0.4; charset=utf-8';
+const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
 interface PagesOptions {
   readonly name: string;
@@ -27,12 +27,12 @@ export function debugPages(options: PagesOptions): WireService['pages'] {
     role.set({ role: running?.role() ?? '' }, 1);
   });
   return {
-    '/healthz': () => text(200, 'ok'),
+    '/healthz': () => textResponse(200, 'ok'),
     '/readyz': () => {
       const isReady = options.running()?.ready() === true;
-      return text(isReady ? 200 : 503, isReady ? 'ok' : `${options.name} is not ready`);
+      return textResponse(isReady ? 200 : 503, isReady ? 'ok' : `${options.name} is not ready`);
     },
-    '/metrics': () => ({ status: 200, contentType: exposition, text: metrics.text() }),
+    '/metrics': () => ({ status: 200, contentType: metricsContentType, text: metrics.text() }),
   };
 }
 
@@ -42,6 +42,6 @@ export function mayRead({ organizations }: Identity, path: string): boolean {
   return path === '/metrics' && organizations.includes(monitoringGroup);
 }
 
-function text(status: number, line: string): Page {
+function textResponse(status: number, line: string): Page {
   return { status, contentType: 'text/plain', text: `${line}\n` };
 }

@@ -13,7 +13,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import { type ComponentFaults, type RunningComponent, requireOperator } from './contract.js';
 import { debugPages, mayRead } from './debug-pages.js';
 import type { DiskFault, DnsFault, WorldFaults } from './faulty-world.js';
-import { type Feed, followFeed, followOf } from './follow.js';
+import { type Feed, followFeed, wantsFollow } from './follow.js';
 import { journalMethod, journalStream } from './journal-service.js';
 import { messageLog, messagesFeed } from './messages-feed.js';
 
@@ -73,7 +73,7 @@ export function debugService(options: DebugOptions): WireService {
       'debug.spans': (request) => toResponse(spansOf(options.telemetry, request.head)),
       'debug.links.list': () => toResponse(links.list()),
       'debug.links.set': (request) => {
-        const { to, faults } = linkRequest(request.head);
+        const { to, faults } = parseLinkRequest(request.head);
         links.set(to, faults);
         return toResponse({});
       },
@@ -84,17 +84,17 @@ export function debugService(options: DebugOptions): WireService {
       },
       'debug.faults': () => toResponse(faultsOf(options)),
       'debug.disk.set': (request) => {
-        worldFaultsOf(options).disk = diskRequest(request.head);
+        worldFaultsOf(options).disk = parseDiskRequest(request.head);
         return toResponse({});
       },
       'debug.dns.set': (request) => {
         if (options.component !== 'dns')
           throw new WireError('unimplemented', `${options.name} is not a DNS server`);
-        worldFaultsOf(options).dns = dnsRequest(request.head);
+        worldFaultsOf(options).dns = parseDnsRequest(request.head);
         return toResponse({});
       },
       'debug.clock.set': (request) => {
-        worldFaultsOf(options).skewMs = skewRequest(request.head);
+        worldFaultsOf(options).skewMs = parseSkewRequest(request.head);
         return toResponse({});
       },
     },
@@ -102,7 +102,7 @@ export function debugService(options: DebugOptions): WireService {
       [journalMethod]: journalStream(world, options.telemetry.journal),
       'debug.messages': messagesStream(options),
       'debug.spans.follow': (stream, { head }) =>
-        followFeed(world, stream, spansFeed(options, sinceOf(head)), followOf(head)),
+        followFeed(world, stream, spansFeed(options, sinceOf(head)), wantsFollow(head)),
     },
   };
 }
@@ -110,7 +110,7 @@ export function debugService(options: DebugOptions): WireService {
 function messagesStream({ world, telemetry: { messages } }: DebugOptions): StreamHandler {
   return async (stream, { head }) => {
     if (!isRecord(head) || head.asLog !== true)
-      return followFeed(world, stream, messagesFeed(messages, sinceOf(head), head), followOf(head));
+      return followFeed(world, stream, messagesFeed(messages, sinceOf(head), head), wantsFollow(head));
     const log = messageLog(messages, typeof head.kind === 'string' ? head.kind : '');
     stream.send({ head: {}, payload: new TextEncoder().encode(JSON.stringify(log)) });
     await stream.writable();
@@ -147,7 +147,7 @@ function worldFaultsOf({ worldFaults, name }: DebugOptions): WorldFaults {
   throw new WireError('unimplemented', `${name} runs in a World whose disk and clock cannot be made to fail`);
 }
 
-function diskRequest(head: unknown): DiskFault | undefined {
+function parseDiskRequest(head: unknown): DiskFault | undefined {
   const { fsyncDelayMs, full } = isRecord(head) ? head : {};
   if (fsyncDelayMs !== undefined && !(typeof fsyncDelayMs === 'number' && fsyncDelayMs >= 0))
     throw new WireError('invalidArgument', 'expected { fsyncDelayMs?: number, full?: true }');
@@ -158,7 +158,7 @@ function diskRequest(head: unknown): DiskFault | undefined {
   return Object.keys(fault).length === 0 ? undefined : fault;
 }
 
-function dnsRequest(head: unknown): readonly DnsFault[] {
+function parseDnsRequest(head: unknown): readonly DnsFault[] {
   const faults: readonly unknown[] = isRecord(head) && Array.isArray(head.faults) ? head.faults : [undefined];
   return faults.map((fault) => {
     const { delayMs, answer: given, names } = isRecord(fault) ? fault : {};
@@ -179,13 +179,13 @@ function isText(value: unknown): value is string {
   return typeof value === 'string';
 }
 
-function skewRequest(head: unknown): number {
+function parseSkewRequest(head: unknown): number {
   const skewMs = isRecord(head) ? head.skewMs : undefined;
   if (typeof skewMs === 'number' && Number.isFinite(skewMs)) return skewMs;
   throw new WireError('invalidArgument', 'expected { skewMs: number }');
 }
 
-function linkRequest(head: unknown): { to: string; faults: readonly LinkFault[] } {
+function parseLinkRequest(head: unknown): { to: string; faults: readonly LinkFault[] } {
   const given = isRecord(head) ? (Array.isArray(head.faults) ? head.faults : [head.fault]) : [];
   if (!isRecord(head) || typeof head.to !== 'string' || given.length === 0 || !given.every(isRecord)) {
     throw new WireError(
@@ -193,7 +193,7 @@ function linkRequest(head: unknown): { to: string; faults: readonly LinkFault[] 
       'expected { to: NAME or *, fault: { blocked, delayMs, jitterMs, lossRate, ... } }, or faults: a list of these',
     );
   }
-  return { to: head.to, faults: given.map(linkFault) };
+  return { to: head.to, faults: given.map(parseLinkFault) };
 }
 
 const linkNumbers = [
@@ -205,7 +205,7 @@ const linkNumbers = [
   'bandwidthBytesPerSecond',
 ] as const;
 
-function linkFault(fault: Readonly<Record<string, unknown>>): LinkFault {
+function parseLinkFault(fault: Readonly<Record<string, unknown>>): LinkFault {
   const number = (field: string) => (typeof fault[field] === 'number' ? { [field]: fault[field] } : {});
   const kinds = Array.isArray(fault.kinds) ? { kinds: fault.kinds.map(String) } : {};
   return Object.assign({ blocked: fault.blocked === true }, kinds, ...linkNumbers.map(number));

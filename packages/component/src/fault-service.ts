@@ -54,7 +54,7 @@ export function faultListService<F>(
       [methods.list]: list,
       [methods.set]: async ({ head }) => {
         try {
-          await faults.set(desiredFaults(head, parse));
+          await faults.set(parseDesiredFaults(head, parse));
         } catch (error) {
           throw error instanceof FaultError ? new WireError('invalidArgument', error.message) : error;
         }
@@ -64,7 +64,7 @@ export function faultListService<F>(
   };
 }
 
-function desiredFaults<F>(head: unknown, parse: (value: unknown, path: string) => F): DesiredFault<F>[] {
+function parseDesiredFaults<F>(head: unknown, parse: (value: unknown, path: string) => F): DesiredFault<F>[] {
   const entries = propertiesOf(head).faults;
   if (!Array.isArray(entries) || entries.length > entriesMax)
     throw new FaultError('faults', `must be a list of at most ${entriesMax} { id, fault }`);
@@ -75,20 +75,22 @@ function desiredFaults<F>(head: unknown, parse: (value: unknown, path: string) =
     const fault = parse(propertiesOf(entry).fault, `faults[${index}].fault`);
     if (ends === undefined) return { id, fault };
     const { from, to } = propertiesOf(ends);
-    return { id, fault, ends: { from: pinnedEnd(from), to: pinnedEnd(to) } };
+    return { id, fault, ends: { from: parsePinnedEnd(from), to: parsePinnedEnd(to) } };
   });
 }
 
-function pinnedEnd(value: unknown): PinnedEnd {
+function parsePinnedEnd(value: unknown): PinnedEnd {
   const { uids, ranges } = propertiesOf(value);
-  return uids === undefined ? { ranges: textsOf(ranges, 'ends') } : { uids: textsOf(uids, 'ends') };
+  return uids === undefined
+    ? { ranges: requireStrings(ranges, 'ends') }
+    : { uids: requireStrings(uids, 'ends') };
 }
 
-export function listOf(value: unknown, path: string): unknown[] {
+export function requireList(value: unknown, path: string): unknown[] {
   if (Array.isArray(value) && value.length <= listLengthMax) return value;
   throw new FaultError(path, `must be a list of at most ${listLengthMax} entries`);
 }
 
-export function textsOf(value: unknown, path: string): string[] {
-  return listOf(value, path).map(String);
+export function requireStrings(value: unknown, path: string): string[] {
+  return requireList(value, path).map(String);
 }

@@ -28,14 +28,14 @@ export function withoutDiskFaults(world: World): World {
  * Wraps a World so that faults can be set. Without faults, each call goes directly to the original; this
  * costs an addition for the clock and a comparison for the disk.
  */
-export function faultyWorld(below: World): { readonly world: World; readonly faults: WorldFaults } {
+export function faultyWorld(base: World): { readonly world: World; readonly faults: WorldFaults } {
   const faults: WorldFaults = { disk: undefined, skewMs: 0 };
   const clock: Clock = {
-    nowMs: () => below.clock.nowMs() + faults.skewMs,
-    monotonicMs: () => below.clock.monotonicMs(),
+    nowMs: () => base.clock.nowMs() + faults.skewMs,
+    monotonicMs: () => base.clock.monotonicMs(),
   };
-  const world: World = { ...parts(below), clock, disk: faultyDisk(below, faults) };
-  originalDisks.set(world.disk, below.disk);
+  const world: World = { ...unchangedParts(base), clock, disk: faultyDisk(base, faults) };
+  originalDisks.set(world.disk, base.disk);
   return { world, faults };
 }
 
@@ -43,7 +43,7 @@ export function faultyWorld(below: World): { readonly world: World; readonly fau
  * Copies the parts explicitly, because the World may be a class instance, and a
  * spread would omit its getters.
  */
-function parts({
+function unchangedParts({
   host,
   timers,
   random,
@@ -54,9 +54,9 @@ function parts({
   return { host, timers, random, network, processes, ...(kubernetesVersion && { kubernetesVersion }) };
 }
 
-function faultyDisk(below: World, faults: WorldFaults): Disk {
-  const { disk, timers } = below;
-  const wait = async () => {
+function faultyDisk(base: World, faults: WorldFaults): Disk {
+  const { disk, timers } = base;
+  const delayFsync = async () => {
     const delayMs = faults.disk?.fsyncDelayMs ?? 0;
     if (delayMs > 0) await timers.sleep(delayMs);
   };
@@ -73,7 +73,7 @@ function faultyDisk(below: World, faults: WorldFaults): Disk {
       return rejectionOf(() => requireSpace(file.path)) ?? file.write(position, data);
     },
     truncate: (size) => file.truncate(size),
-    sync: () => (faults.disk === undefined ? file.sync() : wait().then(() => file.sync())),
+    sync: () => (faults.disk === undefined ? file.sync() : delayFsync().then(() => file.sync())),
     close: () => file.close(),
   });
   return {
@@ -86,7 +86,7 @@ function faultyDisk(below: World, faults: WorldFaults): Disk {
     fileSize: (path) => disk.fileSize(path),
     writeFileAtomic: async (path, data, options) => {
       requireSpace(path);
-      await wait();
+      await delayFsync();
       await disk.writeFileAtomic(path, data, options);
     },
     list: (path) => disk.list(path),
@@ -98,7 +98,9 @@ function faultyDisk(below: World, faults: WorldFaults): Disk {
     rename: (from, to) => disk.rename(from, to),
     remove: (path) => disk.remove(path),
     syncDirectory: (path) =>
-      faults.disk === undefined ? disk.syncDirectory(path) : wait().then(() => disk.syncDirectory(path)),
+      faults.disk === undefined
+        ? disk.syncDirectory(path)
+        : delayFsync().then(() => disk.syncDirectory(path)),
     lock: (path, options) => disk.lock(path, options),
     freeBytes: async (path) => (faults.disk?.full === true ? 0 : disk.freeBytes(path)),
   };

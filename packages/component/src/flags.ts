@@ -62,7 +62,7 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   args: readonly string[],
   fromFile?: Readonly<Record<string, string>>,
 ): Flags<S> {
-  const given = split(specs, args);
+  const given = parseRawFlags(specs, args);
   const values: Record<string, unknown> = {};
   for (const [name, spec] of Object.entries(specs)) {
     const fallback = spec.default ?? (spec.kind === 'boolean' ? 'false' : undefined);
@@ -70,20 +70,20 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
     const isStale = fromFile !== undefined && spec.changes === true && fallback !== undefined;
     const text = fromFile?.[name] ?? (isStale ? fallback : (given[name] ?? fallback));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
-    const value = read(name, spec.kind, text);
+    const value = parseValue(name, spec.kind, text);
     values[name] = spec.changes === true ? new Changing(value) : value;
   }
   if (!isComplete(specs, values)) throw new FlagError('a flag is missing');
   return values;
 }
 
-/** Gives the flags that follow --peers-file the values of `later`. Returns the names of changed ones. */
+/** Gives the flags that follow --peers-file the values of `updated`. Returns the names of changed ones. */
 export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   flags: Flags<S>,
-  later: Flags<S>,
+  updated: Flags<S>,
 ): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
-    const next: unknown = later[name];
+    const next: unknown = updated[name];
     if (!(value instanceof Changing && next instanceof Changing)) return [];
     const before: unknown = value.current;
     value.set(next.current);
@@ -98,7 +98,10 @@ function isComplete<S extends Readonly<Record<string, FlagSpec>>>(
   return Object.keys(specs).every((name) => name in values);
 }
 
-function split(specs: Readonly<Record<string, FlagSpec>>, args: readonly string[]): Record<string, string> {
+function parseRawFlags(
+  specs: Readonly<Record<string, FlagSpec>>,
+  args: readonly string[],
+): Record<string, string> {
   const options = Object.fromEntries(
     Object.entries(specs).map(([name, spec]) => [
       name,
@@ -113,7 +116,7 @@ function split(specs: Readonly<Record<string, FlagSpec>>, args: readonly string[
   }
 }
 
-function read(name: string, kind: FlagKind, text: string): FlagValues[FlagKind] {
+function parseValue(name: string, kind: FlagKind, text: string): FlagValues[FlagKind] {
   switch (kind) {
     case 'string':
     case 'path':
@@ -124,11 +127,11 @@ function read(name: string, kind: FlagKind, text: string): FlagValues[FlagKind] 
       if (!/^-?\d+$/.test(text)) throw new FlagError(`--${name} must be a whole number, not '${text}'`);
       return Number(text);
     case 'address':
-      return address(name, text);
+      return parseAddress(name, text);
     case 'addresses':
-      return text === '' ? [] : text.split(',').map((part) => address(name, part));
+      return text === '' ? [] : text.split(',').map((part) => parseAddress(name, part));
     case 'members':
-      return Object.fromEntries(text === '' ? [] : text.split(',').map((part) => member(name, part)));
+      return Object.fromEntries(text === '' ? [] : text.split(',').map((part) => parseMember(name, part)));
     case 'cidr':
       if (!ipv4Range.test(text))
         throw new FlagError(`--${name} must be a CIDR like 10.96.0.0/16, not '${text}'`);
@@ -155,7 +158,7 @@ function isOneOfEachFamily(ranges: readonly string[]): boolean {
   return !families.includes(-1) && new Set(families).size === families.length;
 }
 
-function address(name: string, text: string): Address {
+function parseAddress(name: string, text: string): Address {
   const match = /^\[?([^\]]+?)\]?:(\d{1,5})$/.exec(text);
   const [, host, port] = match ?? [];
   if (host === undefined || Number(port) > 65_535)
@@ -163,10 +166,10 @@ function address(name: string, text: string): Address {
   return { host, port: Number(port) };
 }
 
-function member(name: string, text: string): [string, Address] {
+function parseMember(name: string, text: string): [string, Address] {
   const at = text.indexOf('=');
   if (at < 1) throw new FlagError(`--${name} must be NAME=HOST:PORT,..., not '${text}'`);
-  return [text.slice(0, at), address(name, text.slice(at + 1))];
+  return [text.slice(0, at), parseAddress(name, text.slice(at + 1))];
 }
 
 /** Returns the text of --help. */

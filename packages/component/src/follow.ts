@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 const batchMs = 50;
 const batchMax = 2_000;
 /** Limit of records that wait for a batch; further ones are dropped. */
-const heldMax = 20_000;
+const pendingMax = 20_000;
 
 export interface Feed<T> {
   /** Records collected so far, oldest first. */
@@ -19,7 +19,7 @@ export interface Feed<T> {
 }
 
 /** With `{ follow: false }`, only existing records are sent. */
-export const followOf = (head: unknown): boolean => propertiesOf(head).follow !== false;
+export const wantsFollow = (head: unknown): boolean => propertiesOf(head).follow !== false;
 
 /**
  * Sends the existing records, then, with `follow`, new ones in batches. If the reader is slow, records are
@@ -31,21 +31,21 @@ export async function followFeed<T>(
   feed: Feed<T>,
   follow = true,
 ): Promise<void> {
-  let held: T[] = [...feed.recent];
+  let pending: T[] = [...feed.recent];
   const stop = feed.follow((record) => {
-    if (follow && held.length < heldMax) held.push(record);
+    if (follow && pending.length < pendingMax) pending.push(record);
   });
   try {
     while (!stream.signal.aborted) {
-      const batch = held.splice(0, batchMax).flatMap((record) => feed.plain(record) ?? []);
+      const batch = pending.splice(0, batchMax).flatMap((record) => feed.plain(record) ?? []);
       if (batch.length > 0) stream.send({ head: batch, payload: noBytes });
       await stream.writable();
-      if (held.length === 0) feed.drained?.();
-      if (!follow && held.length === 0) return;
+      if (pending.length === 0) feed.drained?.();
+      if (!follow && pending.length === 0) return;
       await world.timers.sleep(batchMs);
     }
   } finally {
-    held = [];
+    pending = [];
     stop();
   }
 }

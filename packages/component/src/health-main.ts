@@ -11,8 +11,8 @@ const deadlineMs = 10_000;
 const directory = '/pki';
 const [name = '', port = '', path = '/readyz'] = process.argv.slice(2);
 
-function end(code: number, why: string): void {
-  process.stdout.write(`${why.trim()}\n`);
+function report(code: number, message: string): void {
+  process.stdout.write(`${message.trim()}\n`);
   process.exitCode = code;
 }
 
@@ -33,9 +33,9 @@ const outgoing = request(
     response.on('data', (part: string) => {
       text += part.slice(0, 1_000);
     });
-    response.on('end', () => end(response.statusCode === 200 ? 0 : 1, text));
+    response.on('end', () => report(response.statusCode === 200 ? 0 : 1, text));
   },
 );
 outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${deadlineMs} ms`)));
-outgoing.on('error', (error) => end(1, error.message));
+outgoing.on('error', (error) => report(1, error.message));
 outgoing.end();

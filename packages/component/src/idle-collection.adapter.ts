@@ -41,11 +41,11 @@ export function collectWhenQuiet(
     if (isLarge() || !process.features.inspector) collectGarbage('major');
     else await shrinkHeap();
   };
-  const check = idleCollector(collect, currentUse);
+  const check = idleCollector(collect, currentUsage);
   timers.setInterval(() => void check(), checkEveryMs + random.int(checkSpreadMs));
 }
 
-interface Use {
+interface Usage {
   /** V8's heap with its free space, and the buffers. */
   readonly bytes: number;
   readonly bufferBytes: number;
@@ -54,14 +54,14 @@ interface Use {
 }
 
 /** Returns a function that performs one check. It depends only on its arguments. */
-export function idleCollector(collect: () => Promise<void>, use: () => Use): () => Promise<void> {
+export function idleCollector(collect: () => Promise<void>, readUsage: () => Usage): () => Promise<void> {
   /** Memory use after the latest collection. */
   let retained = { bytes: 0, bufferBytes: 0 };
   /** The start counts as busy, and its garbage is collected at the first quiet check. */
   let lastCpuMs = Number.NEGATIVE_INFINITY;
   let checks = checksMax;
   return async () => {
-    const { bytes, bufferBytes, cpuMs } = use();
+    const { bytes, bufferBytes, cpuMs } = readUsage();
     const isQuiet = cpuMs - lastCpuMs < quietCpuMs;
     lastCpuMs = cpuMs;
     checks += 1;
@@ -71,11 +71,11 @@ export function idleCollector(collect: () => Promise<void>, use: () => Use): () 
     if (!isQuiet || !isDue) return;
     checks = 0;
     await collect();
-    retained = use();
+    retained = readUsage();
   };
 }
 
-function currentUse(): Use {
+function currentUsage(): Usage {
   const { heapTotal, external } = process.memoryUsage();
   const { user, system } = process.cpuUsage();
   return { bytes: heapTotal + external, bufferBytes: external, cpuMs: (user + system) / 1000 };

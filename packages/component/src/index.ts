@@ -13,7 +13,7 @@ export {
 export { FlagError, type FlagSpec, type Flags, helpText, parseFlags } from './flags.js';
 export { keepHealthFiles } from './health-files.adapter.js';
 export { type JournalHead, journalMethod, journalStream } from './journal-service.js';
-export { recordCrash, withLifeSteps } from './life-steps.js';
+export { recordCrash, withLifecycleSteps } from './life-steps.js';
 export * from './node-fault-service.js';
 export { PackedBytes } from './packed-bytes.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';

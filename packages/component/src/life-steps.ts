@@ -4,7 +4,7 @@ import type { RunningComponent } from './contract.js';
 import { type CpuTimes, watchOwnStalls } from './stall-steps.js';
 
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
-const commandMs = 10_000;
+const causeWindowMs = 10_000;
 /** Readiness is polled this often at first. The pause grows if the component stays unready. */
 const readyCheckMs = 20;
 const readyCheckMaxMs = 1_000;
@@ -13,7 +13,7 @@ const readyCheckMaxMs = 1_000;
  * Starts a component, and records its start, its readiness, its stalls and its stop for incident reports.
  * history-0 records the exit of its process.
  */
-export async function withLifeSteps(
+export async function withLifecycleSteps(
   world: Pick<World, 'timers' | 'clock'>,
   telemetry: Telemetry,
   start: () => Promise<RunningComponent>,
@@ -22,15 +22,15 @@ export async function withLifeSteps(
   const { timers } = world;
   const { tracer, journal, instance } = telemetry;
   const subject = `component/${instance}` as const;
-  const guess = (kind: StepCause['kind']): StepCause => ({
+  const inferredCause = (kind: StepCause['kind']): StepCause => ({
     kind,
     subject,
-    withinMs: commandMs,
+    withinMs: causeWindowMs,
     inferred: true,
     otherwise: true,
   });
   const failure = { ...failureOf(instance), inferred: true, otherwise: true } as const;
-  const causes = [guess('component.restarted'), guess('command.mended'), failure];
+  const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failure];
   tracer.step({ kind: 'component.started', subject, text: 'starts', causes });
   const running = await start();
   const startedMs = tracer.nowMs();
@@ -52,8 +52,8 @@ export async function withLifeSteps(
       timer?.cancel();
       stalls.cancel();
       const causes: StepCause[] = [
-        guess('command.given'),
-        { ...guess('fault.injected'), subject: `process/${instance}` },
+        inferredCause('command.given'),
+        { ...inferredCause('fault.injected'), subject: `process/${instance}` },
       ];
       if (!isStopping) tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop', causes });
       isStopping = true;

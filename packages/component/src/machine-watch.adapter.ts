@@ -13,18 +13,18 @@ import { codeOf } from '@kubelab/world/helpers';
  * A machine that runs holds a FIFO open, which `directory` has under its name and under its address
  * (deploy/compose/machine.sh). A disconnected machine keeps it open, so it is only unresponsive.
  */
-export function watchingMachines(network: Network, directory: string): Network {
+export function withMachineWatch(network: Network, directory: string): Network {
   return {
     listen: (options) => network.listen(options),
     connect: async (options) => {
       const { host } = options.address;
       const path = `${directory}/${host}`;
       if (!/^(machine-\d+|\d[\d.]+)$/.test(host) || !existsSync(path)) return network.connect(options);
-      const life = openLife(path);
+      const livenessPipe = openLivenessPipe(path);
       try {
-        return closingWith(life, await network.connect(options));
+        return closeOnMachineExit(livenessPipe, await network.connect(options));
       } catch (error) {
-        life.destroy();
+        livenessPipe.destroy();
         throw error;
       }
     },
@@ -32,7 +32,7 @@ export function watchingMachines(network: Network, directory: string): Network {
 }
 
 /** Returns a stream that closes when the machine goes down. Throws MachineDownError if it does not run. */
-function openLife(path: string): Socket {
+function openLivenessPipe(path: string): Socket {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     // An empty FIFO gives EAGAIN while it has a writer, and otherwise the end of the file.
@@ -45,13 +45,13 @@ function openLife(path: string): Socket {
   }
 }
 
-function closingWith(life: Socket, connection: Connection): Connection {
+function closeOnMachineExit(livenessPipe: Socket, connection: Connection): Connection {
   const start = (handlers: ConnectionHandlers) => {
     let isClosed = false;
     const close = (code: number, reason: string) => {
       if (isClosed) return;
       isClosed = true;
-      life.destroy();
+      livenessPipe.destroy();
       handlers.close(code, reason);
     };
     const cut = () => {
@@ -64,8 +64,8 @@ function closingWith(life: Socket, connection: Connection): Connection {
       drain: () => handlers.drain(),
       close,
     });
-    if (life.readableEnded) queueMicrotask(cut);
-    else life.once('end', cut);
+    if (livenessPipe.readableEnded) queueMicrotask(cut);
+    else livenessPipe.once('end', cut);
   };
   return {
     peer: connection.peer,
@@ -76,7 +76,7 @@ function closingWith(life: Socket, connection: Connection): Connection {
     start,
     send: (parts, options) => connection.send(parts, options),
     close: (code, reason) => {
-      life.destroy();
+      livenessPipe.destroy();
       connection.close(code, reason);
     },
   };

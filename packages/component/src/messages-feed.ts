@@ -14,7 +14,7 @@ const monitoringMethods = new Set([
   journalMethod,
 ]);
 
-const isForeign = ({ kind }: CapturedRecord) => !monitoringMethods.has(kind.split(' ', 1)[0] ?? '');
+const isClusterTraffic = ({ kind }: CapturedRecord) => !monitoringMethods.has(kind.split(' ', 1)[0] ?? '');
 
 /**
  * The response to `debug.messages { asLog: true, kind? }`. With `kind`, it has the matching messages, the
@@ -28,7 +28,7 @@ export function messageLog(messages: MessageCollector, kind: string): MessageLog
     const example = `${record.from} ${record.to} ${record.kind}`;
     return !examples.has(example) && examples.add(example);
   });
-  return { ...log, records: records.filter(isForeign) };
+  return { ...log, records: records.filter(isClusterTraffic) };
 }
 
 /**
@@ -44,14 +44,14 @@ export function messagesFeed(
   const senders = isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
   const budget = new ContentBudget();
   return {
-    recent: messages.recent().filter((record) => record.timeMs > sinceMs && isForeign(record)),
+    recent: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
     follow: (listener) => {
-      const take: MessageListener = (record, read) => {
-        if (!isForeign(record)) return;
+      const onMessage: MessageListener = (record, read) => {
+        if (!isClusterTraffic(record)) return;
         const isWanted = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
         listener(isWanted ? { content: budget.capture(record, read), ...record } : record);
       };
-      const stop = messages.follow(take, { wantsContents: senders !== undefined });
+      const stop = messages.follow(onMessage, { wantsContents: senders !== undefined });
       messages.watchers.add(listener);
       return () => {
         messages.watchers.delete(listener);

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/chaos';
 import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { type FaultList, faultListService, listOf, textsOf } from './fault-service.js';
+import { type FaultList, faultListService, requireList, requireStrings } from './fault-service.js';
 
 export type { FaultActivity, NodeFacts, Peer };
 export type NodeFault = DesiredFault<NodeDisturbance>;
@@ -29,7 +29,7 @@ export function nodeFaultService(node: FaultableNode): WireService {
       ...service.unary,
       [nodeFaultMethods.inspect]: async () => ({ head: await node.inspect(), payload: noBytes }),
       [nodeFaultMethods.crash]: async ({ head }) => {
-        await node.crash(textsOf(propertiesOf(head).pods, 'pods'));
+        await node.crash(requireStrings(propertiesOf(head).pods, 'pods'));
         return { head: {}, payload: noBytes };
       },
     },
@@ -39,17 +39,17 @@ export function nodeFaultService(node: FaultableNode): WireService {
 function parseDisturbance(value: unknown, path: string): NodeDisturbance {
   const { action, pods, peers, direction } = propertiesOf(value);
   if (action === 'powerOff') return { action };
-  if (action === 'freeze') return { action, pods: textsOf(pods, `${path}.pods`) };
+  if (action === 'freeze') return { action, pods: requireStrings(pods, `${path}.pods`) };
   if (action !== 'cut' || (direction !== 'both' && direction !== 'in' && direction !== 'out')) {
     throw new FaultError(path, 'must be a powerOff, a freeze, or a cut with a direction');
   }
   return {
     action,
     direction,
-    ...(pods === undefined ? {} : { pods: textsOf(pods, `${path}.pods`) }),
+    ...(pods === undefined ? {} : { pods: requireStrings(pods, `${path}.pods`) }),
     ...(peers === undefined
       ? {}
-      : { peers: listOf(peers, `${path}.peers`).map((peer) => parsePeer(peer, path)) }),
+      : { peers: requireList(peers, `${path}.peers`).map((peer) => parsePeer(peer, path)) }),
   };
 }
 

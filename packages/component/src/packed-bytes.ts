@@ -37,8 +37,8 @@ export class PackedBytes {
 
 export const packRecords: PackRecords = (records) => {
   const packed = new PackedBytes(JSON.stringify(records));
-  return (mention) => {
+  return (searchText) => {
     const json = packed.unpack();
-    return json.includes(mention) ? JSON.parse(json.toString()) : [];
+    return json.includes(searchText) ? JSON.parse(json.toString()) : [];
   };
 };

@@ -34,8 +34,8 @@ import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
 import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
 import { collectWhenQuiet } from './idle-collection.adapter.js';
-import { recordCrash, withLifeSteps } from './life-steps.js';
-import { watchingMachines } from './machine-watch.adapter.js';
+import { recordCrash, withLifecycleSteps } from './life-steps.js';
+import { withMachineWatch } from './machine-watch.adapter.js';
 import { followPeersFile, readPeersFile } from './peers-file.adapter.js';
 import { announceReady } from './ready-notice.adapter.js';
 import { selfControlService } from './self-control.adapter.js';
@@ -200,7 +200,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   readVersion: () => KubernetesVersion,
 ): Promise<void> {
   const [flags, kubernetesVersion] = [readFlags(), readVersion()];
-  const world = worldOf(common.name);
+  const world = createComponentWorld(common.name);
   const level = readLogLevel(common['log-level']);
   const logPath = common['log-file'] === '' ? undefined : common['log-file'];
   let running: RunningComponent | undefined;
@@ -225,7 +225,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   processMetrics(telemetry.metrics);
   collectWhenQuiet(world, telemetry);
   telemetry.messages.follow(chunkCollector(() => collectGarbage('minor')));
-  const exporter = exporterOf(telemetry);
+  const exporter = startSpanExporter(telemetry);
   const links = createLinks();
   // Logs, spans and messages use the real clock, because people compare those of several components.
   const faulty = faultyWorld(world);
@@ -235,14 +235,14 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
     const isStandalone = common['cert-file'] === '' && 'program' in definition.flags;
     const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, common);
     const files = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
-    const self = selfControlService({
+    const selfControl = selfControlService({
       context: { world, telemetry, links: createLinks() },
       name: common.name,
       listen: common.listen,
       tls,
       files,
       running: () => running,
-      standsDown: () => health?.stop(),
+      onStopped: () => health?.stop(),
     });
     const debug = debugService({
       world,
@@ -262,21 +262,21 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
       isStandalone,
       telemetry,
       links,
-      debug: joined(debug, self),
+      debug: mergeServices(debug, selfControl),
     };
     // Health files must exist before the component starts: members of a new store wait for each other, and
     // Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
       health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
-    running = await withLifeSteps(
+    running = await withLifecycleSteps(
       world,
       telemetry,
       () => definition.start(componentWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
       cpuTimes(),
     );
   } catch (error) {
-    cannotStart(definition.component, common.name, telemetry, error, level === 'debug');
+    exitOnStartError(definition.component, common.name, telemetry, error, level === 'debug');
   }
   telemetry.log.info(
     { address: `${running.address.host}:${running.address.port}`, pid: process.pid },
@@ -289,10 +289,10 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   if (common['exit-with-parent']) stopWithParent();
 }
 
-function worldOf(host: string): World {
+function createComponentWorld(host: string): World {
   const world = createRealWorld({ host });
   const machines = process.env.KUBELAB_MACHINES_DIRECTORY ?? '';
-  return machines === '' ? world : { ...world, network: watchingMachines(world.network, machines) };
+  return machines === '' ? world : { ...world, network: withMachineWatch(world.network, machines) };
 }
 
 /** Call this before the component starts: the start may wait for a peer that is added to the file later. */
@@ -325,11 +325,11 @@ function warnOfExpiry({ log }: Telemetry, expiryMs: number, nowMs: number): void
 }
 
 /** Combines two services that have the same authorization. */
-function joined(base: WireService, other: WireService): WireService {
+function mergeServices(base: WireService, other: WireService): WireService {
   return { ...base, unary: { ...base.unary, ...other.unary } };
 }
 
-function cannotStart(
+function exitOnStartError(
   component: string,
   name: string,
   telemetry: Telemetry,
@@ -355,7 +355,7 @@ function logAndExit(telemetry: Telemetry, what: string, error: unknown): void {
 }
 
 /** Starts the export of spans if OpenTelemetry's own variables are set. */
-function exporterOf({ tracer, log, metrics }: Telemetry): { stop(): Promise<void> } | undefined {
+function startSpanExporter({ tracer, log, metrics }: Telemetry): { stop(): Promise<void> } | undefined {
   const settings = exportSettings('traces', process.env, log);
   return settings && exportSpans({ ...settings, tracer, log, metrics });
 }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expiryOf } from '@kubelab/pki/load';
 import { noBytes, serveWire, type WireContext, WireError, type WireService } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
-import { isRecord, propertiesOf, takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue, isRecord, propertiesOf } from '@kubelab/world/helpers';
 import { type RunningComponent, requireOperator } from './contract.js';
 
 /** A stopped or paused component listens on its own port plus this offset for the request to continue. */
@@ -13,7 +13,7 @@ export const holdPortOffset = 10_000;
  * A pause ends by itself after this time, in case no resume request arrives. For a
  * longer pause, repeat the request.
  */
-export const sleepMsMax = 600_000;
+export const pauseMsMax = 600_000;
 /** Delay, so that the response is sent first. */
 const responseWaitMs = 50;
 const helperStartMs = 10_000;
@@ -29,7 +29,7 @@ export interface SelfControlOptions {
   readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
   readonly running: () => RunningComponent | undefined;
   /** Called when the component stops while its process continues. */
-  readonly standsDown: () => void;
+  readonly onStopped: () => void;
 }
 
 /**
@@ -55,30 +55,34 @@ export function selfControlService(options: SelfControlOptions): WireService {
         const known = actions.find((candidate) => candidate === action);
         if (known === undefined)
           throw new WireError('invalidArgument', `expected { action: ${actions.join(' | ')} }`);
-        await carryOut(options, known, wholeNode === true);
+        await performAction(options, known, wholeNode === true);
         return { head: {}, payload: noBytes };
       },
     },
   };
 }
 
-async function carryOut(options: SelfControlOptions, action: SelfAction, wholeNode: boolean): Promise<void> {
+async function performAction(
+  options: SelfControlOptions,
+  action: SelfAction,
+  wholeNode: boolean,
+): Promise<void> {
   const { log } = options.context.telemetry;
   log.warn({ action, wholeNode }, 'the component was asked to stop, pause or restart itself');
-  const later = (work: () => void) => void setTimeout(work, responseWaitMs);
+  const afterResponse = (work: () => void) => void setTimeout(work, responseWaitMs);
   switch (action) {
     case 'kill':
       requireInit(options.name, 'SIGKILL');
-      later(() => process.kill(process.pid, 'SIGKILL'));
+      afterResponse(() => process.kill(process.pid, 'SIGKILL'));
       return;
     case 'restart':
-      later(() => process.kill(process.pid, 'SIGTERM'));
+      afterResponse(() => process.kill(process.pid, 'SIGTERM'));
       return;
     case 'stop':
       await stop(options, wholeNode);
       return;
     case 'expire':
-      await expire(options, later);
+      await expire(options, afterResponse);
       return;
     case 'pause':
       requireInit(options.name, 'SIGSTOP');
@@ -98,7 +102,7 @@ async function carryOut(options: SelfControlOptions, action: SelfAction, wholeNo
  */
 async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<void> {
   const component = options.running();
-  const inTurn = takingTurns();
+  const serialize = createSerialQueue();
   let isPaused = false;
   const change = async (action: unknown, withPods: boolean): Promise<void> => {
     if (action === 'freezePods' || action === 'resumePods')
@@ -111,7 +115,7 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
     if (withPods) await (action === 'stop' ? component?.endMachine?.() : component?.pauseMachine?.(true));
     isPaused = action === 'pause';
   };
-  await hold(options, {
+  await serveOnHoldPort(options, {
     authorize: requireOperator,
     unary: {
       'debug.status': () => ({
@@ -120,14 +124,14 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
       }),
       'debug.process': async ({ head }) => {
         const request = propertiesOf(head);
-        if (request.action === (isPaused ? 'resume' : 'start')) endSoon(options);
-        else await inTurn(() => change(request.action, request.wholeNode === true));
+        if (request.action === (isPaused ? 'resume' : 'start')) exitSoon(options);
+        else await serialize(() => change(request.action, request.wholeNode === true));
         return { head: {}, payload: noBytes };
       },
     },
   });
-  void inTurn(() =>
-    options.context.world.timers.sleep(responseWaitMs).then(() => standDown(options, wholeNode)),
+  void serialize(() =>
+    options.context.world.timers.sleep(responseWaitMs).then(() => stopComponent(options, wholeNode)),
   );
 }
 
@@ -168,12 +172,12 @@ function holdAddress({ listen, name }: SelfControlOptions): Address {
   );
 }
 
-async function hold(options: SelfControlOptions, service: WireService): Promise<void> {
+async function serveOnHoldPort(options: SelfControlOptions, service: WireService): Promise<void> {
   const { context, tls } = options;
   await serveWire(context, { address: holdAddress(options), tls, services: [service] });
 }
 
-function endSoon({ context }: SelfControlOptions): void {
+function exitSoon({ context }: SelfControlOptions): void {
   context.telemetry.log.info({}, 'exiting in order to be restarted');
   setTimeout(() => process.exit(0), responseWaitMs);
 }
@@ -183,7 +187,7 @@ export function expiredFile(path: string): string {
   return path.replace(/\.(crt|key)$/, '.expired.$1');
 }
 
-async function expire(options: SelfControlOptions, later: (work: () => void) => void): Promise<void> {
+async function expire(options: SelfControlOptions, afterResponse: (work: () => void) => void): Promise<void> {
   const { files, name } = options;
   const expired = new Map([files.cert, files.key].map((path) => [path, expiredFile(path)]));
   if (![...expired.values()].every((path) => existsSync(path)))
@@ -195,22 +199,22 @@ async function expire(options: SelfControlOptions, later: (work: () => void) => 
   const renew = () => {
     child?.removeAllListeners('exit');
     child?.kill('SIGTERM');
-    endSoon(options);
+    exitSoon(options);
   };
   const notAfter = new Date(expiryOf(readFileSync(expiredFile(files.cert), 'utf8'))).toISOString();
-  await hold(options, holdService('expired', 'renew', renew, notAfter));
+  await serveOnHoldPort(options, holdService('expired', 'renew', renew, notAfter));
   const args = process.argv.slice(1).map((argument) => {
     const [validPath = '', other = ''] = [...expired].find(([path]) => argument.endsWith(path)) ?? [];
     return validPath === '' ? argument : `${argument.slice(0, -validPath.length)}${other}`;
   });
   const start = async () => {
-    await standDown(options);
+    await stopComponent(options);
     child = spawn(process.execPath, [...process.execArgv, ...args, '--exit-with-parent'], {
       stdio: 'inherit',
     });
-    child.once('exit', () => endSoon(options));
+    child.once('exit', () => exitSoon(options));
   };
-  later(() => void start());
+  afterResponse(() => void start());
 }
 
 /**
@@ -219,8 +223,8 @@ async function expire(options: SelfControlOptions, later: (work: () => void) => 
  */
 export function holdService(
   held: 'asleep' | 'expired',
-  word: 'resume' | 'renew',
-  goOn: () => void,
+  continueAction: 'resume' | 'renew',
+  onContinue: () => void,
   notAfter?: string,
 ): WireService {
   return {
@@ -228,22 +232,22 @@ export function holdService(
     unary: {
       'debug.status': () => ({ head: { held, notAfter }, payload: noBytes }),
       'debug.process': ({ head }) => {
-        if (!isRecord(head) || head.action !== word)
+        if (!isRecord(head) || head.action !== continueAction)
           throw new WireError(
             'invalidArgument',
-            `the component is ${held}, so it only accepts { action: ${word} }`,
+            `the component is ${held}, so it only accepts { action: ${continueAction} }`,
           );
-        goOn();
+        onContinue();
         return { head: {}, payload: noBytes };
       },
     },
   };
 }
 
-async function standDown(options: SelfControlOptions, wholeNode = false): Promise<void> {
-  const { context, running, standsDown } = options;
+async function stopComponent(options: SelfControlOptions, wholeNode = false): Promise<void> {
+  const { context, running, onStopped } = options;
   const component = running();
-  standsDown();
+  onStopped();
   try {
     await component?.stop();
     if (wholeNode) await component?.endMachine?.();

@@ -3,7 +3,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import { parseFlags } from './flags.js';
-import { holdService, sleepMsMax } from './self-control.adapter.js';
+import { holdService, pauseMsMax } from './self-control.adapter.js';
 
 /*
  * Stops another process (SIGSTOP) until it is told to resume it, for ten minutes at most. A stopped process
@@ -40,33 +40,33 @@ await serveWire(
   {
     address: flags.listen,
     tls,
-    services: [holdService('asleep', 'resume', () => void setTimeout(wake, resumeDelayMs))],
+    services: [holdService('asleep', 'resume', () => void setTimeout(resumeAndExit, resumeDelayMs))],
   },
 );
 process.stdout.write('listening\n');
 process.stdout.on('error', () => undefined);
 // The process closes this stdin after it has sent its response.
 process.stdin.on('end', () => signal('SIGSTOP')).resume();
-setTimeout(wake, sleepMsMax);
+setTimeout(resumeAndExit, pauseMsMax);
 setInterval(() => signal(0), livenessPollMs);
-process.on('SIGTERM', wake);
-process.on('SIGINT', wake);
+process.on('SIGTERM', resumeAndExit);
+process.on('SIGINT', resumeAndExit);
 
-function wake(): void {
+function resumeAndExit(): void {
   signal('SIGCONT');
   process.exit(0);
 }
 
 /** Signals the process and its child. Ends this helper if the process no longer exists. */
-function signal(what: NodeJS.Signals | 0): void {
-  if (!reaches(flags.pid, what)) process.exit(0);
+function signal(signalName: NodeJS.Signals | 0): void {
+  if (!trySignal(flags.pid, signalName)) process.exit(0);
   // The child may have exited, and the process must still be continued later.
-  if (flags['program-pid'] > 0) reaches(flags['program-pid'], what);
+  if (flags['program-pid'] > 0) trySignal(flags['program-pid'], signalName);
 }
 
-function reaches(pid: number, what: NodeJS.Signals | 0): boolean {
+function trySignal(pid: number, signalName: NodeJS.Signals | 0): boolean {
   try {
-    return process.kill(pid, what);
+    return process.kill(pid, signalName);
   } catch {
     return false; // The process has exited.
   }

@@ -33,16 +33,16 @@ export function watchOwnStalls(
   let timer: Timer;
   const tick = () => {
     const now = read();
-    const passedMs = now.atMs - before.atMs;
+    const elapsedMs = now.atMs - before.atMs;
     const throttledMs = (now.throttledMs ?? 0) - (before.throttledMs ?? 0);
-    const cpuLimit = throttledMs > passedMs / 2 ? (now.cpuLimit ?? before.cpuLimit) : undefined;
+    const cpuLimit = throttledMs > elapsedMs / 2 ? (now.cpuLimit ?? before.cpuLimit) : undefined;
     // Depending on the kernel, the time in the run queue may not include throttling.
     const waitedMs = Math.max(now.waitedMs - before.waitedMs, cpuLimit === undefined ? 0 : throttledMs);
-    const unexplainedMs = passedMs - tickMs - waitedMs - (now.ranMs - before.ranMs);
+    const unexplainedMs = elapsedMs - tickMs - waitedMs - (now.ranMs - before.ranMs);
     before = now;
     timer = timers.setTimeout(tick, tickMs);
     const untilMs = tracer.nowMs();
-    const earliestMs = untilMs - passedMs;
+    const earliestMs = untilMs - elapsedMs;
     if (unexplainedMs > Math.max(lateMs, waitedMs)) {
       const times = { earliestMs, timeMs: earliestMs + tickMs / 2, latestMs: earliestMs + tickMs, untilMs };
       const text = 'stops running: it is paused, or blocked by its machine';
@@ -50,11 +50,11 @@ export function watchOwnStalls(
       return;
     }
     const shouldReport =
-      cpuLimit !== reportedLimit || passedMs - tickMs > lateMs || now.atMs - shortageAtMs > shortageEveryMs;
-    if (waitedMs < Math.max(lateMs, passedMs / 2) || !shouldReport) return;
+      cpuLimit !== reportedLimit || elapsedMs - tickMs > lateMs || now.atMs - shortageAtMs > shortageEveryMs;
+    if (waitedMs < Math.max(lateMs, elapsedMs / 2) || !shouldReport) return;
     shortageAtMs = now.atMs;
     reportedLimit = cpuLimit;
-    const share = `${(Math.min(waitedMs, passedMs) / 1_000).toFixed(1)} of ${(passedMs / 1_000).toFixed(1)} s`;
+    const share = `${(Math.min(waitedMs, elapsedMs) / 1_000).toFixed(1)} of ${(elapsedMs / 1_000).toFixed(1)} s`;
     const reason =
       cpuLimit === undefined
         ? 'the machine is short of CPU time'

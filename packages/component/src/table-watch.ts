@@ -14,7 +14,7 @@ const env = { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' };
  * This script exits when `nft` exits, or when its stdin closes because this process has exited. It reports
  * new tables too, because nft 1.1 rejects the filter `destroy`.
  */
-const monitor = `{ nft monitor tables >&3; kill -9 0; } &
+const monitorScript = `{ nft monitor tables >&3; kill -9 0; } &
 read -r _
 kill -9 0`;
 
@@ -40,37 +40,37 @@ export class TableWatch {
     this.#options = options;
   }
 
-  /** Calls `lost` when the table, which exists, has been removed by another program. */
-  follow(table: string, lost: () => void): void {
+  /** Calls `onLost` when the table, which exists, has been removed by another program. */
+  follow(table: string, onLost: () => void): void {
     if (this.#stopped) return;
-    this.#tables.set(table, lost);
-    this.#monitor ??= this.#start();
+    this.#tables.set(table, onLost);
+    this.#monitor ??= this.#startMonitor();
   }
 
   /** To be called before the owner removes the table. */
   forget(table: string): void {
     this.#tables.delete(table);
-    if (this.#tables.size === 0) void this.#end();
+    if (this.#tables.size === 0) void this.#stopMonitor();
   }
 
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
-    void this.#end();
+    void this.#stopMonitor();
   }
 
-  async #end(): Promise<void> {
+  async #stopMonitor(): Promise<void> {
     const running = this.#monitor;
     this.#monitor = undefined;
     (await running)?.kill('SIGKILL');
   }
 
-  async #start(): Promise<ChildProcess | undefined> {
+  async #startMonitor(): Promise<ChildProcess | undefined> {
     const { world, log } = this.#options;
     try {
       const started = await world.processes.spawn({
         command: 'sh',
-        args: ['-c', monitor],
+        args: ['-c', monitorScript],
         env,
         workingDirectory: '/',
         detached: true,
@@ -94,7 +94,7 @@ export class TableWatch {
     if (monitor === undefined || (await monitor) !== child) return;
     await this.#options.world.timers.sleep(restartMs);
     if (this.#monitor !== monitor) return;
-    this.#monitor = this.#start();
+    this.#monitor = this.#startMonitor();
   }
 
   #checkSoon(waitMs: number): void {
@@ -128,11 +128,11 @@ export class TableWatch {
     });
     if (present === undefined) return;
     for (const table of followed) {
-      const lost = this.#tables.get(table);
-      if (lost === undefined || present.has(`table ${table}`)) continue;
+      const onLost = this.#tables.get(table);
+      if (onLost === undefined || present.has(`table ${table}`)) continue;
       log.warn({ table }, 'another program removed this nftables table; recreating it');
       this.#tables.delete(table);
-      lost();
+      onLost();
     }
   }
 }

@@ -59,7 +59,7 @@ t.test('a further connection resumes the TLS session', async (t) => {
   const { server, resumed, port } = await acceptingServer(await credentials('apiserver-0'));
   t.teardown(() => server.close());
   const tls = await credentials('scheduler-0');
-  const peer = async (material: TlsMaterial) => {
+  const connectAndGetPeer = async (material: TlsMaterial) => {
     const address = { host: '127.0.0.1', port };
     const connection = await world.network.connect({
       address,
@@ -70,9 +70,9 @@ t.test('a further connection resumes the TLS session', async (t) => {
     connection.close(1000, 'done');
     return connection.peer.commonName;
   };
-  const first = await peer(tls);
-  t.equal(await peer(tls), first, 'the server keeps its identity');
-  await peer({ ...tls });
+  const first = await connectAndGetPeer(tls);
+  t.equal(await connectAndGetPeer(tls), first, 'the server keeps its identity');
+  await connectAndGetPeer({ ...tls });
   t.same(resumed, [false, true, false], 'other credentials do not get the session');
 });
 
@@ -93,13 +93,13 @@ t.test('failed attempts to connect say why', async (t) => {
   await t.rejects(attempt(), { code: 'timeout' });
   await t.rejects(attempt(AbortSignal.abort()), { code: 'aborted' });
   const controller = new AbortController();
-  const given = attempt(controller.signal);
+  const pending = attempt(controller.signal);
   controller.abort();
-  await t.rejects(given, { code: 'aborted' });
+  await t.rejects(pending, { code: 'aborted' });
   const connected = once(unresponsive, 'connection');
   await t.rejects(attempt(undefined, { ...tls, keyPem: 'damaged' }), { code: 'tls' });
-  const [left]: Socket[] = await connected;
-  if (left !== undefined) await once(left.resume(), 'close');
+  const [abandonedSocket]: Socket[] = await connected;
+  if (abandonedSocket !== undefined) await once(abandonedSocket.resume(), 'close');
   for (const socket of accepted) socket.destroy();
   unresponsive.close();
   await once(unresponsive, 'close');

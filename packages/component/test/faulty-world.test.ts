@@ -8,33 +8,36 @@ const bytes = new TextEncoder().encode('what is kept');
 
 async function inSimulation(body: (simulation: ReturnType<typeof createSimulation>) => Promise<void>) {
   const simulation = createSimulation({ seed: 1 });
-  let over = false;
+  let isDone = false;
   const done = body(simulation).finally(() => {
-    over = true;
+    isDone = true;
   });
   done.catch(() => undefined);
-  await simulation.run({ untilMs: 60_000, until: () => over });
+  await simulation.run({ untilMs: 60_000, until: () => isDone });
   return done;
 }
 
 t.test('a slow disk delays every sync, and none after the fault has ended', async (t) => {
   await inSimulation(async (simulation) => {
     const { world, faults } = faultyWorld(simulation.world('a'));
-    const took = async (work: () => Promise<unknown>) => {
+    const measureMs = async (work: () => Promise<unknown>) => {
       const began = world.clock.monotonicMs();
       await work();
       return world.clock.monotonicMs() - began;
     };
     const file = await world.disk.open('f', { create: true });
     await file.write(0, [bytes]);
-    const healthy = await took(() => file.sync());
+    const healthy = await measureMs(() => file.sync());
     faults.disk = { fsyncDelayMs: 2_000 };
-    t.ok((await took(() => file.sync())) >= 2_000, 'a file that was opened before the fault is slow, too');
-    t.ok((await took(() => world.disk.syncDirectory('.'))) >= 2_000);
-    t.ok((await took(() => world.disk.writeFileAtomic('g', 'x'))) >= 2_000);
-    t.ok((await took(() => file.read(0, 4))) < 2_000, 'reads are not delayed');
+    t.ok(
+      (await measureMs(() => file.sync())) >= 2_000,
+      'a file that was opened before the fault is slow, too',
+    );
+    t.ok((await measureMs(() => world.disk.syncDirectory('.'))) >= 2_000);
+    t.ok((await measureMs(() => world.disk.writeFileAtomic('g', 'x'))) >= 2_000);
+    t.ok((await measureMs(() => file.read(0, 4))) < 2_000, 'reads are not delayed');
     faults.disk = undefined;
-    t.ok((await took(() => file.sync())) <= healthy + 100);
+    t.ok((await measureMs(() => file.sync())) <= healthy + 100);
     t.same(await file.read(0, 100), bytes);
   });
 });
@@ -66,12 +69,12 @@ t.test('on a full disk, writes fail while existing files can be read and removed
 
 t.test('a skewed clock shows another time of day, and measures the same intervals', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const below = simulation.world('a');
-  const { world, faults } = faultyWorld(below);
-  t.equal(world.clock.nowMs(), below.clock.nowMs());
+  const base = simulation.world('a');
+  const { world, faults } = faultyWorld(base);
+  t.equal(world.clock.nowMs(), base.clock.nowMs());
   faults.skewMs = -10_000;
-  t.equal(world.clock.nowMs(), below.clock.nowMs() - 10_000);
-  t.equal(world.clock.monotonicMs(), below.clock.monotonicMs());
+  t.equal(world.clock.nowMs(), base.clock.nowMs() - 10_000);
+  t.equal(world.clock.monotonicMs(), base.clock.monotonicMs());
   t.equal(world.host, 'a');
 });
 
@@ -80,9 +83,9 @@ t.test('messages of a component with a wrong clock are shown with the right time
     const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'a', organizations: [] } };
     const address = { host: 'a', port: 1 };
     const context = (host: string) => {
-      const below = simulation.world(host);
-      const { world, faults } = faultyWorld(below);
-      return { world, faults, telemetry: silentTelemetry(below, 'test', host), links: createLinks() };
+      const base = simulation.world(host);
+      const { world, faults } = faultyWorld(base);
+      return { world, faults, telemetry: silentTelemetry(base, 'test', host), links: createLinks() };
     };
     const [a, b] = [context('a'), context('b')];
     a.faults.skewMs = 3_600_000;

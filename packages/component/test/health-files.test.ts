@@ -22,9 +22,9 @@ function check(directory: string, state = 'ready') {
   });
 }
 
-async function until(holds: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 600 && !holds(); tries += 1) await world.timers.sleep(50);
-  if (!holds()) throw new Error('timed out waiting for the condition');
+async function until(condition: () => boolean): Promise<void> {
+  for (let tries = 0; tries < 600 && !condition(); tries += 1) await world.timers.sleep(50);
+  if (!condition()) throw new Error('timed out waiting for the condition');
 }
 
 t.test('a component reports that it runs, and whether it is ready', async (t) => {
@@ -51,10 +51,10 @@ t.test('the liveness check finds a component that hangs', async (t) => {
   writeFileSync(file, '');
   t.match(await check(directory), { code: 0 }, 'the first check reports at once');
   const watching = check(directory);
-  const beats = setInterval(() => writeFileSync(file, ''), 100);
+  const heartbeats = setInterval(() => writeFileSync(file, ''), 100);
   await world.timers.sleep(2_500);
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
-  clearInterval(beats);
+  clearInterval(heartbeats);
   t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
   t.notOk(existsSync(file), 'the stale status file is removed');
   writeFileSync(file, '');
@@ -67,8 +67,8 @@ t.test('a check that a pause interrupted is repeated at once', async (t) => {
   writeFileSync(file, '');
   t.match(await check(directory), { code: 0 });
   writeFileSync(join(directory, 'tiny-0.mark.1'), '');
-  const beats = setInterval(() => writeFileSync(file, ''), 100);
-  t.teardown(() => clearInterval(beats));
+  const heartbeats = setInterval(() => writeFileSync(file, ''), 100);
+  t.teardown(() => clearInterval(heartbeats));
   const late = world.timers.sleep(5_000).then(() => 'it watches');
   t.match(await Promise.race([check(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });
 });

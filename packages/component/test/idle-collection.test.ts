@@ -4,7 +4,7 @@ import { idleCollector } from '../src/idle-collection.adapter.js';
 const mebibyte = 2 ** 20;
 
 /** A process whose collections free all garbage. `live` is the memory that it still needs. */
-function observed() {
+function fakeProcess() {
   const memory = { live: 20 * mebibyte, garbage: 10 * mebibyte, buffers: 0, cpuMs: 0, collections: 0 };
   const check = idleCollector(
     async () => {
@@ -32,7 +32,7 @@ function observed() {
 }
 
 t.test('garbage is collected after a burst', async (t) => {
-  const { memory, checks } = observed();
+  const { memory, checks } = fakeProcess();
   t.equal(await checks(1), 0, 'no collection during the start');
   t.equal(await checks(1), 1, 'the garbage from startup is collected');
   t.equal(await checks(5), 0, 'once');
@@ -45,13 +45,13 @@ t.test('garbage is collected after a burst', async (t) => {
 });
 
 t.test('the garbage of small, steady work is collected once a minute', async (t) => {
-  const { checks } = observed();
+  const { checks } = fakeProcess();
   await checks(2);
   t.equal(await checks(40, { cpuMs: 1_000, garbage: 10 * mebibyte }), 10);
 });
 
 t.test('memory that is released without any growth is collected within four minutes', async (t) => {
-  const { memory, checks } = observed();
+  const { memory, checks } = fakeProcess();
   memory.live += 100 * mebibyte;
   await checks(2);
   memory.live -= 100 * mebibyte;

@@ -5,25 +5,25 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Connection } from '@kubelab/world';
 import t from 'tap';
-import { watchingMachines } from '../src/machine-watch.adapter.js';
+import { withMachineWatch } from '../src/machine-watch.adapter.js';
 
 const script = fileURLToPath(new URL('../../../../deploy/compose/machine.sh', import.meta.url));
 const identity = { commonName: 'node-1', organizations: [] };
-const nothing = () => undefined;
+const noop = () => undefined;
 /** No packet arrives on it, as after Docker has removed the machine's interface. */
 const unresponsive: Connection = {
   peer: identity,
   remote: '',
   bufferedBytes: 0,
-  start: nothing,
-  send: nothing,
-  close: nothing,
+  start: noop,
+  send: noop,
+  close: noop,
 };
 
 t.test("a machine's exit cuts its connections and refuses new ones, until it starts again", async (t) => {
   const folder = t.testdir();
   const listen = () => Promise.reject(new Error('nobody listens in this test'));
-  const network = watchingMachines({ listen, connect: async () => unresponsive }, `${folder}/alive`);
+  const network = withMachineWatch({ listen, connect: async () => unresponsive }, `${folder}/alive`);
   const tls = { caPem: '', certPem: '', keyPem: '', identity };
   const connect = (host: string) =>
     network.connect({ address: { host, port: 1 }, tls, messageBytesMax: 1, timeoutMs: 1 });
@@ -33,7 +33,7 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     t.teardown(() => machine.kill());
     while (!existsSync(lock)) await setTimeout(10);
     const codes: number[] = [];
-    (await connect(host)).start({ message: nothing, drain: nothing, close: (code) => codes.push(code) });
+    (await connect(host)).start({ message: noop, drain: noop, close: (code) => codes.push(code) });
     await setTimeout(10);
     t.same(codes, [], 'an idle connection is not closed');
     machine.kill('SIGKILL');

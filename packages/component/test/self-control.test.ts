@@ -15,9 +15,13 @@ import { expiredFile, holdPortOffset } from '../src/index.js';
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-self-'));
 const world = createRealWorld({ host: 'test' });
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
-const pki = (name: string, end: string) => join(directory, 'pki', `${name}.${end}`);
+const pkiPath = (name: string, extension: string) => join(directory, 'pki', `${name}.${extension}`);
 const tlsOf = (name: string) =>
-  loadTls(world, { caFile: pki('ca', 'crt'), certFile: pki(name, 'crt'), keyFile: pki(name, 'key') });
+  loadTls(world, {
+    caFile: pkiPath('ca', 'crt'),
+    certFile: pkiPath(name, 'crt'),
+    keyFile: pkiPath(name, 'key'),
+  });
 const machineFile = join(directory, 'machine');
 const waitTimeoutMs = 30_000;
 let port = 0;
@@ -56,9 +60,9 @@ function tinyArguments(): string[] {
     listen: `127.0.0.1:${port}`,
     file: machineFile,
     'log-level': 'silent',
-    'ca-file': pki('ca', 'crt'),
-    'cert-file': pki('tiny-0', 'crt'),
-    'key-file': pki('tiny-0', 'key'),
+    'ca-file': pkiPath('ca', 'crt'),
+    'cert-file': pkiPath('tiny-0', 'crt'),
+    'key-file': pkiPath('tiny-0', 'key'),
   };
   return [entry, ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)];
 }
@@ -71,13 +75,17 @@ async function start(): Promise<number> {
 }
 
 async function sendRequest(
-  at: number,
+  targetPort: number,
   method: string,
   head: object = {},
   options: { name?: string; deadlineMs?: number } = {},
 ): Promise<Record<string, unknown>> {
   const tls = await tlsOf(options.name ?? adminName);
-  const client = dialWire(context, { addresses: [{ host: '127.0.0.1', port: at }], tls, to: 'tiny-0' });
+  const client = dialWire(context, {
+    addresses: [{ host: '127.0.0.1', port: targetPort }],
+    tls,
+    to: 'tiny-0',
+  });
   try {
     const { deadlineMs = 15_000 } = options;
     const response: unknown = (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
@@ -87,8 +95,8 @@ async function sendRequest(
   }
 }
 
-const responds = (at: number) =>
-  sendRequest(at, 'debug.status', {}, { deadlineMs: 500 }).then(
+const tryGetStatus = (targetPort: number) =>
+  sendRequest(targetPort, 'debug.status', {}, { deadlineMs: 500 }).then(
     (head) => head,
     (error: unknown) => {
       if (error instanceof WireError) return undefined;
@@ -96,16 +104,16 @@ const responds = (at: number) =>
     },
   );
 
-async function until(holds: () => Promise<boolean>): Promise<void> {
+async function until(condition: () => Promise<boolean>): Promise<void> {
   const untilMs = world.clock.monotonicMs() + waitTimeoutMs;
   for (;;) {
-    if (await holds().catch(() => false)) return;
+    if (await condition().catch(() => false)) return;
     if (world.clock.monotonicMs() > untilMs) throw new Error('timed out waiting for the condition');
     await world.timers.sleep(50);
   }
 }
 
-const exited = async () => {
+const waitForExit = async () => {
   if (child === undefined || child.exitCode !== null || child.signalCode !== null)
     return child?.signalCode ?? child?.exitCode;
   const [code, signal] = await once(child, 'exit');
@@ -119,14 +127,14 @@ t.test('only operators have access', async (t) => {
       code: 'permissionDenied',
     });
   await t.rejects(sendRequest(port, 'debug.process', { action: 'dance' }), { code: 'invalidArgument' });
-  t.ok(await responds(port));
+  t.ok(await tryGetStatus(port));
 });
 
 t.test('the clock of a running component can be skewed, and it reports that', async (t) => {
-  const offMs = async () => Number((await sendRequest(port, 'tiny.now')).nowMs) - world.clock.nowMs();
-  t.ok(Math.abs(await offMs()) < 5_000);
+  const clockOffsetMs = async () => Number((await sendRequest(port, 'tiny.now')).nowMs) - world.clock.nowMs();
+  t.ok(Math.abs(await clockOffsetMs()) < 5_000);
   await sendRequest(port, 'debug.clock.set', { skewMs: 3_600_000 });
-  t.ok(Math.abs((await offMs()) - 3_600_000) < 5_000);
+  t.ok(Math.abs((await clockOffsetMs()) - 3_600_000) < 5_000);
   await sendRequest(port, 'debug.disk.set', { full: true });
   t.same(await sendRequest(port, 'debug.faults'), { links: {}, disk: { full: true }, skewMs: 3_600_000 });
   await sendRequest(port, 'debug.disk.set', {});
@@ -137,7 +145,7 @@ t.test('the clock of a running component can be skewed, and it reports that', as
 t.test('a paused component does not respond until its helper resumes it', async (t) => {
   const { pid } = await sendRequest(port, 'debug.status');
   await sendRequest(port, 'debug.process', { action: 'pause' });
-  await until(async () => (await responds(port)) === undefined);
+  await until(async () => (await tryGetStatus(port)) === undefined);
   t.same(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'asleep' });
   await t.rejects(sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' }), {
     code: 'invalidArgument',
@@ -149,33 +157,33 @@ t.test('a paused component does not respond until its helper resumes it', async 
     },
   );
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'resume' });
-  await until(async () => (await responds(port))?.pid === pid);
-  await until(async () => (await responds(port + holdPortOffset)) === undefined);
+  await until(async () => (await tryGetStatus(port))?.pid === pid);
+  await until(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
 });
 
 t.test('killing a paused process also kills its helper', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'pause' });
-  await until(async () => (await responds(port)) === undefined);
-  t.ok(await responds(port + holdPortOffset));
+  await until(async () => (await tryGetStatus(port)) === undefined);
+  t.ok(await tryGetStatus(port + holdPortOffset));
   child?.kill('SIGKILL');
-  t.equal(await exited(), 'SIGKILL');
-  await until(async () => (await responds(port + holdPortOffset)) === undefined);
+  t.equal(await waitForExit(), 'SIGKILL');
+  await until(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
   await start();
 });
 
 t.test('a stopped component does not listen until it is started again', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'stop' });
-  await until(async () => (await responds(port)) === undefined);
+  await until(async () => (await tryGetStatus(port)) === undefined);
   t.same(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'down' });
   t.equal(child?.exitCode, null, 'the process keeps running');
   t.notOk(existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
-  t.equal(await exited(), 0);
+  t.equal(await waitForExit(), 0);
   await start();
   await sendRequest(port, 'debug.process', { action: 'stop', wholeNode: true });
   await until(async () => existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });
-  t.equal(await exited(), 0);
+  t.equal(await waitForExit(), 0);
 });
 
 t.test(
@@ -192,7 +200,7 @@ t.test(
     t.strictSame(await sendRequest(holdPort, 'debug.status'), { held: 'asleep', hasStopped: true });
     await t.rejects(sendRequest(holdPort, 'debug.process', { action: 'start' }), { code: 'invalidArgument' });
     await sendRequest(holdPort, 'debug.process', { action: 'resume' });
-    t.equal(await exited(), 0);
+    t.equal(await waitForExit(), 0);
   },
 );
 
@@ -200,25 +208,25 @@ t.test('expire: others refuse the certificate of the target until it is renewed'
   await start();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
   const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');
-  const owner = { name, commonName: 'tiny-0', organizations: [], hosts: ['localhost', '127.0.0.1'] };
-  await reissueCertificate(world, join(directory, 'pki'), owner, { expired: true });
+  const subject = { name, commonName: 'tiny-0', organizations: [], hosts: ['localhost', '127.0.0.1'] };
+  await reissueCertificate(world, join(directory, 'pki'), subject, { expired: true });
   await sendRequest(port, 'debug.process', { action: 'expire' });
   const refusal = () =>
     sendRequest(port, 'debug.status', {}, { deadlineMs: 500 }).catch((error: unknown) => String(error));
   await until(async () => /x509: certificate has expired or is not yet valid/.test(String(await refusal())));
   t.match(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'expired', notAfter: /^\d{4}-/ });
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'renew' });
-  t.equal(await exited(), 0);
+  t.equal(await waitForExit(), 0);
   await until(async () => /ECONNREFUSED/.test(String(await refusal())));
 });
 
 t.test('restart stops a component gracefully, kill does not', async (t) => {
   await start();
   await sendRequest(port, 'debug.process', { action: 'restart' });
-  t.equal(await exited(), 0);
+  t.equal(await waitForExit(), 0);
   await start();
   await sendRequest(port, 'debug.process', { action: 'kill' });
-  t.equal(await exited(), 'SIGKILL');
+  t.equal(await waitForExit(), 'SIGKILL');
 });
 
 t.test('with --exit-with-parent a component exits when the process that started it was killed', async (t) => {
@@ -231,9 +239,9 @@ t.test('with --exit-with-parent a component exits when the process that started 
     const parent = spawn(process.execPath, ['-e', script, input, ...tinyArguments(), '--exit-with-parent'], {
       stdio: 'ignore',
     });
-    await until(async () => (await responds(port)) !== undefined);
+    await until(async () => (await tryGetStatus(port)) !== undefined);
     parent.kill('SIGKILL');
-    await until(async () => (await responds(port)) === undefined);
+    await until(async () => (await tryGetStatus(port)) === undefined);
     t.pass(`with the standard input: ${input}`);
   }
 });

@@ -7,7 +7,7 @@ const overlapMs = 15_000;
  * Sorts changes by revision where their times are close, and by time otherwise. Concurrent writes are not
  * stored in the order in which they were sent, and revisions repeat after the store was restored.
  */
-export function inOrder<T extends Pick<Change, 'timeMs' | 'revision'>>(changes: readonly T[]): T[] {
+export function sortChanges<T extends Pick<Change, 'timeMs' | 'revision'>>(changes: readonly T[]): T[] {
   const sorted: T[] = [];
   for (const change of changes.toSorted((a, b) => a.timeMs - b.timeMs)) {
     const before = sorted.findLastIndex(

@@ -1,7 +1,7 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { Gap } from './status.js';
 
-export interface ObjectPlace {
+export interface ObjectLocation {
   /** '' for the core group. */
   readonly group: string;
   readonly resource: string;
@@ -11,7 +11,7 @@ export interface ObjectPlace {
 }
 
 /** A write of an object, as reported by the apiserver that performed it. */
-export interface Change extends ObjectPlace {
+export interface Change extends ObjectLocation {
   readonly revision: number;
   /**
    * The revision of the state that the write replaced; 0 for a creation. If the history lacks that revision,
@@ -62,7 +62,7 @@ export interface PeriodQuery {
  * The request of `history.changes`. All given fields must match. A change needs the permission `list` on its
  * resource in its namespace; if the request names the object, `get` is enough. Other changes are left out.
  */
-export interface ChangeQuery extends Partial<ObjectPlace>, PeriodQuery {
+export interface ChangeQuery extends Partial<ObjectLocation>, PeriodQuery {
   readonly kind?: string | undefined;
   /** Resources to leave out, such as `events` or `leases.coordination.k8s.io`. */
   readonly without?: readonly string[] | undefined;
@@ -114,7 +114,7 @@ export interface ObjectAtRevision {
  * objects that differ between two revisions. More than 10,000 are refused.
  */
 export interface DifferenceList {
-  readonly differences: readonly (ObjectPlace & { readonly type: Change['type'] })[];
+  readonly differences: readonly (ObjectLocation & { readonly type: Change['type'] })[];
 }
 
 export interface Rollout {

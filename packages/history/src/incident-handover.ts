@@ -8,7 +8,7 @@ import { causesOf, componentOf, familyOf, stepsByNumber } from './timeline.js';
 export type QueryHistory = <Result>(method: string, request?: object) => Promise<Result>;
 
 /** Returns the latest incident in which the subject failed: `component/node-1` or `fault/f3`. */
-export async function incidentAbout(
+export async function findLatestIncident(
   queryHistory: QueryHistory,
   subject: string,
 ): Promise<Incident | undefined> {
@@ -18,7 +18,7 @@ export async function incidentAbout(
 }
 
 /** Returns the steps that record an exit of the component's process. One exit can have two such steps. */
-export function endsOf({ steps }: Incident, instance: string): IncidentStep[] {
+export function exitStepsOf({ steps }: Incident, instance: string): IncidentStep[] {
   return steps.filter(
     ({ kind, subject }) =>
       (kind === 'component.ended' || kind === 'component.exited') && componentOf(subject) === instance,
@@ -36,17 +36,19 @@ export interface Handover {
   readonly back: IncidentStep | undefined;
 }
 
-/** Finds the handover after one step from `endsOf`. A component can exit several times in an incident. */
-export function handoverAfter({ steps }: Incident, end: IncidentStep): Handover {
-  const victim = componentOf(end.subject) ?? end.instance;
-  const command = causesOf(end, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
-  const fromMs = (command ?? end).timeMs;
+/**
+ * Finds the handover after one step from `exitStepsOf`. A component can exit several times in an incident.
+ */
+export function handoverAfter({ steps }: Incident, exit: IncidentStep): Handover {
+  const victim = componentOf(exit.subject) ?? exit.instance;
+  const command = causesOf(exit, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
+  const fromMs = (command ?? exit).timeMs;
   const later = steps.filter(({ timeMs }) => timeMs >= fromMs);
   return {
     victim,
     fromMs,
     succession: later.find((step) => isSuccession(step) && familyOf(step.instance) === familyOf(victim)),
-    back: later.find(({ kind, subject }) => kind === 'component.ready' && subject === end.subject),
+    back: later.find(({ kind, subject }) => kind === 'component.ready' && subject === exit.subject),
   };
 }
 

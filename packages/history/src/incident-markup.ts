@@ -25,7 +25,8 @@ export function classes(always: string, conditional: Readonly<Record<string, boo
 }
 
 export function htmlOf(markup: Markup): string {
-  if (typeof markup === 'string') return markup.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  if (typeof markup === 'string')
+    return markup.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
   const attributes = Object.entries(markup.attributes).map(([name, value]) =>
     value === undefined ? '' : ` ${name}="${htmlOf(String(value))}"`,
   );

@@ -36,7 +36,7 @@ footer { margin-top: 16px; color: var(--ink-3); font-size: 12px; }
 }
 `;
 
-const head = `
+const summaryStyles = `
 .story { print-color-adjust: exact; -webkit-print-color-adjust: exact; }
 .story [data-family] { --who: var(--ink-2); }
 .story [data-family="etcd-raft"] { --who: var(--kind-raft); }
@@ -74,7 +74,7 @@ const head = `
 .story-loss { padding: 8px 16px; border-radius: 8px; background: var(--warn-soft); color: var(--warn); }
 `;
 
-const axis = `
+const axisStyles = `
 .story-axis { --label: 216px; position: relative; padding: 10px 36px 28px 16px; break-inside: avoid; }
 .story-scale { position: absolute; inset: 32px 36px 26px calc(16px + var(--label)); }
 .story-scale > div { position: absolute; top: 0; bottom: 0; }
@@ -136,7 +136,7 @@ const axis = `
 .story-mark:hover { opacity: 1; outline: 2px solid var(--accent); }
 `;
 
-const sequence = `
+const sequenceStyles = `
 .story-sequence { padding-bottom: 8px; }
 .story-sequence ol { list-style: none; }
 .story-lanes, .story-sequence li {
@@ -223,4 +223,4 @@ const sequence = `
 `;
 
 /** The styles of incident-view.ts. They use the variables of the dashboard's tokens.css. */
-export const incidentStyles = head + axis + sequence;
+export const incidentStyles = summaryStyles + axisStyles + sequenceStyles;

@@ -32,14 +32,14 @@ export function incidentMarkup(
   return element(
     'div',
     { class: 'story-body' },
-    summary(incident, links),
-    facts(incident, rows),
+    summaryMarkup(incident, links),
+    factsMarkup(incident, rows),
     axisMarkup(incident, rows, links),
     sequenceMarkup(incident, rows, links),
   );
 }
 
-function summary(incident: Incident, links: TimelineLinks): Markup {
+function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
   const entry = (heading: string, paragraphs: readonly Markup[]) =>
     paragraphs.length === 0 ? [] : [element('dt', {}, heading), element('dd', {}, ...paragraphs)];
   const styles: Partial<Record<SummarySection['heading'], string>> = {
@@ -63,7 +63,7 @@ function summary(incident: Incident, links: TimelineLinks): Markup {
   );
 }
 
-function facts(incident: Incident, rows: readonly TimelineRow[]): Markup {
+function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   const { recoveredMs, steps, open, state } = incident;
   const fact = (name: string, value: string, tone = 'plain') =>
     element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));

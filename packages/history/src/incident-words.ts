@@ -1,6 +1,6 @@
 import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep, IncidentSummary } from './incidents.js';
-import { fitOf, podOf, type Wait } from './timeline.js';
+import { classifyWait, podOf, type Wait } from './timeline.js';
 
 /** The wording that the terminal, the saved file and the dashboard share. */
 
@@ -19,11 +19,11 @@ export function spanText(ms: number): string {
 /** Returns the time since the failure, to the millisecond: `+0.012 s`, `+2:03.120` or `+1:02:03.120`. */
 export function offsetText(ms: number): string {
   const sign = Math.round(ms) < 0 ? '-' : '+';
-  const whole = Math.abs(Math.round(ms));
-  if (whole < 60_000) return `${sign}${(whole / 1_000).toFixed(3)} s`;
-  const minutes = Math.floor(whole / 60_000);
-  const front = minutes < 60 ? minutes : `${Math.floor(minutes / 60)}:${padded(minutes % 60)}`;
-  return `${sign}${front}:${padded(Math.floor(whole / 1_000) % 60)}.${padded(whole % 1_000, 3)}`;
+  const absoluteMs = Math.abs(Math.round(ms));
+  if (absoluteMs < 60_000) return `${sign}${(absoluteMs / 1_000).toFixed(3)} s`;
+  const minutes = Math.floor(absoluteMs / 60_000);
+  const hoursAndMinutes = minutes < 60 ? minutes : `${Math.floor(minutes / 60)}:${padded(minutes % 60)}`;
+  return `${sign}${hoursAndMinutes}:${padded(Math.floor(absoluteMs / 1_000) % 60)}.${padded(absoluteMs % 1_000, 3)}`;
 }
 
 /** Returns the local time with its zone, because reports are sent to others: `2026-03-01 14:05:09 UTC+1`. */
@@ -31,9 +31,12 @@ export function dateText(ms: number): string {
   const date = new Date(ms);
   const day = [date.getFullYear(), padded(date.getMonth() + 1), padded(date.getDate())].join('-');
   const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map((part) => padded(part)).join(':');
-  const east = -date.getTimezoneOffset();
-  const minutes = Math.abs(east) % 60 === 0 ? '' : `:${padded(Math.abs(east) % 60)}`;
-  const zone = east === 0 ? '' : `${east < 0 ? '-' : '+'}${Math.floor(Math.abs(east) / 60)}${minutes}`;
+  const offsetMinutes = -date.getTimezoneOffset();
+  const minutes = Math.abs(offsetMinutes) % 60 === 0 ? '' : `:${padded(Math.abs(offsetMinutes) % 60)}`;
+  const zone =
+    offsetMinutes === 0
+      ? ''
+      : `${offsetMinutes < 0 ? '-' : '+'}${Math.floor(Math.abs(offsetMinutes) / 60)}${minutes}`;
   return `${day} ${time} UTC${zone}`;
 }
 
@@ -105,7 +108,7 @@ export function waitText(wait: Wait): string {
     shorter: `Waited ${span}, the rest of a timer that began ${wait.since === undefined ? 'earlier' : `with ${wait.since}`}:`,
     longer: `Took ${span}, longer than the timer explains:`,
   };
-  return texts[fitOf(wait)];
+  return texts[classifyWait(wait)];
 }
 
 /** Follows the name of the setting: `is 5 s here; default in Kubernetes: 300 s`. */

@@ -1,13 +1,13 @@
-import type { ObjectPlace } from './changes.js';
+import type { ObjectLocation } from './changes.js';
 
 /** Returns an object's key in the store, as services/apiserver/src/storage/keys.ts defines it. */
-export function keyOf({ group, resource, namespace, name }: ObjectPlace): string {
+export function keyOf({ group, resource, namespace, name }: ObjectLocation): string {
   const scope = namespace === '' ? '' : `${namespace}/`;
   return `/registry/${group === '' ? 'core' : group}/${resource}/${scope}${name}`;
 }
 
 /** The reverse of keyOf(). Returns undefined for a key that belongs to no object. */
-export function placeOf(key: string): ObjectPlace | undefined {
+export function parseObjectKey(key: string): ObjectLocation | undefined {
   const [, group, resource = '', namespace = '', name = ''] =
     /^\/registry\/([^/]+)\/([^/]+)\/(?:([^/]+)\/)?([^/]+)$/.exec(key) ?? [];
   return group === undefined

@@ -30,7 +30,7 @@ export function podFlows(pods: readonly ObservedPod[]): PodFlow[] {
   return [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-export function endText({ kind, key }: FlowEnd): string {
+export function flowEndText({ kind, key }: FlowEnd): string {
   return `${kind === 'service' ? 'service/' : ''}${shortKey(key)}`;
 }
 
@@ -63,7 +63,7 @@ function flowOf({ pod, timeMs, periodMs }: ObservedPod, flow: ObservedFlow): Pod
   const server = isClient ? peerOf(flow) : podEnd;
   const perSecond = (bytes: number) => (periodMs === 0 ? 0 : Math.ceil((bytes * 1_000) / periodMs));
   return {
-    id: `${endText(client)} > ${endText(server)}:${port}`,
+    id: `${flowEndText(client)} > ${flowEndText(server)}:${port}`,
     client,
     server,
     port,

@@ -2,7 +2,7 @@ import type { Effect, Interval, StateInterval } from './availability.js';
 import { classes, element, type Markup } from './incident-markup.js';
 import { counted, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-words.js';
 import type { Incident, IncidentStep } from './incidents.js';
-import { familyOf, fitOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
+import { classifyWait, familyOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';
 import type { TimelineLinks } from './timeline-sequence.js';
 
@@ -10,17 +10,22 @@ import type { TimelineLinks } from './timeline-sequence.js';
 const barWidthMin = { duration: 0.07, both: 0.22 };
 
 const percent = (share: number) => `${(share * 100).toFixed(2)}%`;
-const withoutRemarks = (text: string) => text.replace(/ \(.*\)$/, '');
-const between = (from: number, to: number) => `left:${percent(from)};width:${percent(to - from)}`;
+const withoutParenthetical = (text: string) => text.replace(/ \(.*\)$/, '');
+const rangeStyle = (from: number, to: number) => `left:${percent(from)};width:${percent(to - from)}`;
 
 /** Draws the incident from left to right: what clients got, each setting that caused a wait, each actor. */
 export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], links: TimelineLinks): Markup {
-  const waits = rows.flatMap(({ wait }) => (wait === undefined || fitOf(wait) === 'longer' ? [] : wait));
+  const waits = rows.flatMap(({ wait }) =>
+    wait === undefined || classifyWait(wait) === 'longer' ? [] : wait,
+  );
   const scale = timeScale(incident, waits);
   const settings = [...new Set(waits.map(({ setting }) => setting))];
   const waitLines = settings.map((setting) => {
-    const own = rows.filter(({ wait }) => wait?.setting === setting && waits.includes(wait));
-    return line(element('code', { title: setting }, withoutRemarks(setting)), bars(own, scale, links));
+    const settingRows = rows.filter(({ wait }) => wait?.setting === setting && waits.includes(wait));
+    return track(
+      element('code', { title: setting }, withoutParenthetical(setting)),
+      bars(settingRows, scale, links),
+    );
   });
   const rowOf = new Map(
     rows.flatMap((row) => [row.step, ...row.folded].map((step) => [step, row.step.number])),
@@ -36,7 +41,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   const families = [...new Set(incident.steps.map(({ instance }) => familyOf(instance)))];
   const actorLines = families.map((family) => {
     const steps = incident.steps.filter(({ instance }) => familyOf(instance) === family);
-    return line(element('span', {}, family), steps.map(mark), family);
+    return track(element('span', {}, family), steps.map(mark), family);
   });
   const chart = element(
     'div',
@@ -52,7 +57,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
 }
 
 /** The meaning of each shape, by its class. */
-const meanings = {
+const legendLabels = {
   'story-band': 'no outage seen',
   'is-out': 'outage',
   'is-partly': 'partial outage',
@@ -70,7 +75,7 @@ function legendOf(chart: Markup): Markup {
       ? []
       : [...String(markup.attributes.class).split(' '), ...markup.children.flatMap(classesIn)];
   const used = new Set(classesIn(chart));
-  const entries = Object.entries(meanings)
+  const entries = Object.entries(legendLabels)
     .filter(([shape]) => used.has(shape))
     .map(([shape, text]) => element('span', {}, element('i', { 'data-shape': shape }), text));
   return element('p', { class: 'story-key' }, ...entries);
@@ -80,15 +85,19 @@ function overlapLines({ overlapping = [] }: Incident, scale: TimeScale): Markup[
   return overlapping
     .filter(({ fromMs }) => scale.at(fromMs) < 1)
     .map((other) => {
-      const attributes = { class: 'story-gap is-unknown', style: placed(other, scale), title: other.title };
-      return line(element('span', { class: 'story-other' }, `Incident ${other.id}`), [
+      const attributes = {
+        class: 'story-gap is-unknown',
+        style: intervalStyle(other, scale),
+        title: other.title,
+      };
+      return track(element('span', { class: 'story-other' }, `Incident ${other.id}`), [
         element('span', attributes, other.title),
       ]);
     });
 }
 
-const placed = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
-  between(scale.at(fromMs), toMs === undefined ? 1 : scale.at(toMs));
+const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
+  rangeStyle(scale.at(fromMs), toMs === undefined ? 1 : scale.at(toMs));
 
 /**
  * Draws a band for the API's writes, its reads, and each affected Service. Outages of other incidents are
@@ -98,12 +107,12 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
   if (effect === undefined) return [];
   const gaps = (intervals: readonly Interval[], what: string, tone: string) =>
     intervals.map((interval) => ({ interval, what, tone }));
-  const band = (name: string, title: string, ...layers: Gap[][]) =>
+  const band = (name: string, title: string, ...layers: BandSegment[][]) =>
     bandOf({ name, title }, layers.flat(), scale);
   const unmeasured = gaps(effect.unmeasured, 'unknown', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
     scale.at(fromMs) < 1 && (toMs === undefined || scale.at(toMs) > 0);
-  const foreign = (outagesOf: (other: Effect) => readonly Interval[]) =>
+  const otherOutages = (outagesOf: (other: Effect) => readonly Interval[]) =>
     overlapping.flatMap(({ id, effect: other }) =>
       gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
@@ -117,21 +126,23 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
   const others = [...new Set(timelines.map(({ target }) => target))].filter(
     (target) => !drawn.includes(target) && inState('down')(target).length > 0,
   );
-  const partly = effect.servers.flatMap((stall) => gaps([stall], `${stall.server} stalled`, 'partly'));
+  const partialOutages = effect.servers.flatMap((stall) =>
+    gaps([stall], `${stall.server} stalled`, 'partly'),
+  );
   return [
     band(
       'Writes to the API',
       effect.noticed,
       unmeasured,
-      foreign(({ noWrites }) => noWrites),
-      partly,
+      otherOutages(({ noWrites }) => noWrites),
+      partialOutages,
       gaps(effect.noWrites, 'stalled', 'out'),
     ),
     band(
       'Reads from the API',
       effect.noticed,
       unmeasured,
-      foreign(({ noReads }) => noReads),
+      otherOutages(({ noReads }) => noReads),
       gaps(effect.noReads, 'stalled', 'out'),
     ),
     ...others.map((target) =>
@@ -146,7 +157,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       band(
         `Service ${service}`,
         `${service}: ${failed === 0 ? 'an unknown number of connections' : `at least ${counted(failed, 'connection')}`} failed`,
-        foreign(({ services }) =>
+        otherOutages(({ services }) =>
           services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
         ),
         gaps(unobserved(`service/${service}`), 'unknown', 'unknown'),
@@ -157,7 +168,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
   ];
 }
 
-interface Gap {
+interface BandSegment {
   readonly interval: Interval;
   readonly what: string;
   readonly tone: string;
@@ -166,7 +177,7 @@ interface Gap {
 /** Later gaps are drawn on top. A gap that is partly covered has only a tooltip. */
 function bandOf(
   { name, title }: Record<'name' | 'title', string>,
-  gaps: readonly Gap[],
+  gaps: readonly BandSegment[],
   scale: TimeScale,
 ): Markup {
   const startsBeforeEnd = (a: Interval, b: Interval) => b.toMs === undefined || a.fromMs < b.toMs;
@@ -180,7 +191,7 @@ function bandOf(
       );
     return element(
       'span',
-      { class: `story-gap is-${tone}`, style: placed(interval, scale), title: text },
+      { class: `story-gap is-${tone}`, style: intervalStyle(interval, scale), title: text },
       isCovered ? undefined : text,
     );
   });
@@ -192,7 +203,7 @@ function bandOf(
   );
 }
 
-function line(label: Markup, shapes: readonly Markup[], family?: string): Markup {
+function track(label: Markup, shapes: readonly Markup[], family?: string): Markup {
   return element(
     'div',
     { class: 'story-track', 'data-family': family },
@@ -205,8 +216,10 @@ function line(label: Markup, shapes: readonly Markup[], family?: string): Markup
 function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLinks): Markup[] {
   const drawn: Wait[] = [];
   // The label of a narrow bar is drawn beside it, and must not cover another bar.
-  const isCrowded = (own: Wait) =>
-    rows.some(({ wait }) => wait !== undefined && (wait.fromMs >= own.toMs || wait.toMs <= own.fromMs));
+  const isCrowded = (current: Wait) =>
+    rows.some(
+      ({ wait }) => wait !== undefined && (wait.fromMs >= current.toMs || wait.toMs <= current.fromMs),
+    );
   return rows
     .toSorted((a, b) => Number(b.step.isMain) - Number(a.step.isMain))
     .flatMap(({ step, wait }) => {
@@ -218,13 +231,13 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
       const isNarrow = to - from < barWidthMin.duration;
       const attributes = {
         class: classes('story-bar', { 'is-main': step.isMain, 'is-narrow': isNarrow, 'is-late': from > 0.5 }),
-        style: between(from, to),
+        style: rangeStyle(from, to),
         href: links.step(step.number),
         title: `${waitText(wait)} ${wait.setting} ${settingText(wait)}`,
       };
       const label = isNarrow && isCrowded(wait) ? undefined : element('b', {}, duration);
       const kubernetesDefault =
-        to - from < barWidthMin.both ? undefined : ` · Kubernetes: ${withoutRemarks(wait.kubernetes)}`;
+        to - from < barWidthMin.both ? undefined : ` · Kubernetes: ${withoutParenthetical(wait.kubernetes)}`;
       return [element('a', attributes, label, kubernetesDefault)];
     });
 }
@@ -237,8 +250,8 @@ function background(incident: Incident, scale: TimeScale): Markup {
     class: 'story-outage',
     style:
       effect === undefined
-        ? between(scale.at(startMs), Math.max(scale.at(startMs), end))
-        : placed({ fromMs: startMs, toMs: repairedMs }, scale),
+        ? rangeStyle(scale.at(startMs), Math.max(scale.at(startMs), end))
+        : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
   const recovery = { class: classes('story-flag', { 'is-late': end > 0.5 }), style: `left:${percent(end)}` };
   return element(
@@ -248,7 +261,7 @@ function background(incident: Incident, scale: TimeScale): Markup {
     ...scale.cuts.map(({ from, to, ms }) =>
       element('div', {
         class: 'story-cut',
-        style: between(from, to),
+        style: rangeStyle(from, to),
         title: `${spanText(ms)}, drawn shorter`,
       }),
     ),

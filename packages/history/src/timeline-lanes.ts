@@ -32,7 +32,7 @@ export interface Lanes {
   readonly rows: readonly LaneRow[];
 }
 
-interface Effect {
+interface ArrowTarget {
   readonly row: number;
   readonly isMain: boolean;
   readonly inferred: boolean;
@@ -43,7 +43,7 @@ interface Track {
   readonly x: number;
   readonly fromRow: number;
   readonly toRow: number;
-  readonly effects: readonly Effect[];
+  readonly effects: readonly ArrowTarget[];
 }
 
 /** Lays out a sequence diagram, in pixels. Kinds of components are in the order in which they first act. */
@@ -52,8 +52,8 @@ export function lanesOf(steps: readonly IncidentStep[]): Lanes {
   const families = instances.map(familyOf);
   const rank = (instance: string) => families.indexOf(familyOf(instance));
   instances.sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, 'en', { numeric: true }));
-  const fitting = 2 * Math.floor(lanesWidth / instances.length / 2);
-  const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, fitting));
+  const fittingWidth = 2 * Math.floor(lanesWidth / instances.length / 2);
+  const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, fittingWidth));
   const xOf = (instance: string) => (instances.indexOf(instance) + 0.5) * laneWidth;
   const tracks = tracksOf(steps, xOf);
   const rows = steps.map((step, row) => {

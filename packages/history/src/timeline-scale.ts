@@ -36,31 +36,37 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
     lengthOf(pause) > pauseUncutMaxMs &&
     (pause.toMs <= startMs || incident.effect?.servedMs === undefined) &&
     !waits.some(({ fromMs, toMs }) => fromMs <= pause.fromMs && toMs >= pause.toMs);
-  const early = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
-  const earlyMs = early.reduce((sum, pause) => sum + lengthOf(pause), 0);
+  const earlyPauses = pauses.filter((pause) => pause.toMs <= recoveredMs && !isIdle(pause));
+  const earlyMs = earlyPauses.reduce((sum, pause) => sum + lengthOf(pause), 0);
   // If there was no outage, no part of the axis needs true proportions.
   const baseMs = earlyMs > 0 ? earlyMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
   const cutMs = baseMs * cutShare;
-  const cut = pauses.filter((pause) => !early.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutMs));
+  const cutPauses = pauses.filter(
+    (pause) => !earlyPauses.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutMs),
+  );
   const drawnMs = (timeMs: number) =>
-    cut.reduce(
+    cutPauses.reduce(
       (drawn, pause) => {
-        const passed = Math.min(1, Math.max(0, (timeMs - pause.fromMs) / lengthOf(pause)));
-        return drawn - passed * (lengthOf(pause) - cutMs);
+        const fraction = Math.min(1, Math.max(0, (timeMs - pause.fromMs) / lengthOf(pause)));
+        return drawn - fraction * (lengthOf(pause) - cutMs);
       },
       timeMs - (times[0] ?? startMs),
     );
   const totalMs = Math.max(1, drawnMs(times.at(-1) ?? startMs));
   const at = (timeMs: number) => Math.min(1, Math.max(0, drawnMs(timeMs) / totalMs));
   const everyMs = roundInterval(totalMs / 9);
-  const linearMs = (cut[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
+  const linearMs = (cutPauses[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
   const regular = Array.from({ length: Math.floor(linearMs / everyMs) + 1 }, (_, index) => index * everyMs);
   const ticks: { at: number; text: string }[] = [];
-  for (const ms of [...regular, ...cut.map(({ toMs }) => toMs - startMs)]) {
+  for (const ms of [...regular, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
     const tick = { at: at(startMs + ms), text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, '') };
     if (tick.at - (ticks.at(-1)?.at ?? -1) >= tickDistanceMin) ticks.push(tick);
   }
-  const cuts = cut.map((pause) => ({ from: at(pause.fromMs), to: at(pause.toMs), ms: lengthOf(pause) }));
+  const cuts = cutPauses.map((pause) => ({
+    from: at(pause.fromMs),
+    to: at(pause.toMs),
+    ms: lengthOf(pause),
+  }));
   return { at, ticks, cuts };
 }
 

@@ -15,7 +15,7 @@ import { type LaneRow, lanesOf, type Stroke } from './timeline-lanes.js';
 
 /** The distance of a step's dot from the top of its row. */
 const dotY = 17;
-const bend = 7;
+const cornerRadius = 7;
 /** A pause of this length gets a row of its own. */
 const pauseShownMs = 1_000;
 
@@ -90,10 +90,10 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
       `${index === 0 ? 'because of' : 'and'} ${cause.step}${inferenceText(cause)}`,
     ),
   );
-  const beside = links
+  const relatedLinks = links
     .beside(step)
     .map(({ text, href }) => element('a', { class: 'story-link', href }, text));
-  const remarks = [...causes, ...beside].flatMap((remark) => [' ', remark]);
+  const remarks = [...causes, ...relatedLinks].flatMap((remark) => [' ', remark]);
   const states = {
     'is-main': step.isMain,
     'is-failure': isFailure(step),
@@ -192,14 +192,14 @@ function arrow(stroke: Stroke, dotX: number, rim: number): Markup[] {
     element('path', { class: strokeClass(stroke), d: line }),
     element('path', { class: classes('story-head', { 'is-main': stroke.isMain }), d: head }),
   ];
-  if (Math.abs(dotX - stroke.x) < rim + 2 * bend - 4) {
+  if (Math.abs(dotX - stroke.x) < rim + 2 * cornerRadius - 4) {
     const tipY = dotY - rim;
     return shapes(`M${stroke.x} 0L${dotX} ${tipY - 5}`, `M${dotX} ${tipY}l-3.5 -6h7Z`);
   }
-  const way = Math.sign(dotX - stroke.x);
-  const tipX = dotX - way * rim;
+  const direction = Math.sign(dotX - stroke.x);
+  const tipX = dotX - direction * rim;
   return shapes(
-    `M${stroke.x} 0V${dotY - bend}q0 ${bend} ${way * bend} ${bend}H${tipX - way * 5}`,
-    `M${tipX} ${dotY}l${-way * 7} -3.5v7Z`,
+    `M${stroke.x} 0V${dotY - cornerRadius}q0 ${cornerRadius} ${direction * cornerRadius} ${cornerRadius}H${tipX - direction * 5}`,
+    `M${tipX} ${dotY}l${-direction * 7} -3.5v7Z`,
   );
 }

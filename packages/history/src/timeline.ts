@@ -5,7 +5,7 @@ import type { Incident, IncidentStep } from './incidents.js';
 const unfoldedMax = 4;
 const mainRowsMax = 16;
 /** Repetitions that are further apart are not folded together. */
-const waveGapMs = 30_000;
+const groupGapMs = 30_000;
 /** Logs and curves are shown for this long before and after an incident. */
 const marginMs = 5_000;
 /** A pod's log is shown from this long before a failure, because its last lines may be old. */
@@ -30,8 +30,8 @@ export interface TimelineRow {
  */
 export function timelineRows({ steps }: Incident, { all }: { readonly all: boolean }): TimelineRow[] {
   const byNumber = stepsByNumber(steps);
-  const waves = all ? [] : wavesOf(steps);
-  const hidden = new Set(waves.flat());
+  const groups = all ? [] : groupRepeatedSteps(steps);
+  const hidden = new Set(groups.flat());
   const show = (step: IncidentStep | undefined) => {
     if (step === undefined) return;
     hidden.delete(step);
@@ -39,9 +39,12 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
   };
   for (const step of steps) if (step.isMain || !hidden.has(step)) show(step);
   // Goes backwards: showing a step also shows its causes, which may already give earlier groups a row.
-  for (const wave of waves.toReversed()) if (wave.every((step) => hidden.has(step))) show(wave[0]);
+  for (const group of groups.toReversed()) if (group.every((step) => hidden.has(step))) show(group[0]);
   const foldedInto = new Map(
-    waves.map((wave) => [wave.find((step) => !hidden.has(step)), wave.filter((step) => hidden.has(step))]),
+    groups.map((group) => [
+      group.find((step) => !hidden.has(step)),
+      group.filter((step) => hidden.has(step)),
+    ]),
   );
   return steps
     .filter((step) => !hidden.has(step))
@@ -60,9 +63,9 @@ export function withoutRuleNames(step: IncidentStep): IncidentStep {
 /** Returns the failures and the main chain, without its middle if it is long. A timer is explained once. */
 export function mainRows(incident: Incident): TimelineRow[] {
   const rows = timelineRows(incident, { all: false }).filter(({ step }) => step.isMain || isFailure(step));
-  const fewer = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;
-  const retained = fewer.filter(
-    (_, index) => index < mainRowsMax / 2 || index >= fewer.length - mainRowsMax / 2,
+  const candidates = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;
+  const retained = candidates.filter(
+    (_, index) => index < mainRowsMax / 2 || index >= candidates.length - mainRowsMax / 2,
   );
   const numbers = new Set(retained.map(({ step }) => step.number));
   return retained.map((row) => ({
@@ -81,20 +84,20 @@ export function causesOf(step: IncidentStep, byNumber: ReadonlyMap<number, Incid
 }
 
 /** Groups the steps of one kind that concern many pods or connections at about the same time. */
-function wavesOf(steps: readonly IncidentStep[]): IncidentStep[][] {
-  const waves: IncidentStep[][] = [];
+function groupRepeatedSteps(steps: readonly IncidentStep[]): IncidentStep[][] {
+  const groups: IncidentStep[][] = [];
   const latest = new Map<string, IncidentStep[]>();
   for (const step of steps) {
     if (podOf(step.subject) === undefined && !step.kind.startsWith('connection.')) continue;
-    let wave = latest.get(step.kind);
-    if (wave === undefined || step.timeMs - (wave.at(-1)?.timeMs ?? 0) > waveGapMs) {
-      wave = [];
-      waves.push(wave);
-      latest.set(step.kind, wave);
+    let group = latest.get(step.kind);
+    if (group === undefined || step.timeMs - (group.at(-1)?.timeMs ?? 0) > groupGapMs) {
+      group = [];
+      groups.push(group);
+      latest.set(step.kind, group);
     }
-    wave.push(step);
+    group.push(step);
   }
-  return waves.filter((wave) => new Set(wave.map(({ subject }) => subject)).size > unfoldedMax);
+  return groups.filter((group) => new Set(group.map(({ subject }) => subject)).size > unfoldedMax);
 }
 
 function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>): Wait | undefined {
@@ -111,7 +114,7 @@ const timerSlack = { factor: 1.25, ms: 1_000 };
  * Compares a wait with its setting, such as `5 s`, `1 s to 2 s` or `3 times 10 s`. A setting that is not a
  * duration is a `switch`.
  */
-export function fitOf({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fits' | 'longer' {
+export function classifyWait({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fits' | 'longer' {
   const [, times = 1, least, most = least] =
     /^(?:(\d+) times )?([\d.]+) s(?: to ([\d.]+) s)?/.exec(value) ?? [];
   if (least === undefined) return 'switch';
@@ -122,8 +125,8 @@ export function fitOf({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fi
 }
 
 /** Whether a timer explains the whole wait. */
-export function isTimer(wait: Wait): boolean {
-  return ['shorter', 'fits'].includes(fitOf(wait));
+export function isTimerWait(wait: Wait): boolean {
+  return ['shorter', 'fits'].includes(classifyWait(wait));
 }
 
 /** Returns how long the main chain waited for timers, from `startMs` up to the recovery. */
@@ -133,7 +136,7 @@ export function waitedMs(
   startMs = Number.NEGATIVE_INFINITY,
 ): number {
   const waits = rows.flatMap(({ step, wait }) =>
-    step.isMain && wait !== undefined && isTimer(wait) ? [wait] : [],
+    step.isMain && wait !== undefined && isTimerWait(wait) ? [wait] : [],
   );
   let sum = 0;
   let countedToMs = startMs;
@@ -170,7 +173,7 @@ export function familyOf(instance: string): string {
 }
 
 /** Widens a period by `marginMs` and to whole seconds, for showing its logs and curves. */
-export function around(period: { readonly startMs: number; readonly lastMs: number }): {
+export function paddedPeriod(period: { readonly startMs: number; readonly lastMs: number }): {
   readonly sinceMs: number;
   readonly untilMs: number;
 } {

@@ -137,7 +137,7 @@ export type SampleRow = readonly [
   ...values: (number | null)[],
 ];
 
-export interface Measured {
+export interface Measurement {
   readonly name: string;
   readonly namespace?: string;
   readonly workload?: string;
@@ -155,7 +155,7 @@ export function sampleOf(
     timeMs,
     node = '',
   }: { readonly scope: UsageScope; readonly timeMs: number; readonly node?: string },
-  measured: readonly Measured[],
+  measured: readonly Measurement[],
 ): UsageSample {
   const present = metricNames.filter((name) => measured.some(({ values }) => values[name] !== undefined));
   const cell = (value: number | undefined) => (value === undefined ? null : rounded(value));
@@ -177,22 +177,22 @@ export interface SampleClock {
 }
 
 /**
- * Calls `take` at each multiple of `sampleStepMs`, with that time. A process that was paused skips the times
- * that it has missed.
+ * Calls `takeSample` at each multiple of `sampleStepMs`, with that time. A process that was paused skips the
+ * times that it has missed.
  */
 export function atSampleTimes(
   { nowMs, timers }: SampleClock,
-  take: (timeMs: number) => void,
+  takeSample: (timeMs: number) => void,
 ): { cancel(): void } {
-  const wait = (afterMs: number) => {
+  const scheduleNext = (afterMs: number) => {
     const nextMs = (Math.floor(afterMs / sampleStepMs) + 1) * sampleStepMs;
     return timers.setTimeout(() => {
       // Rounds to the nearest step, because a timer may fire a little early or late.
       const timeMs = Math.round(nowMs() / sampleStepMs) * sampleStepMs;
-      timer = wait(timeMs);
-      take(timeMs);
+      timer = scheduleNext(timeMs);
+      takeSample(timeMs);
     }, nextMs - nowMs());
   };
-  let timer = wait(nowMs());
+  let timer = scheduleNext(nowMs());
   return { cancel: () => timer.cancel() };
 }

@@ -2,16 +2,16 @@ import type { Incident, IncidentStep } from '../src/incidents.js';
 
 export const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 
-type Written = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
+type StepInput = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
   Partial<Pick<IncidentStep, 'isMain' | 'inferred' | 'wait' | 'traceId'>> & {
     readonly atMs: number;
     /** The steps that caused this one. */
-    readonly after?: readonly Written[];
+    readonly after?: readonly StepInput[];
   };
 
 /** Numbers hand-made steps in the order of their times. */
-export function incidentOf(written: readonly Written[], fields: Partial<Incident> = {}): Incident {
-  const sorted = written.toSorted((a, b) => a.atMs - b.atMs);
+export function incidentOf(inputs: readonly StepInput[], fields: Partial<Incident> = {}): Incident {
+  const sorted = inputs.toSorted((a, b) => a.atMs - b.atMs);
   const steps = sorted.map(({ atMs, after = [], ...step }, index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
@@ -27,8 +27,8 @@ export function incidentOf(written: readonly Written[], fields: Partial<Incident
 
 /** A node with pods is lost. The cluster recovers after 10.4 s, and the node returns after an hour. */
 export function lostNode(pods: number): Incident {
-  const steps: Written[] = [];
-  const add = (step: Written) => steps[steps.push(step) - 1] ?? step;
+  const steps: StepInput[] = [];
+  const add = (step: StepInput) => steps[steps.push(step) - 1] ?? step;
   const node = { instance: 'node-1', subject: 'component/node-1' };
   const ended = add({
     ...node,
@@ -51,17 +51,17 @@ export function lostNode(pods: number): Incident {
   });
   const wait = { setting: 'tolerationSeconds', value: '5 s', kubernetes: '300 s' };
   for (let pod = 0; pod < pods; pod += 1) {
-    const next = (
-      cause: Written,
+    const addPodStep = (
+      cause: StepInput,
       ms: number,
-      who: string,
-      kind: Written['kind'],
+      actor: string,
+      kind: StepInput['kind'],
       verb: string,
       name: string,
     ) =>
       add({
         atMs: cause.atMs + ms,
-        instance: who,
+        instance: actor,
         kind,
         subject: `pod/shop/${name}`,
         text: `${verb} pod shop/${name}`,
@@ -69,10 +69,10 @@ export function lostNode(pods: number): Incident {
         isMain: pod === pods - 1,
         ...(kind === 'pod.evicted' ? { wait } : {}),
       });
-    const evicted = next(notReady, 5_001 - pods + pod, instance, 'pod.evicted', 'evicts', `old-${pod}`);
-    const created = next(evicted, 100, instance, 'pod.created', 'creates', `new-${pod}`);
-    const bound = next(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${pod}`);
-    next(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${pod}`);
+    const evicted = addPodStep(notReady, 5_001 - pods + pod, instance, 'pod.evicted', 'evicts', `old-${pod}`);
+    const created = addPodStep(evicted, 100, instance, 'pod.created', 'creates', `new-${pod}`);
+    const bound = addPodStep(created, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${pod}`);
+    addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${pod}`);
   }
   add({ ...node, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', after: [ended] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });

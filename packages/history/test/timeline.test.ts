@@ -1,7 +1,7 @@
 import t from 'tap';
 import { incidentFile } from '../src/incident-file.js';
 import { offsetText, spanText, waitText } from '../src/incident-words.js';
-import { isTimer, timelineRows, waitedMs } from '../src/timeline.js';
+import { isTimerWait, timelineRows, waitedMs } from '../src/timeline.js';
 import { lanesOf } from '../src/timeline-lanes.js';
 import { timeScale } from '../src/timeline-scale.js';
 import { incidentOf, lostNode, startMs } from './incidents.js';
@@ -117,7 +117,7 @@ t.test('a wait is a timer only if it fits its setting', async (t) => {
     since: 'the last heartbeat',
   };
   const waits = [776, 1_900, 59_000].map((toMs) => ({ ...setting, fromMs: 0, toMs }));
-  t.same(waits.map(isTimer), [true, true, false]);
+  t.same(waits.map(isTimerWait), [true, true, false]);
   t.same(waits.map(waitText), [
     'Waited 776 ms, the rest of a timer that began with the last heartbeat:',
     'Waited 1.9 s:',

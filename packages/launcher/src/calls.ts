@@ -31,7 +31,7 @@ export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwis
 }
 
 /** Gives a descriptor a number that is known while the plan is built, so that a path can contain it. */
-export function renumber(plan: Plan, descriptor: Variable, number: number): void {
+export function moveDescriptor(plan: Plan, descriptor: Variable, number: number): void {
   plan.call('dup3', 'dup3', descriptor, number, O.CLOEXEC);
   plan.attempt('close', descriptor);
 }
@@ -44,12 +44,15 @@ export function fork(plan: Plan, child: () => void, flags = 0): Variable {
 }
 
 export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: Variable } {
-  const both = plan.variable();
-  plan.call('pipe', 'pipe2', both.address, O.CLOEXEC);
-  return { reader: plan.compute('and', both, 0xffffffff), writer: plan.compute('divide', both, 2 ** 32) };
+  const descriptors = plan.variable();
+  plan.call('pipe', 'pipe2', descriptors.address, O.CLOEXEC);
+  return {
+    reader: plan.compute('and', descriptors, 0xffffffff),
+    writer: plan.compute('divide', descriptors, 2 ** 32),
+  };
 }
 
-export const endWithParent = (plan: Plan) => plan.attempt('prctl', PR.SET_PDEATHSIG, SIG.KILL);
+export const killOnParentExit = (plan: Plan) => plan.attempt('prctl', PR.SET_PDEATHSIG, SIG.KILL);
 
 /**
  * Closes all descriptors from `first` up. This does nothing before Linux 5.9, which is harmless because the

@@ -1,4 +1,4 @@
-import { closeFrom, endWithParent, fork, open, recordProcess, writeFile } from './calls.js';
+import { closeFrom, fork, killOnParentExit, open, recordProcess, writeFile } from './calls.js';
 import type { Architecture } from './executable.js';
 import { monitorFiles } from './files.js';
 import { AT, O, PR, SIG } from './linux.js';
@@ -45,7 +45,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   // Containers must not have the keys of the user's session. Not every kernel has keyrings.
   if (notifies) plan.attempt('keyctl', joinKeyring, 0);
   // The stage may make cgroups read-only, so they are opened first.
-  const groups = options.cgroups.map((folder) => {
+  const cgroupFiles = options.cgroups.map((folder) => {
     const what = `cannot join the control group ${folder}`;
     return {
       what,
@@ -55,14 +55,14 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   prepareStage(plan, options.stage, directory);
   const listener = options.terminal ? listenForTerminal(plan) : undefined;
   plan.call('become a subreaper', 'prctl', PR.SET_CHILD_SUBREAPER, 1);
-  const awaited = plan.words(signalSet(SIG.CHLD, SIG.TERM));
-  plan.attempt('rt_sigprocmask', setSignalMask, awaited, 0, 8);
+  const awaitedSignals = plan.words(signalSet(SIG.CHLD, SIG.TERM));
+  plan.attempt('rt_sigprocmask', setSignalMask, awaitedSignals, 0, 8);
   const runtime = fork(plan, () => {
     // Starts a new session, so that `kill 0` cannot reach the monitor. Not every runtime does this itself.
     plan.call('setsid', 'setsid');
-    endWithParent(plan);
+    killOnParentExit(plan);
     plan.attempt('rt_sigprocmask', setSignalMask, plan.words(0), 0, 8);
-    for (const { what, file } of groups) plan.check(what, plan.print(file, '0'));
+    for (const { what, file } of cgroupFiles) plan.check(what, plan.print(file, '0'));
     const [program = ''] = command;
     plan.call(`exec ${program}`, 'execve', program, plan.words(...command, 0), plan.words(...options.env, 0));
   });
@@ -77,7 +77,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   const drainTerminal = listener && relayTerminal(plan, listener);
   writeFile(plan, monitorFiles.state, 'ok\n', O.CREAT);
   if (notifies) notify(plan);
-  const exitCode = waitFor(plan, pid, awaited);
+  const exitCode = waitForExit(plan, pid, awaitedSignals);
   drainTerminal?.();
   plan.exit(exitCode);
   return plan.encode();
@@ -104,16 +104,17 @@ function readPid(plan: Plan): Variable {
 }
 
 /**
- * Reaps all children until `pid` has exited, and returns its exit code. The `awaited` signals are blocked.
+ * Reaps all children until `pid` has exited, and returns its exit code. The `awaitedSignals` signals are
+ * blocked.
  */
-function waitFor(plan: Plan, pid: Variable, awaited: number): Variable {
+function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variable {
   const noHang = 1;
   const [status, exitCode] = [plan.variable(), plan.variable()];
   plan.loop((leave) => {
     const exited = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
     plan.whenEqual(exited, pid, leave);
     plan.when(exited, 'zero', () =>
-      plan.whenEqual(plan.attempt('rt_sigtimedwait', awaited, 0, 0, 8), SIG.TERM, () => {
+      plan.whenEqual(plan.attempt('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
         const group = plan.attempt('getpgid', pid);
         plan.when(group, 'positive', () =>
           plan.attempt('kill', plan.compute('multiply', group, -1), SIG.KILL),

@@ -2,9 +2,9 @@ import {
   create,
   hideFolder,
   makeAllReadOnly,
+  moveDescriptor,
   open,
   pivotRoot,
-  renumber,
   restrictMount,
   whenFolder,
 } from './calls.js';
@@ -33,7 +33,7 @@ const mountFlags: Readonly<Record<string, number>> = {
 };
 const bindOptions = ['rbind', 'rprivate', 'rslave', 'rro'];
 /** The sources of bind mounts get consecutive descriptor numbers, starting with this one. */
-const firstSource = 100;
+const firstSourceDescriptor = 100;
 
 /**
  * Sets up a bundle's mounts, and makes its root filesystem the root of this process. The mount namespace must
@@ -64,9 +64,9 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     ...new Set(['/dev/null', ...mounts.flatMap(({ type, source }) => (type === 'bind' ? [source] : []))]),
   ];
   for (const [index, source] of sources.entries())
-    renumber(plan, open(plan, source, O.PATH), firstSource + index);
-  const nameOf = (source: string) => String(firstSource + sources.indexOf(source));
-  const [machine, container] = [open(plan, '/', O.PATH), open(plan, root.path, O.PATH)];
+    moveDescriptor(plan, open(plan, source, O.PATH), firstSourceDescriptor + index);
+  const descriptorOf = (source: string) => String(firstSourceDescriptor + sources.indexOf(source));
+  const [hostRoot, containerRoot] = [open(plan, '/', O.PATH), open(plan, root.path, O.PATH)];
   const descriptors = open(plan, '/proc/self/fd', O.PATH);
   plan.call('chroot', 'chroot', root.path);
   plan.call('chdir', 'fchdir', descriptors);
@@ -76,9 +76,9 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     const { type, source, destination } = entry;
     const createFolder = () => createPath(plan, destination, 'folder');
     if (type === 'bind')
-      whenFolder(plan, nameOf(source), createFolder, () => createPath(plan, destination, 'file'));
+      whenFolder(plan, descriptorOf(source), createFolder, () => createPath(plan, destination, 'file'));
     else createFolder();
-    mount(plan, entry, type === 'bind' ? nameOf(source) : source);
+    mount(plan, entry, type === 'bind' ? descriptorOf(source) : source);
   }
   if (hasOwnDev) {
     for (const [path, target] of Object.entries(defaultLinks))
@@ -89,19 +89,19 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   for (const path of [cwd, ...procs.map(({ destination }) => destination)]) createPath(plan, path, 'folder');
   for (const entry of procs) mount(plan, entry, entry.source);
   for (const path of linux.readonlyPaths) makeReadOnly(plan, path);
-  for (const path of linux.maskedPaths) mask(plan, path, nameOf('/dev/null'));
+  for (const path of linux.maskedPaths) mask(plan, path, descriptorOf('/dev/null'));
 
-  plan.call('chdir', 'fchdir', machine);
+  plan.call('chdir', 'fchdir', hostRoot);
   plan.call('chroot', 'chroot', '.');
-  plan.call('chdir', 'fchdir', container);
+  plan.call('chdir', 'fchdir', containerRoot);
   pivotRoot(plan);
   // If these stayed open, the working directory or the program's path could reach the host through
   // /proc/self/fd (CVE-2024-21626).
   for (const descriptor of [
-    machine,
-    container,
+    hostRoot,
+    containerRoot,
     descriptors,
-    ...sources.map((_, index) => firstSource + index),
+    ...sources.map((_, index) => firstSourceDescriptor + index),
   ])
     plan.attempt('close', descriptor);
   if (root.readonly) restrictMount(plan, '/', MS.RDONLY);

@@ -1,14 +1,14 @@
 import {
   closeFrom,
   detachMounts,
-  endWithParent,
   fork,
   hideFolder,
+  killOnParentExit,
+  moveDescriptor,
   open,
   pipe,
   pivotRoot,
   recordProcess,
-  renumber,
   sealExecutable,
   writeFile,
 } from './calls.js';
@@ -98,7 +98,7 @@ const sleep = (plan: Plan) => plan.loop(() => plan.attempt('ppoll'));
 function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, flags: number): void {
   const untilStopped = 2;
   const stop = () => {
-    endWithParent(plan);
+    killOnParentExit(plan);
     plan.attempt('kill', plan.attempt('getpid'), SIG.STOP);
     plan.exit(0);
   };
@@ -107,7 +107,7 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
   plan.call('chdir /proc', 'chdir', '/proc');
   plan.call('find the user namespace', 'chdir', plan.decimal(child).text);
   for (const map of ['uid_map', 'gid_map']) writeFile(plan, map, `0 ${users.firstId} ${users.count}`);
-  renumber(plan, open(plan, 'ns/user', O.RDONLY), userNamespaceDescriptor);
+  moveDescriptor(plan, open(plan, 'ns/user', O.RDONLY), userNamespaceDescriptor);
   for (const name of ['net', 'uts', 'ipc']) {
     const namespace = open(plan, `ns/${name}`, O.RDONLY);
     plan.call(`enter the ${name} namespace`, 'setns', namespace);
@@ -136,7 +136,7 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
     plan.attempt('setresuid', nobody, nobody, nobody);
     setCapabilities(plan, { effective: [], permitted: [] });
     plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
-    endWithParent(plan);
+    killOnParentExit(plan);
     plan.print(confined.writer, '+');
     for (let descriptor = 0; descriptor <= userNamespaceDescriptor; descriptor += 1)
       plan.attempt('close', descriptor);

@@ -34,12 +34,12 @@ export function becomeProcess(
   }
   // Without no_new_privs, only a privileged process may set a filter. With it, the filter comes last, so
   // that a profile need not allow the calls before it.
-  if (seccomp !== undefined && !noNewPrivileges) setFilter(plan, seccomp);
+  if (seccomp !== undefined && !noNewPrivileges) setSeccompFilter(plan, seccomp);
   plan.call('keep capabilities', 'prctl', PR.SET_KEEPCAPS, 1);
   const groups = plan.memory(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));
-  const grouped = plan.attempt('setgroups', user.additionalGids.length, groups);
+  const setgroupsResult = plan.attempt('setgroups', user.additionalGids.length, groups);
   // A user namespace with a single id forbids setgroups.
-  if (user.additionalGids.length > 0) plan.check('setgroups', grouped);
+  if (user.additionalGids.length > 0) plan.check('setgroups', setgroupsResult);
   plan.call('setgid', 'setresgid', user.gid, user.gid, user.gid);
   plan.call('setuid', 'setresuid', user.uid, user.uid, user.uid);
   setCapabilities(plan, capabilities);
@@ -51,7 +51,7 @@ export function becomeProcess(
   plan.print(ready, '+');
   plan.set(plan.errorOutput, 2);
   plan.set(plan.failureCode, 1);
-  if (seccomp !== undefined && noNewPrivileges) setFilter(plan, seccomp);
+  if (seccomp !== undefined && noNewPrivileges) setSeccompFilter(plan, seccomp);
   plan.call(`exec ${args[0]}`, 'execve', program, plan.words(...args, 0), plan.words(...env, 0));
 }
 
@@ -60,16 +60,20 @@ export function setCapabilities(
   sets: Pick<Process['capabilities'], 'effective' | 'permitted'>,
 ): void {
   const version3 = 0x20080522;
-  const half = (names: readonly string[], first: number) =>
+  const maskWord = (names: readonly string[], first: number) =>
     capabilityNames
       .slice(first, first + 32)
       .reduce((bits, name, bit) => bits + (names.includes(name) ? 2 ** bit : 0), 0);
-  const data = [0, 32].flatMap((first) => [half(sets.effective, first), half(sets.permitted, first), 0]);
+  const data = [0, 32].flatMap((first) => [
+    maskWord(sets.effective, first),
+    maskWord(sets.permitted, first),
+    0,
+  ]);
   const address = plan.memory(new Uint8Array(Uint32Array.from(data).buffer));
   plan.call('set capabilities', 'capset', plan.words(version3), address);
 }
 
-function setFilter(plan: Plan, profile: SeccompProfile): void {
+function setSeccompFilter(plan: Plan, profile: SeccompProfile): void {
   const setModeFilter = 1;
   let flags = 0;
   for (const name of profile.flags ?? []) {

@@ -27,18 +27,18 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
   const { namespaces, uidMappings, gidMappings, cgroupsPath, resources } = spec.linux;
   if (cgroupsPath !== undefined || resources !== undefined)
     throw new UnsupportedFeatureError('control groups that the runtime manages');
-  const inChild = namespaces.filter(
+  const newNamespaces = namespaces.filter(
     ({ type, path }) => path === undefined && type !== 'pid' && type !== 'user',
   );
   return startProcess(spec, spec.process, namespaces, options, (plan) => {
     plan.call(
       'make namespaces',
       'unshare',
-      inChild.reduce((flags, { type }) => flags | NEW[type], NEW.mount),
+      newNamespaces.reduce((flags, { type }) => flags | NEW[type], NEW.mount),
     );
     detachMounts(plan);
     enterRootfs(plan, spec, () => {
-      const [uid, gid] = [machineId(uidMappings, 0), machineId(gidMappings, 0)];
+      const [uid, gid] = [toHostId(uidMappings, 0), toHostId(gidMappings, 0)];
       if (uid === 0) return;
       // Creates files as the container's root. Without this secure bit, setfsuid would drop capabilities.
       const noSetuidFixup = 4;
@@ -91,14 +91,14 @@ function startProcess(
     plan.attempt('close', pidFile);
     plan.call('setsid', 'setsid');
     makeContainer?.(plan);
-    const owner = machineId(linux.uidMappings, user.uid);
+    const owner = toHostId(linux.uidMappings, user.uid);
     if (monitor === undefined) chownPipes(plan, owner);
     else openTerminal(plan, monitor, owner);
     // The mount may fail: if /dev is a volume, /dev/console need not exist.
     if (monitor !== undefined && makeContainer !== undefined)
       plan.attempt('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
-    const users = opened.find(({ type }) => type === 'user');
-    if (users !== undefined) enterUserNamespace(plan, users.file, linux);
+    const userNamespace = opened.find(({ type }) => type === 'user');
+    if (userNamespace !== undefined) enterUserNamespace(plan, userNamespace.file, linux);
     becomeProcess(plan, process, { seccomp: linux.seccomp, ready: ready.writer });
   });
   plan.attempt('close', ready.writer);
@@ -111,7 +111,7 @@ function startProcess(
   return plan.encode();
 }
 
-function machineId(mappings: readonly IdMapping[] | undefined, id: number): number {
+function toHostId(mappings: readonly IdMapping[] | undefined, id: number): number {
   if (mappings === undefined) return id;
   const found = mappings.find(({ containerID, size }) => id >= containerID && id < containerID + size);
   return found === undefined ? 0 : found.hostID + id - found.containerID;

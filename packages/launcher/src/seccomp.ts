@@ -12,7 +12,7 @@ type Instruction = readonly [code: number, ifTrue: number, ifFalse: number, oper
 
 const code = { load: 0x20, and: 0x54, jump: 0x05, equal: 0x15, greater: 0x25, atLeast: 0x35, return: 0x06 };
 /** Offsets in the kernel's `struct seccomp_data`. */
-const at = { number: 0, architecture: 4, arguments: 16 };
+const offsets = { number: 0, architecture: 4, arguments: 16 };
 const instructionsMax = 4_096;
 /** Calls of the x32 interface have this bit. Few kernels offer it. */
 const x32Bit = 0x40000000;
@@ -44,7 +44,7 @@ const returnWith = (result: number): Instruction[] => [[code.return, 0, 0, resul
  * returned instructions. On a mismatch, it also jumps over the next `skipped` ones.
  */
 function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
-  const [low, high] = [at.arguments + 8 * index, at.arguments + 8 * index + 4];
+  const [low, high] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
   const halves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
   const [high1, low1] = halves(value);
   const [high2, low2] = halves(valueTwo);
@@ -129,19 +129,21 @@ function alternatives(args: readonly ArgumentRule[]): (readonly ArgumentRule[])[
 }
 
 /** Compiles the rules of one system call. Rules with conditions are checked first, in their order. */
-function decide(rules: readonly SyscallRule[], otherwise: number): Instruction[] {
-  const plain = rules.find(({ args = [] }) => args.length === 0);
+function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): Instruction[] {
+  const unconditional = rules.find(({ args = [] }) => args.length === 0);
   return [
     ...rules.flatMap(({ args = [], action, errnoRet }) =>
       args.length === 0
         ? []
         : alternatives(args).flatMap((comparisons) => conditional(comparisons, resultOf(action, errnoRet))),
     ),
-    ...returnWith(plain === undefined ? otherwise : resultOf(plain.action, plain.errnoRet)),
+    ...returnWith(
+      unconditional === undefined ? defaultResult : resultOf(unconditional.action, unconditional.errnoRet),
+    ),
   ];
 }
 
-interface Run {
+interface SyscallRange {
   readonly from: number;
   readonly program: readonly Instruction[];
 }
@@ -150,12 +152,12 @@ interface Run {
  * Emits a binary search for the range that contains the system call's number. BPF's conditional jumps are
  * short, so an unconditional jump skips the left half.
  */
-function search(runs: readonly Run[]): Instruction[] {
-  const [first] = runs;
-  if (runs.length <= 1) return [...(first?.program ?? [])];
-  const middle = runs.length >> 1;
-  const [left, right] = [search(runs.slice(0, middle)), search(runs.slice(middle))];
-  return [[code.atLeast, 0, 1, runs[middle]?.from ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
+function emitBinarySearch(ranges: readonly SyscallRange[]): Instruction[] {
+  const [first] = ranges;
+  if (ranges.length <= 1) return [...(first?.program ?? [])];
+  const middle = ranges.length >> 1;
+  const [left, right] = [emitBinarySearch(ranges.slice(0, middle)), emitBinarySearch(ranges.slice(middle))];
+  return [[code.atLeast, 0, 1, ranges[middle]?.from ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
 }
 
 function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
@@ -166,18 +168,19 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
       const number = syscalls.get(name);
       if (number !== undefined) rules.set(number, [...(rules.get(number) ?? []), rule]);
     }
-  const otherwise = resultOf(profile.defaultAction, profile.defaultErrnoRet);
+  const defaultResult = resultOf(profile.defaultAction, profile.defaultErrnoRet);
   const last = Math.max(...syscalls.values());
-  const runs: Run[] = [];
+  const ranges: SyscallRange[] = [];
   const add = (from: number, program: readonly Instruction[]) => {
-    if (String(runs.at(-1)?.program) !== String(program)) runs.push({ from, program });
+    if (String(ranges.at(-1)?.program) !== String(program)) ranges.push({ from, program });
   };
-  for (let number = 0; number <= last; number += 1) add(number, decide(rules.get(number) ?? [], otherwise));
+  for (let number = 0; number <= last; number += 1)
+    add(number, compileSyscall(rules.get(number) ?? [], defaultResult));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
   const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  add(last + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : otherwise));
+  add(last + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
   add(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
-  return [[code.load, 0, 0, at.number], ...search(runs)];
+  return [[code.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }
 
 /**
@@ -188,7 +191,7 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
 export function compileProfile(profile: SeccompProfile, known: readonly SyscallTable[]): Uint8Array {
   const { architectures: named = [] } = profile;
   const used = known.filter(({ name }, index) => index === 0 || named.length === 0 || named.includes(name));
-  const program: Instruction[] = [[code.load, 0, 0, at.architecture]];
+  const program: Instruction[] = [[code.load, 0, 0, offsets.architecture]];
   for (const architecture of used) {
     const compiled = compileArchitecture(architecture, profile);
     program.push([code.equal, 1, 0, architecture.audit], [code.jump, 0, 0, compiled.length], ...compiled);

@@ -3,8 +3,8 @@ import {
   detachMounts,
   hideFolder,
   makeAllReadOnly,
+  moveDescriptor,
   open,
-  renumber,
   restrictMount,
   whenFolder,
 } from './calls.js';
@@ -57,8 +57,8 @@ export type StageStep =
 
 const [openTreeClone, emptySource, idMap] = [1, 4, 0x100000];
 /** A fixed descriptor number, so that a /proc/self/fd path can be written into the plan. */
-const pinned = 100;
-const pinnedPath = `/proc/self/fd/${pinned}`;
+const pinnedDescriptor = 100;
+const pinnedPath = `/proc/self/fd/${pinnedDescriptor}`;
 
 /** Returns a plan that only prepares the stage, to find out whether the kernel allows it. */
 export function stagePlan(architecture: Architecture, stage: Stage, directory: string): Uint8Array {
@@ -92,11 +92,11 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         bind(plan, step, step.mapsIds === true ? users?.namespace : undefined);
         break;
       case 'borrow':
-        borrow(plan, step, directory);
+        bindFromNamespace(plan, step, directory);
         break;
       case 'overlay': {
         // Passes the lower folder as a descriptor, because mount options cannot hold a path with `,` or `:`.
-        renumber(plan, open(plan, step.lower, O.PATH), pinned);
+        moveDescriptor(plan, open(plan, step.lower, O.PATH), pinnedDescriptor);
         const options = `lowerdir=${pinnedPath},upperdir=${step.upper},workdir=${step.work}${step.options}`;
         const flags = step.allowsDevices ? 0 : MS.NODEV;
         plan.call(`mount an overlay of ${step.lower}`, 'mount', step.name, at, 'overlay', flags, options);
@@ -116,7 +116,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         step satisfies never;
     }
   }
-  plan.attempt('close', pinned);
+  plan.attempt('close', pinnedDescriptor);
 }
 
 function bind(
@@ -135,7 +135,7 @@ function bind(
     plan.attempt('close', found);
     found = inner;
   }
-  renumber(plan, found, pinned);
+  moveDescriptor(plan, found, pinnedDescriptor);
   whenFolder(
     plan,
     pinnedPath,
@@ -146,17 +146,27 @@ function bind(
     plan.call(`mount ${what}`, 'mount', pinnedPath, at, 0, MS.BIND | MS.REC);
     return;
   }
-  const why = `hostUsers: false needs idmapped mounts, which the kernel or the file system of ${what} does not support`;
-  const tree = plan.call(why, 'open_tree', pinned, '', openTreeClone | O.CLOEXEC | AT.EMPTY_PATH);
+  const errorContext = `hostUsers: false needs idmapped mounts, which the kernel or the file system of ${what} does not support`;
+  const tree = plan.call(
+    errorContext,
+    'open_tree',
+    pinnedDescriptor,
+    '',
+    openTreeClone | O.CLOEXEC | AT.EMPTY_PATH,
+  );
   const namespace = open(plan, userNamespace, O.RDONLY);
   const attributes = plan.words(idMap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
-  plan.call(why, 'mount_setattr', tree, '', AT.EMPTY_PATH, attributes, 32);
+  plan.call(errorContext, 'mount_setattr', tree, '', AT.EMPTY_PATH, attributes, 32);
   plan.attempt('close', namespace);
   attach(plan, tree, at);
 }
 
-function borrow(plan: Plan, step: StageStep & { readonly type: 'borrow' }, directory: string): void {
+function bindFromNamespace(
+  plan: Plan,
+  step: StageStep & { readonly type: 'borrow' },
+  directory: string,
+): void {
   const [current, other] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
   plan.call(`enter ${step.namespace}`, 'setns', other, NEW.mount);
   const tree = plan.call(

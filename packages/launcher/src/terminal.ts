@@ -1,4 +1,4 @@
-import { endWithParent, fork, open, pipe } from './calls.js';
+import { fork, killOnParentExit, open, pipe } from './calls.js';
 import { monitorFiles } from './files.js';
 import { AT, O } from './linux.js';
 import type { Plan, Value, Variable } from './plan.js';
@@ -86,7 +86,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const monitor = plan.attempt('getpid');
   const inChild = (steps: () => void) =>
     fork(plan, () => {
-      endWithParent(plan);
+      killOnParentExit(plan);
       // The monitor of a short command may have exited before the parent-death signal was set.
       plan.whenEqual(plan.attempt('getppid'), monitor, steps);
       plan.exit(0);

@@ -6,7 +6,7 @@ import { fork, pipe } from '../src/calls.js';
 import { type Architecture, launcherExecutable, machineCode } from '../src/executable.js';
 import { Plan } from '../src/plan.js';
 
-const has = (program: string) => spawnSync(program, ['--version']).status === 0;
+const isInstalled = (program: string) => spawnSync(program, ['--version']).status === 0;
 const machines = [
   { architecture: 'amd64', gnu: 'x86_64', node: 'x64' },
   { architecture: 'arm64', gnu: 'aarch64', node: 'arm64' },
@@ -49,7 +49,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
 for (const { architecture, gnu, node } of machines) {
   t.test(`the machine code for ${architecture} matches its assembler source`, async (t) => {
     const [assembler, objcopy] = [`${gnu}-linux-gnu-as`, `${gnu}-linux-gnu-objcopy`];
-    if (!has(assembler)) return void t.pass(t.name, { skip: `needs ${assembler} (from binutils)` });
+    if (!isInstalled(assembler)) return void t.pass(t.name, { skip: `needs ${assembler} (from binutils)` });
     const folder = t.testdir();
     const source = fileURLToPath(new URL(`../../assembler/${architecture}.s`, import.meta.url));
     execFileSync(assembler, ['-o', `${folder}/object`, source]);
@@ -59,7 +59,7 @@ for (const { architecture, gnu, node } of machines) {
 
   t.test(`the launcher for ${architecture} runs a plan`, async (t) => {
     const emulator = process.arch === node ? [] : [`qemu-${gnu}-static`];
-    if (process.platform !== 'linux' || !emulator.every(has))
+    if (process.platform !== 'linux' || !emulator.every(isInstalled))
       return void t.pass(t.name, { skip: `needs ${['Linux', ...emulator].join(' and ')}` });
     const folder = t.testdir();
     writeFileSync(`${folder}/launcher`, launcherExecutable(architecture), { mode: 0o755 });

@@ -6,7 +6,7 @@ export function allowed(index: PolicyIndex, connection: Connection): Verdict {
   const { from, to } = connection;
   const egress = decide(index, connection, 'egress');
   const ingress = decide(index, connection, 'ingress');
-  const always = isItself(from, to)
+  const always = isSamePod(from, to)
     ? 'itself'
     : isNodeOf(from, to) || isNodeOf(to, from)
       ? 'node'
@@ -34,7 +34,7 @@ function decide(index: PolicyIndex, connection: Connection, direction: Direction
   return { allowed: false, reason: 'noRule', policies: policies.map(({ key }) => key) };
 }
 
-function isItself(from: Party, to: Party): boolean {
+function isSamePod(from: Party, to: Party): boolean {
   if (!('pod' in from && 'pod' in to)) return false;
   const [sender, receiver] = [from.pod.metadata, to.pod.metadata];
   return sender.namespace === receiver.namespace && sender.name === receiver.name;

@@ -1,6 +1,6 @@
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod } from '@kubelab/api';
 
-export interface PolicyWorld {
+export interface PolicyInputs {
   readonly policies: readonly NetworkPolicy[];
   readonly pods: readonly Pod[];
   readonly namespaces: readonly Namespace[];

@@ -2,12 +2,12 @@ export { allowed } from './allowed.js';
 export type { Peer, Ports, Rule } from './compile.js';
 export type * from './contract.js';
 export { faultNames, filterTableName, packetFilterCondition, serviceTableName } from './packet-filter.js';
-export { type ObjectCopy, PolicyFeed, type PolicyFeedOptions } from './policy-feed.js';
+export { type ObjectCache, PolicyFeed, type PolicyFeedOptions } from './policy-feed.js';
 export {
   addressesOf,
   hasOwnNetwork,
   includesPort,
-  isOver,
+  isFinished,
   isSelected,
   type PodFacts,
   PolicyIndex,

@@ -17,7 +17,7 @@ import { PolicyIndex } from './policy-index.js';
  * A local copy of all objects of a kind that follows their changes. `Informer` of packages/client implements
  * it.
  */
-export interface ObjectCopy<T> {
+export interface ObjectCache<T> {
   /** True after the first list. */
   readonly synced: boolean;
   readonly size: number;
@@ -31,11 +31,11 @@ export interface ObjectCopy<T> {
 
 export interface PolicyFeedOptions {
   /** Creates a copy that has not been started. */
-  readonly copy: <T extends KubeObject>(kind: KindInfo) => ObjectCopy<T>;
+  readonly copy: <T extends KubeObject>(kind: KindInfo) => ObjectCache<T>;
   /**
    * The endpoints of the cluster's components (see `PolicyInputs`). Their owner starts and stops the copy.
    */
-  readonly slices: ObjectCopy<EndpointSlice>;
+  readonly slices: ObjectCache<EndpointSlice>;
   /** Whether nodes() is needed. */
   readonly followsNodes: boolean;
 }
@@ -45,11 +45,11 @@ export interface PolicyFeedOptions {
  * NetworkPolicy exists, because most clusters have none.
  */
 export class PolicyFeed {
-  readonly #policies: ObjectCopy<NetworkPolicy>;
-  readonly #pods: ObjectCopy<Pod>;
-  readonly #namespaces: ObjectCopy<Namespace>;
-  readonly #nodes: ObjectCopy<Node> | undefined;
-  readonly #slices: ObjectCopy<EndpointSlice>;
+  readonly #policies: ObjectCache<NetworkPolicy>;
+  readonly #pods: ObjectCache<Pod>;
+  readonly #namespaces: ObjectCache<Namespace>;
+  readonly #nodes: ObjectCache<Node> | undefined;
+  readonly #slices: ObjectCache<EndpointSlice>;
   readonly #listeners: (() => void)[] = [];
   #index: PolicyIndex | undefined;
   #watchesPods = false;

@@ -9,7 +9,7 @@ import {
   type Requirement,
 } from '@kubelab/api';
 import { type CompiledPolicy, compilePolicy, type Peer, type Ports, type Rule } from './compile.js';
-import type { Direction, Party, PolicyWorld, Protocol } from './contract.js';
+import type { Direction, Party, PolicyInputs, Protocol } from './contract.js';
 import { dnsServers, ingressServers, type ServerPod } from './server-pods.js';
 
 type Labels = Readonly<Record<string, string>>;
@@ -53,7 +53,7 @@ export class PolicyIndex {
   /** The running pods with a network of their own, and the DNS servers. */
   readonly pods: readonly Pod[];
 
-  constructor({ policies, pods, namespaces, slices = [] }: PolicyWorld) {
+  constructor({ policies, pods, namespaces, slices = [] }: PolicyInputs) {
     const all = policies.map(compilePolicy);
     this.isolatesEgress = all.some(({ rules }) => rules.egress !== undefined);
     for (const compiled of all) {
@@ -64,7 +64,7 @@ export class PolicyIndex {
     this.#namespaces = new Map(namespaces.map((namespace) => [namespace.metadata.name, namespace]));
     this.dnsServers = dnsServers(slices);
     this.ingressServers = ingressServers(slices);
-    const running = pods.filter((pod) => hasOwnNetwork(pod) && !isOver(pod));
+    const running = pods.filter((pod) => hasOwnNetwork(pod) && !isFinished(pod));
     this.pods = [...running, ...this.dnsServers.map(({ pod }) => pod)];
     for (const pod of running) for (const address of addressesOf(pod)) this.#podsByAddress.set(address, pod);
   }
@@ -147,7 +147,7 @@ export function hasOwnNetwork({ spec }: Pod): boolean {
 }
 
 /** Whether the pod has finished. Its addresses may then already belong to another pod. */
-export function isOver({ status }: Pod): boolean {
+export function isFinished({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 

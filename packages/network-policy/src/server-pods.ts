@@ -5,7 +5,7 @@ import type { Protocol } from './contract.js';
  * A kubelab component that would run as pods in other clusters. NetworkPolicies select it by these labels.
  * Its endpoints are in the slices of the Service `name`.
  */
-interface Role {
+interface ServerComponent {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The port number that policies use, regardless of the port that the component listens on. */
@@ -17,8 +17,8 @@ const serviceNameLabel = 'kubernetes.io/service-name';
 /** The port that policies name for DNS. */
 export const dnsPort = 53;
 
-const dns: Role = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: () => dnsPort };
-const ingress: Role = {
+const dns: ServerComponent = { name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' }, port: () => dnsPort };
+const ingress: ServerComponent = {
   name: 'kubelab-ingress',
   labels: { 'app.kubernetes.io/name': 'kubelab-ingress' },
   port: (portName) => (portName.startsWith('https') ? 443 : 80),
@@ -46,23 +46,31 @@ export function ingressControllerAt(address: string): Pod {
   return podOf(ingress, address, ports);
 }
 
-function serversOf(role: Role, slices: readonly EndpointSlice[]): ServerPod[] {
+function serversOf(component: ServerComponent, slices: readonly EndpointSlice[]): ServerPod[] {
   return slices.flatMap(({ metadata, endpoints = [], ports = [] }) => {
-    const isOfRole = metadata.namespace === namespace && metadata.labels?.[serviceNameLabel] === role.name;
-    const servers = isOfRole ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod') : [];
+    const isComponentSlice =
+      metadata.namespace === namespace && metadata.labels?.[serviceNameLabel] === component.name;
+    const servers = isComponentSlice ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod') : [];
     const listening = ports.flatMap(({ name = '', port, protocol }) =>
       port === undefined
         ? []
-        : [{ name, port, known: role.port(name), protocol: protocol === 'UDP' ? 'UDP' : 'TCP' } as const],
+        : [
+            {
+              name,
+              port,
+              known: component.port(name),
+              protocol: protocol === 'UDP' ? 'UDP' : 'TCP',
+            } as const,
+          ],
     );
     return servers.flatMap(({ addresses }) =>
-      addresses.map((address) => ({ pod: podOf(role, address, listening), ports: listening })),
+      addresses.map((address) => ({ pod: podOf(component, address, listening), ports: listening })),
     );
   });
 }
 
 function podOf(
-  { name, labels }: Role,
+  { name, labels }: ServerComponent,
   address: string,
   ports: readonly { readonly name: string; readonly protocol: string; readonly known: number }[],
 ): Pod {

@@ -1,7 +1,7 @@
 import type { EndpointSlice, NetworkPolicy, Pod } from '@kubelab/api';
 import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
-import { isNamespace, isPod, labelled, namespaces, pods, policy, query } from './world.js';
+import { labelled, namespaces, pods, policy, query, selectNamespace, selectPod } from './world.js';
 
 /** Connections with their expected verdicts. See `query` for the notation. */
 interface Case {
@@ -35,7 +35,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'without policyTypes, egress rules isolate egress, and ingress as well',
-    policies: [policy({ podSelector: isPod('b'), egress: [{ to: [{ podSelector: isPod('c') }] }] })],
+    policies: [policy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] })],
     closed: ['x/b -> x/a:80', 'y/b -> x/b:80'],
     open: ['x/b -> x/c:80'],
   },
@@ -63,8 +63,11 @@ const cases: readonly Case[] = [
   {
     title: 'a rule with a missing or empty `from` allows every source, even outside the cluster',
     policies: [
-      policy({ podSelector: isPod('b'), ingress: [{ ports: [{ port: 80 }] }] }),
-      policy({ podSelector: isPod('c'), ingress: [{ from: [], ports: [{ port: 80 }] }] }, { name: 'second' }),
+      policy({ podSelector: selectPod('b'), ingress: [{ ports: [{ port: 80 }] }] }),
+      policy(
+        { podSelector: selectPod('c'), ingress: [{ from: [], ports: [{ port: 80 }] }] },
+        { name: 'second' },
+      ),
     ],
     open: ['y/b -> x/b:80', '198.51.100.7 -> x/b:80', 'y/b -> x/c:80', '198.51.100.7 -> x/c:80'],
     closed: ['y/b -> x/b:81', '198.51.100.7 -> x/c:81'],
@@ -74,7 +77,7 @@ const cases: readonly Case[] = [
     policies: [
       policy({
         ...everything,
-        ingress: [{ from: [{ namespaceSelector: isNamespace('y'), podSelector: isPod('b') }] }],
+        ingress: [{ from: [{ namespaceSelector: selectNamespace('y'), podSelector: selectPod('b') }] }],
       }),
     ],
     open: ['y/b -> x/a:80'],
@@ -85,7 +88,7 @@ const cases: readonly Case[] = [
     policies: [
       policy({
         ...everything,
-        ingress: [{ from: [{ namespaceSelector: isNamespace('y') }, { podSelector: isPod('b') }] }],
+        ingress: [{ from: [{ namespaceSelector: selectNamespace('y') }, { podSelector: selectPod('b') }] }],
       }),
     ],
     open: ['y/b -> x/a:80', 'y/c -> x/a:80', 'x/b -> x/a:80'],
@@ -157,7 +160,10 @@ const cases: readonly Case[] = [
   },
   {
     title: 'policies add up, in any order',
-    policies: [denyIngress, policy({ podSelector: isPod('b'), ingress: [{ from: [{ podSelector: {} }] }] })],
+    policies: [
+      denyIngress,
+      policy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
+    ],
     open: ['x/a -> x/b:80'],
     closed: ['x/a -> x/c:80', 'y/a -> x/b:80'],
   },
@@ -174,12 +180,12 @@ const cases: readonly Case[] = [
     title: '`except` applies only to its own ipBlock: another entry may allow the address',
     policies: [
       policy({
-        podSelector: isPod('b'),
+        podSelector: selectPod('b'),
         ingress: [{ from: [{ ipBlock: { cidr: '198.51.100.0/24', except: ['198.51.100.7/32'] } }] }],
       }),
       policy(
         {
-          podSelector: isPod('c'),
+          podSelector: selectPod('c'),
           ingress: [
             {
               from: [
@@ -230,8 +236,8 @@ t.test('connections that policies allow and refuse', async (t) => {
 t.test('current labels of pods and namespaces count', async (t) => {
   const rules = [
     policy({
-      podSelector: isPod('b'),
-      ingress: [{ from: [{ namespaceSelector: isNamespace('y'), podSelector: isPod('c') }] }],
+      podSelector: selectPod('b'),
+      ingress: [{ from: [{ namespaceSelector: selectNamespace('y'), podSelector: selectPod('c') }] }],
     }),
   ];
   const relabelled = (key: string, pod: string): readonly Pod[] =>
@@ -240,18 +246,18 @@ t.test('current labels of pods and namespaces count', async (t) => {
         ? { ...member, metadata: { ...member.metadata, labels: { pod } } }
         : member,
     );
-  const byAddress = (changed: Parameters<typeof query>[2], connection: string) =>
+  const isAllowed = (changed: Parameters<typeof query>[2], connection: string) =>
     query(rules, connection, changed).allowed;
-  t.equal(byAddress({ pods, namespaces }, 'y/c -> x/b:80'), true);
+  t.equal(isAllowed({ pods, namespaces }, 'y/c -> x/b:80'), true);
   const renamed = namespaces.map((namespace) => ({
     ...namespace,
     metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
-  t.equal(byAddress({ pods, namespaces: renamed }, 'y/c -> x/b:80'), false, 'the namespace of the source');
+  t.equal(isAllowed({ pods, namespaces: renamed }, 'y/c -> x/b:80'), false, 'the namespace of the source');
   const [source, target] = [relabelled('y/b', 'c'), relabelled('x/b', 'a')];
-  const index = (changed: readonly Pod[]) => ({ pods: changed, namespaces });
-  t.equal(byAddress(index(source), 'y/b -> x/b:80'), true, 'the source');
-  t.equal(byAddress(index(target), 'y/a -> x/b:80'), true, 'the target');
+  const withPods = (changed: readonly Pod[]) => ({ pods: changed, namespaces });
+  t.equal(isAllowed(withPods(source), 'y/b -> x/b:80'), true, 'the source');
+  t.equal(isAllowed(withPods(target), 'y/a -> x/b:80'), true, 'the target');
 });
 
 t.test('pods with hostNetwork count as their node', async (t) => {
@@ -263,7 +269,7 @@ t.test('pods with hostNetwork count as their node', async (t) => {
     status: { podIP: '192.0.2.2', hostIP: '192.0.2.2' },
   };
   const all = { pods: [...pods, host], namespaces };
-  const fromB = policy({ ...everything, ingress: [{ from: [{ podSelector: isPod('b') }] }] });
+  const fromB = policy({ ...everything, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
   t.equal(query([fromB], 'x/host -> x/a:80', all).allowed, false, 'selectors ignore the hostNetwork pod');
   t.equal(query([fromB], 'x/host -> x/b:80', all).allowed, true, 'x/host is on the node of x/b');
   t.same(query([denyIngress], 'y/a -> x/host:80', all).ingress, { allowed: true, reason: 'notPod' });
@@ -271,7 +277,7 @@ t.test('pods with hostNetwork count as their node', async (t) => {
 
 t.test('the verdict names the policy and the rule', async (t) => {
   const some = policy(
-    { podSelector: isPod('b'), ingress: [{ ports: [{ port: 81 }] }, {}] },
+    { podSelector: selectPod('b'), ingress: [{ ports: [{ port: 81 }] }, {}] },
     { name: 'some' },
   );
   t.same(query([denyIngress, some], 'y/a -> x/b:80'), {
@@ -316,22 +322,22 @@ t.test('policies select the ingress controller as a client and as a target', asy
   ];
   const indexOf = (policies: readonly NetworkPolicy[]) =>
     new PolicyIndex({ policies, pods, namespaces, slices });
-  const reached = (policies: readonly NetworkPolicy[]) => {
+  const isAllowedFromIngress = (policies: readonly NetworkPolicy[]) => {
     const from = { pod: ingressControllerAt('192.0.2.1') };
     const index = indexOf(policies);
     return allowed(index, { from, ...index.targetAt('10.244.1.10', 80), protocol: 'TCP' }).allowed;
   };
-  t.equal(reached([]), true);
-  t.equal(reached([denyIngress]), false, 'denied even for a pod on the node of the controller');
-  t.equal(reached([denyIngress, fromIngress]), true);
-  const reaches = (port: number) => {
+  t.equal(isAllowedFromIngress([]), true);
+  t.equal(isAllowedFromIngress([denyIngress]), false, 'denied even for a pod on the node of the controller');
+  t.equal(isAllowedFromIngress([denyIngress, fromIngress]), true);
+  const isAllowedToIngress = (port: number) => {
     const index = indexOf([toIngress]);
     const target = index.targetAt('192.0.2.1', port);
     return allowed(index, { from: index.partyAt('10.244.2.11'), ...target, protocol: 'TCP' }).allowed;
   };
-  t.equal(reaches(40_443), true);
-  t.equal(reaches(40_080), false);
-  t.equal(reaches(443), false, 'another program at the address of the controller');
+  t.equal(isAllowedToIngress(40_443), true);
+  t.equal(isAllowedToIngress(40_080), false);
+  t.equal(isAllowedToIngress(443), false, 'another program at the address of the controller');
 });
 
 t.test(

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { allowed, PolicyIndex } from '../src/index.js';
-import { isNamespace, isPod, labelled, policy } from './world.js';
+import { labelled, policy, selectNamespace, selectPod } from './world.js';
 
 t.test('a million decisions about 1,000 pods and 200 policies take seconds, not minutes', async (t) => {
   const spaces = Array.from({ length: 20 }, (_, at) => `n${at}`);
@@ -19,11 +19,13 @@ t.test('a million decisions about 1,000 pods and 200 policies take seconds, not 
   const policies = Array.from({ length: 200 }, (_, at) =>
     policy(
       {
-        podSelector: isPod(`${at % 7}`),
+        podSelector: selectPod(`${at % 7}`),
         ingress: [
           { from: [{ ipBlock: { cidr: '198.51.100.0/24' } }], ports: [{ port: 81 }] },
           {
-            from: [{ namespaceSelector: isNamespace(`n${at % 13}`), podSelector: labelled({ pod: '3' }) }],
+            from: [
+              { namespaceSelector: selectNamespace(`n${at % 13}`), podSelector: labelled({ pod: '3' }) },
+            ],
             ports: [{ port: 80 }],
           },
         ],

@@ -3,7 +3,7 @@ import {
   allowed,
   type Party,
   PolicyIndex,
-  type PolicyWorld,
+  type PolicyInputs,
   type Protocol,
   type Verdict,
 } from '../src/index.js';
@@ -50,14 +50,14 @@ export function policy(spec: NetworkPolicySpec, { name = 'policy', namespace = '
 }
 
 export const labelled = (labels: Record<string, string>): LabelSelector => ({ matchLabels: labels });
-export const isPod = (name: string) => labelled({ pod: name });
-export const isNamespace = (name: string) => labelled({ ns: name });
+export const selectPod = (name: string) => labelled({ pod: name });
+export const selectNamespace = (name: string) => labelled({ ns: name });
 
 /** Returns the verdict for `x/a -> y/b:80`, `x/a -> y/b:53/UDP` or `198.51.100.7 -> x/a:80`. */
 export function query(
   policies: readonly NetworkPolicy[],
   text: string,
-  changed: Omit<PolicyWorld, 'policies'> = { pods, namespaces },
+  changed: Omit<PolicyInputs, 'policies'> = { pods, namespaces },
 ): Verdict {
   const [, from = '', to = '', port = '', protocol = 'TCP'] =
     /^(\S+) -> ([^:]+):(\d+)(?:\/(\w+))?$/.exec(text) ?? [];

@@ -83,10 +83,10 @@ export function isUsable(
   pair: AuthorityPem,
   wanted: CertificateSubject & { readonly untilMs: number },
 ): boolean {
-  const read = readPair(pair);
+  const parsed = readPair(pair);
   const issuer = readPair(authority);
-  if (read === undefined || issuer === undefined) return false;
-  const { certificate } = read;
+  if (parsed === undefined || issuer === undefined) return false;
+  const { certificate } = parsed;
   if (Date.parse(certificate.validTo) < wanted.untilMs) return false;
   const names = certificate.subjectAltName?.split(', ') ?? [];
   const hosts = names.flatMap((name) => /^(?:DNS|IP Address):(.*)/.exec(name)?.[1] ?? []);
@@ -106,11 +106,11 @@ export function isUsable(
  * Returns what is wrong with an authority's files, or undefined when it can
  * issue certificates until `untilMs`.
  */
-export function authorityFault(authority: AuthorityPem, untilMs: number): string | undefined {
-  const read = readPair(authority);
-  if (read === undefined) return 'its certificate and key cannot be read or do not belong together';
-  if (!read.certificate.ca) return 'its certificate is not one of an authority';
-  const { validTo } = read.certificate;
+export function authorityProblem(authority: AuthorityPem, untilMs: number): string | undefined {
+  const parsed = readPair(authority);
+  if (parsed === undefined) return 'its certificate and key cannot be read or do not belong together';
+  if (!parsed.certificate.ca) return 'its certificate is not one of an authority';
+  const { validTo } = parsed.certificate;
   return Date.parse(validTo) < untilMs ? `it expires on ${validTo}` : undefined;
 }
 

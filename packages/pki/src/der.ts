@@ -27,10 +27,10 @@ export function elements(der: Uint8Array): Element[] {
   const found: Element[] = [];
   for (let at = 0; at < der.length; ) {
     const [tag = 0, first = 0] = der.subarray(at, at + 2);
-    const more = first < 0x80 ? 0 : first & 0x7f;
-    const digits = der.subarray(at + 2, at + 2 + more);
+    const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
+    const digits = der.subarray(at + 2, at + 2 + lengthBytes);
     const length = first < 0x80 ? first : digits.reduce((sum, digit) => sum * 256 + digit, 0);
-    const start = at + 2 + more;
+    const start = at + 2 + lengthBytes;
     if (first === 0x80 || start + length > der.length) throw new Error('an element is cut off');
     found.push({ tag, body: der.subarray(start, start + length) });
     at = start + length;

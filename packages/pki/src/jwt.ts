@@ -72,16 +72,16 @@ export function verifyJwt(keys: readonly VerifyingKey[], token: string): JwtClai
   const parts = token.split('.');
   const [head = '', body = '', signature = ''] = parts;
   if (parts.length !== 3 || signature === '') return undefined;
-  const header = jsonOf(head);
+  const header = decodePart(head);
   if (header === undefined) return undefined;
   const { alg, kid } = header;
   const candidates = keys.filter((key) => key.algorithm === alg && (kid === undefined || kid === key.kid));
   const data = Buffer.from(`${head}.${body}`);
   const given = Buffer.from(signature, 'base64url');
-  const holds = candidates.some(({ publicKey }) =>
+  const isValid = candidates.some(({ publicKey }) =>
     verify('sha256', data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, given),
   );
-  return holds ? jsonOf(body) : undefined;
+  return isValid ? decodePart(body) : undefined;
 }
 
 /**
@@ -90,7 +90,7 @@ export function verifyJwt(keys: readonly VerifyingKey[], token: string): JwtClai
  */
 export function unverifiedClaims(token: string): JwtClaims | undefined {
   const parts = token.split('.');
-  return parts.length === 3 && token.length <= tokenBytesMax ? jsonOf(parts[1] ?? '') : undefined;
+  return parts.length === 3 && token.length <= tokenBytesMax ? decodePart(parts[1] ?? '') : undefined;
 }
 
 function verifyingKey(publicKey: KeyObject): VerifyingKey {
@@ -109,7 +109,7 @@ function base64url(text: string): string {
   return Buffer.from(text).toString('base64url');
 }
 
-function jsonOf(part: string): Record<string, unknown> | undefined {
+function decodePart(part: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(Buffer.from(part, 'base64url').toString());
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);

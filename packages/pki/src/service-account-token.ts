@@ -88,19 +88,20 @@ export function readLegacyClaims(claims: JwtClaims): LegacyClaims | undefined {
 /** Returns undefined when the claims are not the complete and consistent claims of a bound token. */
 export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
   const inner = recordOf(claims['kubernetes.io']);
-  const serviceAccount = boundOf(inner?.serviceaccount);
+  const serviceAccount = parseBoundObject(inner?.serviceaccount);
   const { namespace } = inner ?? {};
   const audiences = typeof claims.aud === 'string' ? [claims.aud] : claims.aud;
   const { iat, exp, jti, nbf } = claims;
-  if (typeof namespace !== 'string' || serviceAccount === undefined || !isTexts(audiences)) return undefined;
+  if (typeof namespace !== 'string' || serviceAccount === undefined || !isStringArray(audiences))
+    return undefined;
   if (typeof exp !== 'number' || typeof iat !== 'number') return undefined;
   if (claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
   const node = recordOf(inner?.node);
   return {
     namespace,
     serviceAccount,
-    pod: boundOf(inner?.pod),
-    secret: boundOf(inner?.secret),
+    pod: parseBoundObject(inner?.pod),
+    secret: parseBoundObject(inner?.secret),
     node:
       typeof node?.name === 'string'
         ? { name: node.name, ...(typeof node.uid === 'string' ? { uid: node.uid } : {}) }
@@ -113,7 +114,7 @@ export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
   };
 }
 
-function boundOf(value: unknown): BoundObject | undefined {
+function parseBoundObject(value: unknown): BoundObject | undefined {
   const found = recordOf(value);
   return typeof found?.name === 'string' && typeof found.uid === 'string'
     ? { name: found.name, uid: found.uid }
@@ -124,6 +125,6 @@ function recordOf(value: unknown): Record<string, unknown> | undefined {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : undefined;
 }
 
-function isTexts(value: unknown): value is string[] {
+function isStringArray(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((element) => typeof element === 'string');
 }

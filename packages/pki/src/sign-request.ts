@@ -18,7 +18,7 @@ export interface RequestedCertificate extends SubjectNames {
 export async function readRequest(pem: string): Promise<RequestedCertificate | undefined> {
   const request = await parse(pem);
   if (request === undefined) return undefined;
-  const names = (await namesOf(request))?.names.items ?? [];
+  const names = (await subjectAltNamesOf(request))?.names.items ?? [];
   const namesOfType = (type: string) => names.filter((name) => name.type === type).map((name) => name.value);
   return {
     ...subjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
@@ -59,7 +59,7 @@ export async function requestedKey(pem: string): Promise<string> {
   return new x509.Pkcs10CertificateRequest(pem).publicKey.toString('pem');
 }
 
-async function namesOf(request: Pkcs10CertificateRequest) {
+async function subjectAltNamesOf(request: Pkcs10CertificateRequest) {
   const { x509 } = await import('./x509-library.js');
   return request.extensions.find((extension) => extension instanceof x509.SubjectAlternativeNameExtension);
 }
@@ -110,7 +110,7 @@ export async function signRequest(
   };
   const key = x509.PemConverter.decodeFirst(authority.keyPem);
   const issuer = new x509.X509Certificate(authority.certPem);
-  const names = await namesOf(request);
+  const names = await subjectAltNamesOf(request);
   const flags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
   const extended = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
   const fromMs = options.durationMs < shortLifeMs ? options.nowMs : options.nowMs - backdateMs;

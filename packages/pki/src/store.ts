@@ -1,7 +1,7 @@
 import { DiskError, type World } from '@kubelab/world';
 import {
   type AuthorityPem,
-  authorityFault,
+  authorityProblem,
   type CertificateSubject,
   createAuthority,
   issueCertificate,
@@ -90,10 +90,10 @@ async function ensureAuthority(
 ): Promise<AuthorityPem> {
   const [certPem, keyPem] = await readPair(world, directory, file);
   if (certPem !== undefined && keyPem !== undefined) {
-    const fault = authorityFault({ certPem, keyPem }, world.clock.nowMs() + renewBeforeMs);
-    if (fault === undefined) return { certPem, keyPem };
+    const problem = authorityProblem({ certPem, keyPem }, world.clock.nowMs() + renewBeforeMs);
+    if (problem === undefined) return { certPem, keyPem };
     throw new Error(
-      `the certificate authority in ${directory} cannot be used: ${fault}. Stop the cluster and remove ${directory}: ` +
+      `the certificate authority in ${directory} cannot be used: ${problem}. Stop the cluster and remove ${directory}: ` +
         'a new one is made at the next start, and no data is lost',
     );
   }

@@ -33,7 +33,7 @@ const attributes: Readonly<Record<string, 'CN' | 'O'>> = { '550403': 'CN', '5504
  */
 export function subjectNames(name: Uint8Array): SubjectNames {
   const found = { CN: [] as string[], O: [] as string[] };
-  for (const set of elements(only(name, tags.sequence)))
+  for (const set of elements(singleElementBody(name, tags.sequence)))
     for (const attribute of elements(set.body)) {
       const [type, value] = elements(attribute.body);
       const field = attributes[Buffer.from(type?.body ?? []).toString('hex')];
@@ -45,7 +45,7 @@ export function subjectNames(name: Uint8Array): SubjectNames {
   return { commonName: found.CN[0] ?? '', organizations: found.O };
 }
 
-function only(der: Uint8Array, tag: number): Uint8Array {
+function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
   const [element, ...more] = elements(der);
   if (element?.tag !== tag || more.length > 0) throw new Error('the subject is no sequence');
   return element.body;

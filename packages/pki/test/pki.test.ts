@@ -24,16 +24,18 @@ const request: CertificateRequest = {
  * Certificates are issued in real time, while the simulated disk responds immediately if nothing else is
  * pending.
  */
-async function inWorld(body: (world: World, skip: (ms: number) => void) => Promise<void>): Promise<void> {
+async function inWorld(
+  body: (world: World, skewClock: (ms: number) => void) => Promise<void>,
+): Promise<void> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('host');
-  let over = false;
+  let isDone = false;
   const done = body(world, (ms) => simulation.skewClock('host', ms)).finally(() => {
-    over = true;
+    isDone = true;
   });
   done.catch(() => undefined);
-  while (!over) {
-    await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => over });
+  while (!isDone) {
+    await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => isDone });
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
   await done;
@@ -64,7 +66,7 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
 });
 
 t.test('valid certificates are kept; others are issued again', async (t) => {
-  await inWorld(async (world, skip) => {
+  await inWorld(async (world, skewClock) => {
     const ensure = async (changed: Partial<CertificateRequest> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...changed }]);
       return read(world, 'node-1.crt');
@@ -78,7 +80,7 @@ t.test('valid certificates are kept; others are issued again', async (t) => {
     const fewer = await ensure({ hosts: ['node-1'] });
     t.not(fewer, await ensure({ hosts: ['node-1', 'node-9'] }), 'other hosts');
     const last = await ensure();
-    skip(340 * dayMs);
+    skewClock(340 * dayMs);
     t.not(await ensure(), last, 'about to expire');
   });
 });
@@ -97,13 +99,13 @@ t.test('certificates and keys that do not match, or are not PEM, are replaced', 
 });
 
 t.test('an unusable authority prevents the start, and the error says what to do', async (t) => {
-  await inWorld(async (world, skip) => {
+  await inWorld(async (world, skewClock) => {
     await ensurePki(world, directory, [request]);
     const key = await read(world, 'ca.key');
     await world.disk.writeFileAtomic(`${directory}/ca.key`, await read(world, 'node-1.key'));
     await t.rejects(ensurePki(world, directory, [request]), /do not belong together.*remove \/pki/s);
     await world.disk.writeFileAtomic(`${directory}/ca.key`, key);
-    skip(3_640 * dayMs);
+    skewClock(3_640 * dayMs);
     await t.rejects(ensurePki(world, directory, [request]), /expires on/);
     await world.disk.remove(`${directory}/ca.key`);
     await t.rejects(ensurePki(world, directory, [request]), /half of a certificate authority/);

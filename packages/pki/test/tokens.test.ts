@@ -28,13 +28,13 @@ const claims: TokenClaims = {
 
 async function inWorld(body: (world: World) => Promise<void>): Promise<void> {
   const simulation = createSimulation({ seed: 1 });
-  let over = false;
+  let isDone = false;
   const done = body(simulation.world('host')).finally(() => {
-    over = true;
+    isDone = true;
   });
   done.catch(() => undefined);
-  while (!over) {
-    await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => over });
+  while (!isDone) {
+    await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => isDone });
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
   await done;

@@ -38,7 +38,7 @@ export async function sharedCredentials(
 }
 
 /** Runs a registry operation, and adapts a RegistryError to the user's machine. */
-export async function withPathsOfUser<T>(
+export async function withUserFacingErrors<T>(
   folders: RegistryFolders,
   { registry }: ImageReference,
   work: () => Promise<T>,

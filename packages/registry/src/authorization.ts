@@ -5,7 +5,7 @@ import type { HttpResponse } from './http.adapter.js';
 
 /** One way to authenticate that a server offers in `WWW-Authenticate` (RFC 9110). */
 export interface Challenge {
-  /** In lower case: `bearer` or `basic`. */
+  /** In lower case: `bearer` or `basicAuthHeader`. */
   readonly scheme: string;
   readonly parameters: Readonly<Record<string, string>>;
 }
@@ -27,7 +27,7 @@ export function parseChallenges(header: string): Challenge[] {
   }));
 }
 
-export function basic({ username, password }: Credentials): string {
+export function basicAuthHeader({ username, password }: Credentials): string {
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
@@ -48,12 +48,12 @@ export interface AuthorizationRequest {
 export async function authorize(request: AuthorizationRequest): Promise<string | undefined> {
   const { challenges, credentials } = request;
   const bearer = challenges.find(({ scheme }) => scheme === 'bearer');
-  if (bearer !== undefined) return `Bearer ${await tokenOf(request, bearer)}`;
+  if (bearer !== undefined) return `Bearer ${await fetchToken(request, bearer)}`;
   const isBasic = challenges.some(({ scheme }) => scheme === 'basic');
-  return isBasic && credentials !== undefined ? basic(credentials) : undefined;
+  return isBasic && credentials !== undefined ? basicAuthHeader(credentials) : undefined;
 }
 
-async function tokenOf(
+async function fetchToken(
   { server, scope, credentials, send }: AuthorizationRequest,
   { parameters: { realm = '', service, scope: requested = '' } }: Challenge,
 ): Promise<string> {
@@ -67,7 +67,10 @@ async function tokenOf(
   // Also requests the challenge's scope, because a mirror may keep the repository under another name.
   for (const wanted of new Set([scope, ...requested.split(' ').filter((part) => part !== '')]))
     url.searchParams.append('scope', wanted);
-  const response = await send(url, credentials === undefined ? {} : { authorization: basic(credentials) });
+  const response = await send(
+    url,
+    credentials === undefined ? {} : { authorization: basicAuthHeader(credentials) },
+  );
   if (response.status !== 200) {
     const isDenied = response.status === 401 || response.status === 403;
     // Without credentials, a refused token usually means that the image is private or does not exist.
@@ -79,7 +82,7 @@ async function tokenOf(
       `failed to fetch a token from ${url.host}: ${why}`,
     );
   }
-  const reply: unknown = parseObject(await textOf(response, tokenBytesMax));
+  const reply: unknown = parseObject(await readText(response, tokenBytesMax));
   const token = propertiesOf(reply).token ?? propertiesOf(reply).access_token;
   if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token))
     throw new RegistryError('unavailable', `the token server ${url.host} returned no token`);
@@ -95,7 +98,7 @@ function parseObject(text: string): unknown {
 }
 
 /** Reads a response to its end. Rejects with RegistryError if it is longer than `bytesMax`. */
-export async function bytesOf(response: HttpResponse, bytesMax: number): Promise<Buffer> {
+export async function readBody(response: HttpResponse, bytesMax: number): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body) {
@@ -109,5 +112,5 @@ export async function bytesOf(response: HttpResponse, bytesMax: number): Promise
   return Buffer.concat(chunks);
 }
 
-const textOf = async (response: HttpResponse, bytesMax: number) =>
-  (await bytesOf(response, bytesMax)).toString('utf8');
+const readText = async (response: HttpResponse, bytesMax: number) =>
+  (await readBody(response, bytesMax)).toString('utf8');

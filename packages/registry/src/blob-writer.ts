@@ -7,7 +7,7 @@ const batchBytes = 1024 * 1024;
 /** A single flush at the end would take long, and would delay the flushes of etcd on the same disk. */
 const flushEveryBytes = 16 * 1024 * 1024;
 
-export const hashOf = (digest: string): Hash =>
+export const createHashFor = (digest: string): Hash =>
   createHash(digest.startsWith('sha512:') ? 'sha512' : 'sha256');
 
 /** Appends to a file, and computes its digest and its CRC-32 while the disk works. */
@@ -41,7 +41,7 @@ export class BlobWriter {
     while (this.bytes < bytes) {
       const piece = await this.#file.read(this.bytes, batchBytes);
       if (piece.length === 0) break;
-      this.#count(piece);
+      this.#addToDigest(piece);
     }
   }
 
@@ -75,7 +75,7 @@ export class BlobWriter {
 
   async #write(batch: readonly Uint8Array[]): Promise<void> {
     const written = this.#file.write(this.bytes, batch);
-    for (const chunk of batch) this.#count(chunk);
+    for (const chunk of batch) this.#addToDigest(chunk);
     await written;
     if (this.bytes - this.#flushedBytes < flushEveryBytes) return;
     this.#flushedBytes = this.bytes;
@@ -84,7 +84,7 @@ export class BlobWriter {
     this.#flushing.catch(() => undefined); // The next flush reports the error.
   }
 
-  #count(chunk: Uint8Array): void {
+  #addToDigest(chunk: Uint8Array): void {
     this.#hash.update(chunk);
     this.checksum = crc32(chunk, this.checksum);
     this.bytes += chunk.length;

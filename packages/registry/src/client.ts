@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { World } from '@kubelab/world';
-import { authorize, bytesOf, parseChallenges } from './authorization.js';
+import { authorize, parseChallenges, readBody } from './authorization.js';
 import {
   attemptsMax,
   type Credentials,
@@ -9,7 +9,7 @@ import {
   RegistryError,
   retryAfterMsMax,
 } from './contract.js';
-import { connectionFailure, isBroken, isWithoutTls, statusFailure } from './failure.js';
+import { connectionFailure, isBrokenConnection, isWithoutTls, statusFailure } from './failure.js';
 import type { RegistryHost } from './hosts.js';
 import type { Http, HttpRequest, HttpResponse, TlsSettings } from './http.adapter.js';
 import { type ImageReference, isDigest } from './reference.js';
@@ -58,7 +58,7 @@ export class RegistryClient {
   /** Mirrors that could not be reached, and why. A failure may take minutes, so they are not tried again. */
   readonly #unreachable = new Map<RegistryHost, string>();
   /** Hosts on this machine that turned out to have no TLS. */
-  readonly #plain = new Set<RegistryHost>();
+  readonly #plainHttpHosts = new Set<RegistryHost>();
 
   constructor(options: RegistryClientOptions) {
     this.#options = options;
@@ -93,7 +93,7 @@ export class RegistryClient {
 
   async #read(response: HttpResponse): Promise<Buffer> {
     try {
-      return await bytesOf(response, manifestBytesMax);
+      return await readBody(response, manifestBytesMax);
     } catch (error) {
       throw connectionFailure(error, this.#lastHost.url, this.#lastHost);
     }
@@ -130,10 +130,10 @@ export class RegistryClient {
   async #request(
     path: string,
     request: RegistryRequest,
-    suits = (_: RegistryHost) => true,
+    isEligible = (_: RegistryHost) => true,
   ): Promise<HttpResponse> {
     const mirrorFailures: string[] = [];
-    for (const host of this.#options.hosts.filter((candidate) => suits(candidate))) {
+    for (const host of this.#options.hosts.filter((candidate) => isEligible(candidate))) {
       const known = this.#unreachable.get(host);
       if (known !== undefined) {
         mirrorFailures.push(known);
@@ -167,7 +167,7 @@ export class RegistryClient {
       signal?.throwIfAborted();
       const response = await this.#send(host, url, request).catch((error: unknown) => {
         if (signal?.aborted === true) throw signal.reason;
-        if (attempt >= attemptsMax || !isBroken(error)) throw connectionFailure(error, url, host);
+        if (attempt >= attemptsMax || !isBrokenConnection(error)) throw connectionFailure(error, url, host);
         return undefined;
       });
       if (response !== undefined) {
@@ -182,14 +182,14 @@ export class RegistryClient {
           if (await this.#authorize(host, response)) continue;
         }
         if (attempt >= attemptsMax || !mayRetry(response))
-          throw await statusFailure(response, this.#what(path));
+          throw await statusFailure(response, this.#describePath(path));
         response.discard();
       }
-      await world.timers.sleep(pauseMs(response, attempt, world), signal);
+      await world.timers.sleep(retryDelayMs(response, attempt, world), signal);
     }
   }
 
-  #what(path: string): string {
+  #describePath(path: string): string {
     const { registry, repository } = this.#options.reference;
     const [kind, name = ''] = path.split('/');
     const separator = isDigest(name) ? '@' : ':';
@@ -202,18 +202,20 @@ export class RegistryClient {
    */
   async #authorize(host: RegistryHost, { url: server, headers }: FinalResponse): Promise<boolean> {
     const { credentials, reference } = this.#options;
-    const isOwn = server.origin === this.#withScheme(host, host.url).origin;
-    const redirected = isOwn ? undefined : /^\/v2\/(.+)\/(?:manifests|blobs)\//.exec(server.pathname)?.[1];
+    const isSameOrigin = server.origin === this.#withScheme(host, host.url).origin;
+    const redirected = isSameOrigin
+      ? undefined
+      : /^\/v2\/(.+)\/(?:manifests|blobs)\//.exec(server.pathname)?.[1];
     const value = await authorize({
       challenges: parseChallenges(headers['www-authenticate'] ?? ''),
       server,
       scope: `repository:${redirected ?? reference.repository}:pull`,
-      credentials: isOwn ? credentials : undefined,
-      send: (realm, signIn) =>
-        this.#follow(realm, ({ origin }) => ({
+      credentials: isSameOrigin ? credentials : undefined,
+      send: (realm, authHeaders) =>
+        this.#followRedirects(realm, ({ origin }) => ({
           method: 'GET',
-          headers: origin === realm.origin ? signIn : {},
-          tls: isOwn && origin === realm.origin ? host.tls : this.#storageTls(host),
+          headers: origin === realm.origin ? authHeaders : {},
+          tls: isSameOrigin && origin === realm.origin ? host.tls : this.#storageTls(host),
         })).catch((error: unknown) => {
           throw connectionFailure(error, realm, host);
         }),
@@ -223,7 +225,7 @@ export class RegistryClient {
   }
 
   #withScheme(host: RegistryHost, url: URL): URL {
-    return this.#plain.has(host) ? new URL(url.href.replace(/^https/, 'http')) : url;
+    return this.#plainHttpHosts.has(host) ? new URL(url.href.replace(/^https/, 'http')) : url;
   }
 
   /**
@@ -243,29 +245,33 @@ export class RegistryClient {
   async #send(host: RegistryHost, wanted: URL, request: RegistryRequest): Promise<FinalResponse> {
     const first = this.#withScheme(host, wanted);
     try {
-      return await this.#follow(first, (url) => {
-        const isOwn = url.origin === first.origin;
+      return await this.#followRedirects(first, (url) => {
+        const isSameOrigin = url.origin === first.origin;
         const authorization = this.#authorizations.get(authorizationKey(host, url));
         return {
           method: request.method ?? 'GET',
           headers: {
             ...request.headers,
-            ...(isOwn ? host.headers : {}),
+            ...(isSameOrigin ? host.headers : {}),
             ...(authorization === undefined ? {} : { authorization }),
           },
-          tls: isOwn ? host.tls : this.#storageTls(host),
+          tls: isSameOrigin ? host.tls : this.#storageTls(host),
         };
       });
     } catch (error) {
-      if (!host.plainAllowed || this.#plain.has(host) || !(isWithoutTls(error) || isBroken(error)))
+      if (
+        !host.plainAllowed ||
+        this.#plainHttpHosts.has(host) ||
+        !(isWithoutTls(error) || isBrokenConnection(error))
+      )
         throw error;
-      this.#plain.add(host);
+      this.#plainHttpHosts.add(host);
       return this.#send(host, wanted, request);
     }
   }
 
   /** Requests `first`, and follows its redirects. */
-  async #follow(
+  async #followRedirects(
     first: URL,
     requestFor: (url: URL) => Pick<HttpRequest, 'method' | 'headers' | 'tls'>,
   ): Promise<FinalResponse> {
@@ -297,7 +303,7 @@ function mayRetry({ status, headers }: HttpResponse): boolean {
 }
 
 /** Follows Retry-After (seconds or a date), else doubles the pause with each attempt. */
-function pauseMs(response: HttpResponse | undefined, attempt: number, { clock, random }: World): number {
+function retryDelayMs(response: HttpResponse | undefined, attempt: number, { clock, random }: World): number {
   const after = response?.headers['retry-after'];
   if (after === undefined) return firstPauseMs * 2 ** (attempt - 1) * (1 + random.next());
   const requestedMs = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - clock.nowMs();

@@ -24,7 +24,7 @@ export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGen
   const source = new ByteReader(chunks);
   try {
     const start = await source.peek(4);
-    if (isGzip(start)) yield* through(source.pieces(), zlib.createGunzip(gzipOptions));
+    if (isGzip(start)) yield* pipeThrough(source.pieces(), zlib.createGunzip(gzipOptions));
     else if (isZstd(start)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
     else yield* source.pieces();
   } finally {
@@ -32,7 +32,7 @@ export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGen
   }
 }
 
-async function* through(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): AsyncGenerator<Buffer> {
+async function* pipeThrough(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): AsyncGenerator<Buffer> {
   const done = pipeline(chunks, stream);
   done.catch(() => undefined); // The reader below receives the same error.
   yield* stream;
@@ -42,11 +42,11 @@ async function* through(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): Asy
 /** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new one. */
 function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const native = propertiesOf(zlib).createZstdDecompress;
-  if (typeof native === 'function') return through(frame, native({ chunkSize: zstdPieceBytes }));
-  return unzstdSlowly(frame);
+  if (typeof native === 'function') return pipeThrough(frame, native({ chunkSize: zstdPieceBytes }));
+  return unzstdInJs(frame);
 }
 
-async function* unzstdSlowly(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* unzstdInJs(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const ready: Buffer[] = [];
   const decoder = new Decompress(({ buffer, byteOffset, length }) => {
     ready.push(Buffer.from(buffer, byteOffset, length));

@@ -1,7 +1,7 @@
 import { DiskError, type World } from '@kubelab/world';
 import type { BlobWriter } from './blob-writer.js';
 import { attemptsMax, type Descriptor, RegistryError } from './contract.js';
-import { isBroken } from './failure.js';
+import { isBrokenConnection } from './failure.js';
 
 const retryMs = 500;
 
@@ -26,7 +26,7 @@ export async function download({ timers }: World, writer: BlobWriter, source: Do
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
       if (writer.bytes > before) attempt = 0;
-      if (error instanceof DiskError || !isBroken(error) || attempt >= attemptsMax) throw error;
+      if (error instanceof DiskError || !isBrokenConnection(error) || attempt >= attemptsMax) throw error;
       await timers.sleep(retryMs, signal);
     }
   }

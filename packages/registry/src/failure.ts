@@ -8,7 +8,7 @@ const messageCharactersMax = 300;
 const errorBytesMax = 64 * 1024;
 
 /** Errors after which another attempt may succeed: the connection existed, and broke. */
-export const isBroken = (error: unknown): boolean =>
+export const isBrokenConnection = (error: unknown): boolean =>
   ['ECONNRESET', 'ETIMEDOUT', 'EPIPE', 'ERR_STREAM_PREMATURE_CLOSE'].includes(codeOf(error)) ||
   (error instanceof Error && error.message === 'aborted');
 
@@ -32,7 +32,7 @@ function explain(error: unknown, url: URL, host: RegistryHost): string {
     return `lookup ${url.hostname}: no such host; without a network, add the image with 'kubelab image load'`;
   if (code === 'ECONNREFUSED') return 'connection refused';
   if (isWithoutTls(error))
-    return `server gave HTTP response to HTTPS client; to use it without TLS, ${plainAdvice(host)}`;
+    return `server gave HTTP response to HTTPS client; to use it without TLS, ${plainHttpAdvice(host)}`;
   // Adding a CA would not fix a wrong hostname or an expired certificate.
   if (!/SIGNATURE|SELF_SIGNED|ISSUER|UNTRUSTED/.test(code)) return message;
   const { directory, section } = host;
@@ -41,7 +41,7 @@ function explain(error: unknown, url: URL, host: RegistryHost): string {
   return `its certificate is not trusted (${message}); copy its CA certificate to ${directory}/ca.crt, and write ${place} ${directory}/hosts.toml: ca = "ca.crt"`;
 }
 
-function plainAdvice({ url, directory, section, namespace }: RegistryHost): string {
+function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): string {
   if (section !== undefined || namespace !== undefined)
     return `begin its address in ${directory}/hosts.toml with http://`;
   // A server in _default would replace all registries.
@@ -52,7 +52,7 @@ function plainAdvice({ url, directory, section, namespace }: RegistryHost): stri
 /** Explains an error response. Reads the registry's own message, which is often the only hint. */
 export async function statusFailure(response: HttpResponse, what: string): Promise<RegistryError> {
   const { status, headers } = response;
-  const message = await reasonOf(response);
+  const message = await readErrorMessage(response);
   const why = message === '' ? '' : `: ${message}`;
   if (status === 404) return new RegistryError('notFound', `${what}: not found`);
   if (status === 401 || status === 403)
@@ -60,19 +60,19 @@ export async function statusFailure(response: HttpResponse, what: string): Promi
       'denied',
       `pull access denied, repository does not exist or may require authorization${why}`,
     );
-  if (status === 429) return new RegistryError('unavailable', `${limitOf(headers)}${why}`);
+  if (status === 429) return new RegistryError('unavailable', `${rateLimitMessage(headers)}${why}`);
   return new RegistryError('unavailable', `unexpected status ${status} for ${what}${why}`);
 }
 
 /** Docker Hub sends `ratelimit-limit: 100;w=21600`: how many pulls in how many seconds. */
-function limitOf(headers: HttpResponse['headers']): string {
+function rateLimitMessage(headers: HttpResponse['headers']): string {
   const [, pulls, seconds] = /^(\d+);w=(\d+)/.exec(headers['ratelimit-limit'] ?? '') ?? [];
   const limit =
     pulls === undefined ? '' : ` of ${pulls} pulls in ${Math.round(Number(seconds) / 3600)} hours`;
   return `429 Too Many Requests: you have reached the registry's limit${limit}; log in with an imagePullSecret, or use a mirror`;
 }
 
-async function reasonOf(response: HttpResponse): Promise<string> {
+async function readErrorMessage(response: HttpResponse): Promise<string> {
   let text = '';
   try {
     for await (const chunk of response.body) {

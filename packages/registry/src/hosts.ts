@@ -56,7 +56,7 @@ export async function hostsOf(
       const text = await textOf(world, `${directory}/hosts.toml`);
       if (text !== undefined) return parseHosts(world, { registry, directory, text, warn });
     }
-  return [serverOf(registry)];
+  return [defaultHostOf(registry)];
 }
 
 /** `localhost:5000` is also written `localhost_5000_`, because some file systems refuse colons. */
@@ -81,7 +81,7 @@ export async function textOf(
 }
 
 /** Docker Hub is special: the API of `docker.io` is served at `registry-1.docker.io`. */
-function serverOf(registry: string): RegistryHost {
+function defaultHostOf(registry: string): RegistryHost {
   const host = registry === 'docker.io' ? 'registry-1.docker.io' : registry;
   const url = new URL(`https://${host}/v2/`);
   const plainAllowed = isLoopback(url.hostname);
@@ -106,10 +106,12 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
     throw new RegistryError('invalid', `${path}, line ${error.line}: ${error.message.split('\n')[0]}`);
   }
   const top = tableOf({ ...file, path }, content, 0);
-  const hostFor = (server: string, table: Table) => hostOf(world, { ...file, path }, server, table);
+  const hostFor = (server: string, table: Table) => parseHost(world, { ...file, path }, server, table);
   const mirrors = Object.entries(propertiesOf(top.field('host')))
     .map(([server, settings]) => {
-      const header = file.text.search(new RegExp(`\\[\\s*host\\.["']?${escaped(server)}["']?\\s*]`, 'i'));
+      const header = file.text.search(
+        new RegExp(`\\[\\s*host\\.["']?${escapeRegExp(server)}["']?\\s*]`, 'i'),
+      );
       return { server, table: tableOf({ ...file, path }, propertiesOf(settings), Math.max(header, 0)) };
     })
     .filter(({ table }) => capabilitiesOf(table).some((name) => name === 'pull' || name === 'resolve'));
@@ -124,12 +126,12 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
   if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a string');
   const last =
     server === undefined || server === ''
-      ? { ...(await hostFor(serverOf(file.registry).url.origin, top)), namespace: undefined }
+      ? { ...(await hostFor(defaultHostOf(file.registry).url.origin, top)), namespace: undefined }
       : await hostFor(server, top);
   return [...hosts, last];
 }
 
-const escaped = (text: string) => text.replace(/\W/g, '\\$&');
+const escapeRegExp = (text: string) => text.replace(/\W/g, '\\$&');
 
 /** The settings of one server. */
 interface Table {
@@ -142,22 +144,31 @@ function tableOf(file: HostsFile & { readonly path: string }, settings: object, 
   const table: Table = {
     field: (name) => propertiesOf(settings)[name],
     error: (name, problem) => {
-      const offset = file.text.slice(start).search(new RegExp(`(?<=^[ \\t[]*)${escaped(name)}\\b`, 'm'));
+      const offset = file.text.slice(start).search(new RegExp(`(?<=^[ \\t[]*)${escapeRegExp(name)}\\b`, 'm'));
       const line = lineAt(file.text, start + Math.max(offset, 0));
       return new RegistryError('invalid', `${file.path}, line ${line}: ${name} ${problem}`);
     },
   };
-  for (const name of Object.keys(settings).filter((key) => !keys.includes(key))) {
-    const meant = keys.find((key) => isMisspelling(name, key));
-    if (meant !== undefined)
-      file.warn?.(table.error(name, `has no effect: the key is called ${meant}`).message);
+  for (const name of Object.keys(settings).filter((key) => !knownKeys.includes(key))) {
+    const intendedKey = knownKeys.find((key) => isMisspelling(name, key));
+    if (intendedKey !== undefined)
+      file.warn?.(table.error(name, `has no effect: the key is called ${intendedKey}`).message);
   }
   return table;
 }
 
 /** Unrelated keys are allowed, because the file may be shared with a containerd that knows more. */
-const keys = ['server', 'host', 'capabilities', 'ca', 'client', 'skip_verify', 'header', 'override_path'];
-const otherNames: Readonly<Record<string, RegExp>> = {
+const knownKeys = [
+  'server',
+  'host',
+  'capabilities',
+  'ca',
+  'client',
+  'skip_verify',
+  'header',
+  'override_path',
+];
+const foreignKeyNames: Readonly<Record<string, RegExp>> = {
   host: /^(mirrors?|plugins|registry)$/,
   server: /^(endpoints?|url)$/,
   ca: /^ca_?(file|cert)$/,
@@ -171,7 +182,7 @@ function isMisspelling(name: string, key: string): boolean {
     word,
     ...[...word].map((_, at) => word.slice(0, at) + word.slice(at + 1)),
   ];
-  if (otherNames[key]?.test(name)) return true;
+  if (foreignKeyNames[key]?.test(name)) return true;
   return (
     name.length <= key.length + 1 &&
     shortened(name.toLowerCase()).some((word) => shortened(key).includes(word))
@@ -196,7 +207,7 @@ function flagOf({ field, error }: Table, name: string): boolean {
   return value;
 }
 
-async function hostOf(
+async function parseHost(
   world: World,
   file: HostsFile & { readonly path: string },
   server: string,
@@ -214,7 +225,7 @@ async function hostOf(
   const path = url.pathname.replace(/\/+$/, '');
   // With override_path, the URL already has the API's path.
   url.pathname = flagOf(table, 'override_path') || path.endsWith('/v2') ? `${path}/` : `${path}/v2/`;
-  const registryUrl = serverOf(file.registry).url;
+  const registryUrl = defaultHostOf(file.registry).url;
   return {
     url,
     namespace: url.host === registryUrl.host ? undefined : file.registry,
@@ -225,13 +236,13 @@ async function hostOf(
         [value].flat().join(', '),
       ]),
     ),
-    tls: await tlsOf(world, file, table),
+    tls: await loadTlsSettings(world, file, table),
     plainAllowed: false,
     directory: file.directory,
   };
 }
 
-async function tlsOf(
+async function loadTlsSettings(
   world: World,
   { directory, path }: { readonly directory: string; readonly path: string },
   table: Table,

@@ -75,11 +75,11 @@ export function createHttp(options: HttpOptions): Http {
   return {
     send: async ({ url, method, headers, tls, signal }) => {
       const common = { method, headers, ...(signal === undefined ? {} : { signal }) };
-      if (url.protocol === 'https:') return responseOf(requestHttps(url, { ...common, agent: secure(tls) }));
+      if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...common, agent: secure(tls) }));
       const proxy = proxyOf(url, options.proxies);
-      if (proxy === undefined) return responseOf(requestHttp(url, { ...common, agent: plain }));
+      if (proxy === undefined) return sendRequest(requestHttp(url, { ...common, agent: plain }));
       // A proxy gets the whole URL of requests without TLS.
-      return responseOf(
+      return sendRequest(
         requestHttp({
           ...common,
           agent: plain,
@@ -96,7 +96,7 @@ export function createHttp(options: HttpOptions): Http {
   };
 }
 
-function responseOf(request: ClientRequest): Promise<HttpResponse> {
+function sendRequest(request: ClientRequest): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     request.on('error', reject);
     request.setTimeout(idleMsMax, () =>
@@ -135,10 +135,10 @@ function proxyAuthorization({ username, password }: URL): Record<string, string>
   return { 'proxy-authorization': `Basic ${Buffer.from(plain).toString('base64')}` };
 }
 
-type Connected = (error: Error | null, socket: Duplex) => void;
+type ConnectCallback = (error: Error | null, socket: Duplex) => void;
 
 /** Passes the result of a promise to a callback. */
-function whenConnected(socket: Promise<Duplex>, done: Connected | undefined): undefined {
+function passToCallback(socket: Promise<Duplex>, done: ConnectCallback | undefined): undefined {
   // An agent ignores the second argument if there is an error.
   socket.then(
     (found) => done?.(null, found),
@@ -164,8 +164,8 @@ class PlainAgent extends HttpAgent {
     this.#options = options;
   }
 
-  override createConnection(options: object, done?: Connected): undefined {
-    return whenConnected(dial(this.#options, targetOf(options)), done);
+  override createConnection(options: object, done?: ConnectCallback): undefined {
+    return passToCallback(dial(this.#options, targetOf(options)), done);
   }
 }
 
@@ -182,8 +182,8 @@ class TunnelAgent extends HttpsAgent {
     this.#tls = tls;
   }
 
-  override createConnection(options: object, done?: Connected): undefined {
-    return whenConnected(this.#connect(targetOf(options)), done);
+  override createConnection(options: object, done?: ConnectCallback): undefined {
+    return passToCallback(this.#connect(targetOf(options)), done);
   }
 
   async #connect(target: Target): Promise<Duplex> {
@@ -202,7 +202,7 @@ class TunnelAgent extends HttpsAgent {
       ...(cert === undefined ? {} : { cert }),
       ...(key === undefined ? {} : { key }),
     });
-    return this.#secured(socket, {
+    return this.#startTls(socket, {
       servername: serverName(target.host),
       secureContext: this.#context,
       rejectUnauthorized: !skipVerify,
@@ -213,17 +213,17 @@ class TunnelAgent extends HttpsAgent {
   async #throughProxy(proxy: URL, target: Target): Promise<Duplex> {
     const at = addressOf(proxy);
     const socket = await dial(this.#options, at);
-    const carrier =
+    const proxySocket =
       proxy.protocol === 'https:'
-        ? await this.#secured(socket, { servername: serverName(at.host), host: at.host, ca: authorities() })
+        ? await this.#startTls(socket, { servername: serverName(at.host), host: at.host, ca: authorities() })
         : socket;
-    return tunnel(carrier, target, proxyAuthorization(proxy));
+    return tunnel(proxySocket, target, proxyAuthorization(proxy));
   }
 
   /**
    * The TLS handshake needs its own timeout, because a request's timeouts start only once it is connected.
    */
-  #secured(socket: Duplex, options: object): Promise<Duplex> {
+  #startTls(socket: Duplex, options: object): Promise<Duplex> {
     const { handshakeMs = idleMsMax } = this.#options;
     return new Promise((resolve, reject) => {
       const secure = connectTls({ ...options, socket });
@@ -261,11 +261,11 @@ function authorities(): readonly string[] {
 
 async function dial({ egressSocket }: HttpOptions, target: Target): Promise<Duplex> {
   if (egressSocket === undefined)
-    return connected(connect({ autoSelectFamilyAttemptTimeout: addressAttemptMs, ...target }));
-  return tunnel(await connected(connect(egressSocket)), target, {});
+    return waitForConnect(connect({ autoSelectFamilyAttemptTimeout: addressAttemptMs, ...target }));
+  return tunnel(await waitForConnect(connect(egressSocket)), target, {});
 }
 
-function connected(socket: Socket): Promise<Duplex> {
+function waitForConnect(socket: Socket): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const onTimeout = () => {
       const error = new Error(`no connection after ${idleMsMax / 1000} s`);

@@ -10,12 +10,16 @@ export interface ImageFile {
    * Reads the archive, or the file of the folder that has this relative path. The caller reads one at a
    * time. Rejects with the file system's error, such as ENOENT.
    */
-  read(within: string): AsyncIterable<Uint8Array>;
+  read(relativePath: string): AsyncIterable<Uint8Array>;
 }
 
 /** Rejects with the file system's error. */
 export async function openImageFile(path: string): Promise<ImageFile> {
   if (!(await isFolder(path))) return { path, isFolder: false, read: () => readChunks(path) };
   // Relative paths come from the folder's files, and must not lead out of it.
-  return { path, isFolder: true, read: (within) => readChunks(`${path}${posix.join('/', within)}`) };
+  return {
+    path,
+    isFolder: true,
+    read: (relativePath) => readChunks(`${path}${posix.join('/', relativePath)}`),
+  };
 }

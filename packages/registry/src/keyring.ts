@@ -21,11 +21,11 @@ export function credentialsFor(reference: ImageReference, secrets: readonly Pull
   const entries = secrets.flatMap(entriesOf);
   const keys = [...new Set(entries.map(keyOf))].sort().reverse();
   const sorted = keys.flatMap((key) => entries.filter((entry) => keyOf(entry) === key));
-  const fitting = sorted.filter((entry) => fits(entry, reference));
+  const matching = sorted.filter((entry) => matchesImage(entry, reference));
   const isDockerHub = reference.registry === 'docker.io';
   const found =
-    fitting.length > 0 || !isDockerHub
-      ? fitting
+    matching.length > 0 || !isDockerHub
+      ? matching
       : sorted.filter((entry) => keyOf(entry) === 'index.docker.io');
   return found.map(({ credentials }) => credentials);
 }
@@ -60,11 +60,11 @@ function credentialsOf(value: object): Credentials | undefined {
  * `*.example.com` fits `a.example.com`, but not `example.com`. Paths are compared as
  * text: `/team` fits `/teams/x`.
  */
-function fits({ host, port, path }: Entry, { registry, repository }: ImageReference): boolean {
-  const [, name = '', ofPort = ''] = /^(.*?)(?::(\d+))?$/.exec(registry) ?? [];
+function matchesImage({ host, port, path }: Entry, { registry, repository }: ImageReference): boolean {
+  const [, name = '', registryPort = ''] = /^(.*?)(?::(\d+))?$/.exec(registry) ?? [];
   const [wanted, labels] = [host.split('.'), name.split('.')];
   return (
-    port === ofPort &&
+    port === registryPort &&
     wanted.length === labels.length &&
     `/${repository}`.startsWith(path) &&
     wanted.every((pattern, at) => glob(pattern).test(labels[at] ?? ''))

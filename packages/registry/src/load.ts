@@ -12,7 +12,7 @@ import {
 import { readChunks, standardInput } from './file.adapter.js';
 import { type ImageFile, openImageFile } from './image-file.js';
 import { isIndex, requirePlatform } from './platform.js';
-import { blobsOf, manifestIn } from './pull.js';
+import { blobsOf, resolveManifest } from './pull.js';
 import { formatReference, isDigest, parseReference } from './reference.js';
 import type { ImageStore } from './store.js';
 import { readTar, TarError } from './tar.js';
@@ -67,7 +67,7 @@ export async function loadImageFile(
   const { store, path } = options;
   const images = await store.during(basename(path), async () => {
     try {
-      const source = file.isFolder ? folder(store, file) : await archiveSource(store, file);
+      const source = file.isFolder ? folderSource(store, file) : await archiveSource(store, file);
       const docker = await source.text('manifest.json');
       const found =
         docker === undefined
@@ -133,14 +133,16 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
   const names = new Set(manifests.map((manifest) => layoutName(options, manifest)));
   const images: StoredImage[] = [];
   for (const name of names) {
-    const same = manifests.filter((candidate) => layoutName(options, candidate) === name);
+    const sameName = manifests.filter((candidate) => layoutName(options, candidate) === name);
     // A layout may name the image of each platform, or one index for all.
-    const [only] = same;
+    const [only] = sameName;
     const top =
-      same.length === 1 && only !== undefined ? only : requirePlatform({ manifests: same }, architecture);
+      sameName.length === 1 && only !== undefined
+        ? only
+        : requirePlatform({ manifests: sameName }, architecture);
     await fetchBlob(options, source, top);
     const manifest = isIndex(top)
-      ? await manifestIn(options, await store.json<ImageIndex>(top.digest), (document) =>
+      ? await resolveManifest(options, await store.json<ImageIndex>(top.digest), (document) =>
           fetchBlob(options, source, document).then(() => document),
         )
       : top;
@@ -173,7 +175,7 @@ async function fetchBlob({ path }: LoadOptions, source: Source, { digest }: Desc
   if (found.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);
 }
 
-function folder(store: ImageStore, file: ImageFile): Source {
+function folderSource(store: ImageStore, file: ImageFile): Source {
   const orAbsent = async <T>(read: () => Promise<T>) => {
     try {
       return await read();
@@ -183,12 +185,12 @@ function folder(store: ImageStore, file: ImageFile): Source {
     }
   };
   return {
-    text: (path) => orAbsent(async () => textOf(file.read(path))),
+    text: (path) => orAbsent(async () => readText(file.read(path))),
     blob: (path) => orAbsent(() => store.addContent(file.read(path))),
   };
 }
 
-async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
+async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const part of chunks) {
@@ -232,7 +234,7 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
   return {
     text: async (name) => {
       const blob = find(name);
-      return blob === undefined ? undefined : textOf(readChunks(store.blobPath(blob.digest)));
+      return blob === undefined ? undefined : readText(readChunks(store.blobPath(blob.digest)));
     },
     blob: async (name) => find(name),
   };

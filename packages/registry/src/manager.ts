@@ -36,8 +36,8 @@ export interface ImageManager {
 
 /** Whether the user can fix the cause of an error, so that its message is all that they need. */
 export function isImageProblem(error: unknown): error is Error {
-  const isOfFile = ['ENOENT', 'EACCES', 'EISDIR'].includes(codeOf(error));
-  return isOfFile || [RegistryError, DiskError, ImageNameError].some((type) => error instanceof type);
+  const isFileError = ['ENOENT', 'EACCES', 'EISDIR'].includes(codeOf(error));
+  return isFileError || [RegistryError, DiskError, ImageNameError].some((type) => error instanceof type);
 }
 
 export interface ManagerOptions extends RegistryFolders {

@@ -7,7 +7,7 @@ export const isIndex = ({ mediaType = '' }: Pick<Descriptor, 'mediaType'>): bool
   mediaType.endsWith('index.v1+json') || mediaType.endsWith('manifest.list.v2+json');
 
 /** The platforms that a machine of each architecture can run, best first: `ARCHITECTURE/VARIANT`. */
-const accepted: Readonly<Record<string, readonly string[]>> = {
+const runnablePlatforms: Readonly<Record<string, readonly string[]>> = {
   amd64: ['amd64', 'amd64/v1', '386'],
   arm64: ['arm64', 'arm64/v8', 'arm/v8', 'arm/v7', 'arm/v6', 'arm/v5'],
   arm: ['arm/v7', 'arm', 'arm/v6', 'arm/v5'],
@@ -24,7 +24,7 @@ export function choosePlatform(
   manifests: readonly Descriptor[],
   architecture: string,
 ): Descriptor | undefined {
-  const names = accepted[architecture] ?? [architecture];
+  const names = runnablePlatforms[architecture] ?? [architecture];
   const linux = manifests.filter(({ platform }) => platform?.os === 'linux');
   for (const name of names) {
     const found = linux.find(({ platform }) => nameOf(platform ?? {}) === name);

@@ -8,8 +8,12 @@ export interface ProxySettings {
 }
 
 export function proxySettings(env: Readonly<Record<string, string | undefined>>): ProxySettings {
-  const of = (name: string) => env[name.toLowerCase()] || env[name] || '';
-  return { httpProxy: of('HTTP_PROXY'), httpsProxy: of('HTTPS_PROXY'), noProxy: of('NO_PROXY') };
+  const readVariable = (name: string) => env[name.toLowerCase()] || env[name] || '';
+  return {
+    httpProxy: readVariable('HTTP_PROXY'),
+    httpsProxy: readVariable('HTTPS_PROXY'),
+    noProxy: readVariable('NO_PROXY'),
+  };
 }
 
 export const isLoopback = (host: string): boolean =>
@@ -37,7 +41,7 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
     ? 'names a SOCKS proxy, which pulls cannot use'
     : 'is not a valid proxy URL';
   throw new ProxyError(
-    `${variableOf(url)} ${problem}; set it to an HTTP proxy such as http://proxy.example:3128, ${bypassOf(url)}`,
+    `${proxyVariableOf(url)} ${problem}; set it to an HTTP proxy such as http://proxy.example:3128, ${bypassAdvice(url)}`,
   );
 }
 
@@ -51,38 +55,38 @@ export class ProxyError extends Error {
 export function proxyFailure(cause: unknown, { proxy, url }: { readonly proxy: URL; readonly url: URL }) {
   const reason = messageOf(cause).trim() || codeOf(cause);
   const remedy = /: 407\b/.test(reason)
-    ? `sign in with ${variableOf(url)}=${proxy.protocol}//USER:PASSWORD@${proxy.host}`
+    ? `sign in with ${proxyVariableOf(url)}=${proxy.protocol}//USER:PASSWORD@${proxy.host}`
     : 'check the proxy and the variable';
   return new ProxyError(
-    `the proxy ${proxy.origin} of ${variableOf(url)} failed (${reason}); ${remedy}, ${bypassOf(url)}`,
+    `the proxy ${proxy.origin} of ${proxyVariableOf(url)} failed (${reason}); ${remedy}, ${bypassAdvice(url)}`,
     { cause },
   );
 }
 
-const variableOf = ({ protocol }: URL) => (protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
-const bypassOf = ({ hostname }: URL) => `or add ${hostname} to NO_PROXY`;
+const proxyVariableOf = ({ protocol }: URL) => (protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY');
+const bypassAdvice = ({ hostname }: URL) => `or add ${hostname} to NO_PROXY`;
 
 function isExempt(host: string, port: string, entry: string): boolean {
   if (entry === '*') return true;
-  const [, name = '', ofPort] = /^(\[[^\]]+\]|[^:]+|[^:]*:[^:]*:.*?)(?::(\d+))?$/.exec(entry) ?? [];
-  if (ofPort !== undefined && ofPort !== port) return false;
-  if (name.includes('/')) return isWithin(host, name);
-  const plain = name.replace(/^\*?\./, '');
-  const bare = (text: string) => text.replace(/^\[|\]$/g, '');
-  return host.endsWith(`.${plain}`) || (plain === name && bare(host) === bare(name));
+  const [, name = '', entryPort] = /^(\[[^\]]+\]|[^:]+|[^:]*:[^:]*:.*?)(?::(\d+))?$/.exec(entry) ?? [];
+  if (entryPort !== undefined && entryPort !== port) return false;
+  if (name.includes('/')) return isInCidr(host, name);
+  const domain = name.replace(/^\*?\./, '');
+  const withoutBrackets = (text: string) => text.replace(/^\[|\]$/g, '');
+  return host.endsWith(`.${domain}`) || (domain === name && withoutBrackets(host) === withoutBrackets(name));
 }
 
 /** IPv4 only. */
-function isWithin(host: string, cidr: string): boolean {
+function isInCidr(host: string, cidr: string): boolean {
   const [network = '', length = ''] = cidr.split('/');
-  const [address, first] = [numberOf(host), numberOf(network)];
+  const [address, first] = [ipv4ToNumber(host), ipv4ToNumber(network)];
   const bits = Number(length);
   if (address === undefined || first === undefined || !(bits >= 0 && bits <= 32)) return false;
   const size = 2 ** (32 - bits);
   return Math.floor(address / size) === Math.floor(first / size);
 }
 
-function numberOf(address: string): number | undefined {
+function ipv4ToNumber(address: string): number | undefined {
   if (!/^\d{1,3}(\.\d{1,3}){3}$/.test(address)) return undefined;
   return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
 }

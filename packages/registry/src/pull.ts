@@ -1,6 +1,6 @@
 import { DiskError, type World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type RegistryFolders, sharedCredentials, withPathsOfUser } from './access.js';
+import { type RegistryFolders, sharedCredentials, withUserFacingErrors } from './access.js';
 import { RegistryClient } from './client.js';
 import {
   type Credentials,
@@ -13,7 +13,7 @@ import {
   RegistryError,
   type StoredImage,
 } from './contract.js';
-import { isBroken } from './failure.js';
+import { isBrokenConnection } from './failure.js';
 import { hostsOf } from './hosts.js';
 import type { Http } from './http.adapter.js';
 import { requirePlatform } from './platform.js';
@@ -50,7 +50,7 @@ export interface ArrivingImage {
  */
 export function pullImage(options: PullOptions, reference: ImageReference): Promise<StoredImage> {
   const { world, store, http, signal } = options;
-  return withPathsOfUser(options, reference, async () => {
+  return withUserFacingErrors(options, reference, async () => {
     const warnings: string[] = [];
     const hosts = await hostsOf(world, reference.registry, options.hostsFolders, (text) =>
       warnings.push(text),
@@ -71,7 +71,7 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
   });
 }
 
-interface Wanted {
+interface PullTarget {
   readonly reference: ImageReference;
   readonly name: string;
   readonly blobs: (wanted: readonly Descriptor[]) => void;
@@ -80,7 +80,7 @@ interface Wanted {
 async function fetchImage(
   options: PullOptions,
   client: RegistryClient,
-  wanted: Wanted,
+  wanted: PullTarget,
 ): Promise<StoredImage> {
   const { store, world } = options;
   const { name, reference } = wanted;
@@ -94,7 +94,7 @@ async function fetchImage(
       `${name} has Docker's manifest schema 1, which is no longer supported`,
     );
   const manifest = Array.isArray(index.manifests)
-    ? await manifestIn(options, index, ({ digest }) => fetchDocument(store, client, digest))
+    ? await resolveManifest(options, index, ({ digest }) => fetchDocument(store, client, digest))
     : top;
   const blobs = await blobsOf(store, name, manifest);
   wanted.blobs(blobs);
@@ -133,7 +133,7 @@ async function isCurrent(
 async function resolve(
   store: ImageStore,
   client: RegistryClient,
-  { reference, name }: Wanted,
+  { reference, name }: PullTarget,
 ): Promise<Descriptor> {
   try {
     return await fetchDocument(store, client, reference.digest ?? reference.tag ?? 'latest');
@@ -144,14 +144,18 @@ async function resolve(
 }
 
 /** Fetches a manifest or an index into the store. */
-async function fetchDocument(store: ImageStore, client: RegistryClient, which: string): Promise<Descriptor> {
-  const { descriptor, bytes } = await client.manifest(which);
+async function fetchDocument(
+  store: ImageStore,
+  client: RegistryClient,
+  tagOrDigest: string,
+): Promise<Descriptor> {
+  const { descriptor, bytes } = await client.manifest(tagOrDigest);
   await store.addBytes(descriptor, bytes);
   return descriptor;
 }
 
 /** Returns this machine's manifest, also from an index inside the index. `add` stores a document. */
-export async function manifestIn(
+export async function resolveManifest(
   { store, architecture }: Pick<PullOptions, 'store' | 'architecture'>,
   outermost: ImageIndex,
   add: (document: Descriptor) => Promise<Descriptor>,
@@ -195,7 +199,7 @@ async function fetchBlobs(
 ) {
   const waiting = [...blobs];
   const failed = new AbortController();
-  const arrived = new Map(blobs.map(({ digest }) => [digest, new Arrival()]));
+  const arrived = new Map(blobs.map(({ digest }) => [digest, new Deferred()]));
   const [config, ...layers] = blobs;
   if (config !== undefined)
     arriving?.({
@@ -203,13 +207,13 @@ async function fetchBlobs(
       layers,
       arrival: ({ digest }) => arrived.get(digest)?.promise ?? Promise.resolve(),
     });
-  const either = signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]);
+  const combinedSignal = signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]);
   const work = async () => {
     for (let blob = waiting.shift(); blob !== undefined; blob = waiting.shift()) {
       const { digest } = blob;
       const wanted = blob;
       try {
-        await store.add(wanted, (offset) => client.blob(wanted, offset), either);
+        await store.add(wanted, (offset) => client.blob(wanted, offset), combinedSignal);
         arrived.get(digest)?.resolve();
       } catch (error) {
         failed.abort(new RegistryError('unavailable', 'another layer of the image failed'));
@@ -230,7 +234,7 @@ async function fetchBlobs(
 }
 
 /** A promise that is settled from outside. Nobody has to wait for it. */
-class Arrival {
+class Deferred {
   resolve = () => {};
   reject = (_: unknown) => {};
   readonly promise = new Promise<void>((resolve, reject) => {
@@ -244,4 +248,4 @@ class Arrival {
 }
 
 const message = (error: unknown) => messageOf(error);
-const isConnectionError = (error: unknown) => isBroken(error) && !(error instanceof DiskError);
+const isConnectionError = (error: unknown) => isBrokenConnection(error) && !(error instanceof DiskError);

@@ -1,4 +1,4 @@
-import { messageForUser, type RegistryFolders, sharedCredentials, withPathsOfUser } from './access.js';
+import { messageForUser, type RegistryFolders, sharedCredentials, withUserFacingErrors } from './access.js';
 import { RegistryClient } from './client.js';
 import { RegistryError } from './contract.js';
 import { hostsOf, type RegistryHost } from './hosts.js';
@@ -27,13 +27,13 @@ export async function whyUnreachable(
   reference: ImageReference,
 ): Promise<string | undefined> {
   const { world, hostsFolders } = options;
-  const { hosts, credentials } = await withPathsOfUser(options, reference, async () => ({
+  const { hosts, credentials } = await withUserFacingErrors(options, reference, async () => ({
     hosts: await hostsOf(world, reference.registry, hostsFolders),
     credentials: options.credentials ?? (await sharedCredentials(world, options, reference)),
   }));
   const reasons: string[] = [];
   for (const host of hosts) {
-    const reason = await sendRequest({ ...options, credentials }, reference, {
+    const reason = await probeHost({ ...options, credentials }, reference, {
       host,
       isMirror: host !== hosts.at(-1),
     });
@@ -43,26 +43,26 @@ export async function whyUnreachable(
   return messageForUser(options, reasons.join('; '));
 }
 
-async function sendRequest(
+async function probeHost(
   { world, http, credentials, answerMs = responseMsMax }: ReachOptions,
   reference: ImageReference,
   { host, isMirror }: { readonly host: RegistryHost; readonly isMirror: boolean },
 ): Promise<string | undefined> {
   let hasResponded = false;
-  const over = new AbortController();
-  const observed: Http = {
+  const controller = new AbortController();
+  const observedHttp: Http = {
     close: () => undefined,
     send: async (request) => {
       const response = await http.send(request);
       hasResponded = true;
-      if (!isMirror) over.abort(); // Nothing that follows changes the result.
+      if (!isMirror) controller.abort(); // Nothing that follows changes the result.
       return response;
     },
   };
-  const { signal } = over;
+  const { signal } = controller;
   // The client skips hosts without `resolves`. Here only a mirror that is asked for a tag may be skipped.
   const hosts = [{ ...host, resolves: host.resolves || !isMirror || reference.digest !== undefined }];
-  const client = new RegistryClient({ world, http: observed, hosts, reference, credentials, signal });
+  const client = new RegistryClient({ world, http: observedHttp, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const timeoutError = () =>
     hasResponded ? undefined : `${host.url.host} did not respond within ${answerMs / 1000} s`;
@@ -77,6 +77,6 @@ async function sendRequest(
       client.digestOf(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, failure),
     ]);
   } finally {
-    over.abort();
+    controller.abort();
   }
 }

@@ -16,15 +16,15 @@ export class ImageNameError extends Error {
 
 /** The grammar of Docker's names (distribution/reference). */
 const component = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
-const repositoryForm = new RegExp(`^${component}(?:/${component})*$`);
+const repositoryPattern = new RegExp(`^${component}(?:/${component})*$`);
 const label = '(?:[a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]*[a-zA-Z0-9])';
-const registryForm = new RegExp(`^(?:${label}(?:\\.${label})*|\\[[a-fA-F0-9:]+\\])(?::[0-9]+)?$`);
-const tagForm = /^\w[\w.-]{0,127}$/;
-const digestForm = /^(?:sha256:[a-f0-9]{64}|sha512:[a-f0-9]{128})$/;
+const registryPattern = new RegExp(`^(?:${label}(?:\\.${label})*|\\[[a-fA-F0-9:]+\\])(?::[0-9]+)?$`);
+const tagPattern = /^\w[\w.-]{0,127}$/;
+const digestPattern = /^(?:sha256:[a-f0-9]{64}|sha512:[a-f0-9]{128})$/;
 const nameCharactersMax = 255;
 
 /** Also false for non-strings, which a registry's JSON may contain. */
-export const isDigest = (text: string): boolean => typeof text === 'string' && digestForm.test(text);
+export const isDigest = (text: string): boolean => typeof text === 'string' && digestPattern.test(text);
 
 /**
  * Completes a name as Kubernetes does: `nginx` is `docker.io/library/nginx:latest`. The part before
@@ -39,12 +39,12 @@ export function parseReference(text: string): ImageReference {
   const path = colon < 0 ? named : named.slice(0, colon);
   const tag = colon < 0 ? undefined : named.slice(colon + 1);
   const { registry, repository } = splitRegistry(path);
-  if (!repositoryForm.test(repository) && repositoryForm.test(repository.toLowerCase()))
+  if (!repositoryPattern.test(repository) && repositoryPattern.test(repository.toLowerCase()))
     throw new ImageNameError(`invalid reference format: repository name (${repository}) must be lowercase`);
   const isValid =
-    repositoryForm.test(repository) &&
-    registryForm.test(registry) &&
-    (tag === undefined || tagForm.test(tag)) &&
+    repositoryPattern.test(repository) &&
+    registryPattern.test(registry) &&
+    (tag === undefined || tagPattern.test(tag)) &&
     (digest === undefined || isDigest(digest));
   if (!isValid) throw new ImageNameError('invalid reference format');
   if (registry.length + 1 + repository.length > nameCharactersMax)

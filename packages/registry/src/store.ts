@@ -7,7 +7,7 @@ import {
   type FolderLock,
   type World,
 } from '@kubelab/world';
-import { BlobWriter, hashOf } from './blob-writer.js';
+import { BlobWriter, createHashFor } from './blob-writer.js';
 import type { CacheBinding, CacheEntries, EntryKey } from './cache/contract.js';
 import { cacheEntries } from './cache/entries.adapter.js';
 import { type Descriptor, type Manifest, RegistryError, type StoredImage } from './contract.js';
@@ -26,7 +26,7 @@ const lockWaitMs = 1_000;
 const progressMs = 2_000;
 const staleMs = 3 * progressMs;
 /** The lock that a pull holds, by its id or the path of its record. */
-const pullLock = (pull: string) => `pull-${pull.replace(/^.*\/|\..*$/g, '')}`;
+const pullLockName = (pull: string) => `pull-${pull.replace(/^.*\/|\..*$/g, '')}`;
 
 /** A pull that has not finished, in any process of this machine. */
 export interface PullProgress {
@@ -60,13 +60,13 @@ export class ImageStore {
   }
 
   async cache(): Promise<CacheEntries | undefined> {
-    const binding = await this.#record<CacheBinding>(`${this.directory}/cache.json`);
+    const binding = await this.#readRecord<CacheBinding>(`${this.directory}/cache.json`);
     return binding && cacheEntries(binding);
   }
 
   /** Returns all images, sorted by name. */
   async list(): Promise<StoredImage[]> {
-    const images = await this.#records<StoredImage>('names');
+    const images = await this.#readRecords<StoredImage>('names');
     return images.map(([, image]) => image).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -76,7 +76,7 @@ export class ImageStore {
    */
   async find(name: string): Promise<StoredImage | undefined> {
     const { registry, repository, digest } = parseReference(name);
-    if (digest === undefined) return this.#record<StoredImage>(this.#nameFile(name));
+    if (digest === undefined) return this.#readRecord<StoredImage>(this.#nameFile(name));
     return (await this.list()).find((image) => {
       const stored = parseReference(image.name);
       const isSame = stored.registry === registry && stored.repository === repository;
@@ -100,7 +100,7 @@ export class ImageStore {
 
   /** Returns the path of a blob, which may be absent. Throws RegistryError for an invalid digest. */
   blobPath(digest: string): string {
-    return `${this.directory}/blobs/${checked(digest).replace(':', '/')}`;
+    return `${this.directory}/blobs/${requireDigest(digest).replace(':', '/')}`;
   }
 
   has(digest: string): Promise<boolean> {
@@ -112,7 +112,8 @@ export class ImageStore {
    * of the time. Undefined for small blobs, and for those that an earlier release stored.
    */
   async checksumOf(digest: string): Promise<number | undefined> {
-    return (await this.#record<{ crc32: number }>(this.#checksumPath(digest)).catch(ifDamaged))?.crc32;
+    return (await this.#readRecord<{ crc32: number }>(this.#checksumPath(digest)).catch(ignoreDamaged))
+      ?.crc32;
   }
 
   /** Reads a manifest, an index or a configuration. Rejects with RegistryError if it is absent or damaged. */
@@ -121,9 +122,9 @@ export class ImageStore {
     if (!(await this.has(digest)))
       throw new RegistryError('notFound', `the image store has no blob ${digest}`);
     const bytes = await this.#world.disk.readFile(path);
-    if (hashOf(digest).update(bytes).digest('hex') !== digest.split(':')[1])
+    if (createHashFor(digest).update(bytes).digest('hex') !== digest.split(':')[1])
       throw new RegistryError('invalid', `${path} is damaged; remove it and pull the image again`);
-    const value = parsed(bytes);
+    const value = tryParseJson(bytes);
     if (typeof value === 'object' && value !== null) return value as T;
     throw new RegistryError('invalid', `${digest} is not a JSON object`);
   }
@@ -133,14 +134,10 @@ export class ImageStore {
    * RegistryError if the data do not fit the descriptor.
    */
   add(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
-    return this.#unlessPresent(descriptor, () => this.#restoreOrFetch({ descriptor, open, signal }), signal);
+    return this.#addIfMissing(descriptor, () => this.#restoreOrFetch({ descriptor, open, signal }), signal);
   }
 
-  async #unlessPresent(
-    descriptor: Descriptor,
-    add: () => Promise<void>,
-    signal?: AbortSignal,
-  ): Promise<void> {
+  async #addIfMissing(descriptor: Descriptor, add: () => Promise<void>, signal?: AbortSignal): Promise<void> {
     while (!(await this.has(descriptor.digest))) {
       signal?.throwIfAborted();
       const lock = await this.#tryLock(descriptor.digest.split(':')[1]?.slice(0, 2) ?? '');
@@ -163,7 +160,7 @@ export class ImageStore {
       chunks: rest(offset),
       close: () => undefined,
     });
-    return this.#unlessPresent(descriptor, () => this.#fetch({ descriptor, open }));
+    return this.#addIfMissing(descriptor, () => this.#fetch({ descriptor, open }));
   }
 
   /** Adds data of unknown length and digest, and returns both. */
@@ -249,9 +246,9 @@ export class ImageStore {
   ): Promise<T> {
     const id = this.#world.random.id(12);
     try {
-      return await this.exclusively(pullLock(id), () => this.#withProgressRecord({ name, id }, work));
+      return await this.exclusively(pullLockName(id), () => this.#withProgressRecord({ name, id }, work));
     } finally {
-      await this.#world.disk.remove(`${this.directory}/locks/${pullLock(id)}`);
+      await this.#world.disk.remove(`${this.directory}/locks/${pullLockName(id)}`);
     }
   }
 
@@ -290,7 +287,10 @@ export class ImageStore {
   /** Returns the pulls in progress. */
   async pulls(): Promise<PullProgress[]> {
     const now = this.#world.clock.nowMs();
-    const records = await this.#records<PullProgress & { readonly updatedAtMs: number }>('pulls', ifDamaged);
+    const records = await this.#readRecords<PullProgress & { readonly updatedAtMs: number }>(
+      'pulls',
+      ignoreDamaged,
+    );
     const running = records.map(async ([path, pull]) => {
       const isFresh = Math.abs(now - pull.updatedAtMs) < staleMs;
       return isFresh || (await this.#isPulling(path)) ? [pull] : [];
@@ -304,7 +304,9 @@ export class ImageStore {
   async #isPulling(record: string): Promise<boolean> {
     const options = { holder: 'a look at running pulls', waitMs: 0 };
     try {
-      await (await this.#world.disk.lock(`${this.directory}/locks/${pullLock(record)}`, options)).release();
+      await (
+        await this.#world.disk.lock(`${this.directory}/locks/${pullLockName(record)}`, options)
+      ).release();
       return false;
     } catch (error) {
       if (error instanceof DiskError) return error.code === 'inUse';
@@ -340,16 +342,16 @@ export class ImageStore {
       const needed = new Set<string>();
       for (const image of await this.list())
         for (const digest of await this.#blobsOf(image)) needed.add(digest);
-      for (const algorithm of await this.#names('blobs'))
-        for (const hex of await this.#names(`blobs/${algorithm}`))
+      for (const algorithm of await this.#listFolder('blobs'))
+        for (const hex of await this.#listFolder(`blobs/${algorithm}`))
           if (!needed.has(`${algorithm}:${hex}`))
             await disk.remove(`${this.directory}/blobs/${algorithm}/${hex}`);
-      for (const name of await this.#names('checksums'))
+      for (const name of await this.#listFolder('checksums'))
         if (!needed.has(name.replace('-', ':'))) await disk.remove(`${this.directory}/checksums/${name}`);
-      for (const name of await this.#names('pulls'))
-        await disk.remove(`${this.directory}/locks/${pullLock(name)}`);
+      for (const name of await this.#listFolder('pulls'))
+        await disk.remove(`${this.directory}/locks/${pullLockName(name)}`);
       for (const folder of ['partial', 'pulls'])
-        for (const name of await this.#names(folder))
+        for (const name of await this.#listFolder(folder))
           await disk.remove(`${this.directory}/${folder}/${name}`);
     });
   }
@@ -367,11 +369,11 @@ export class ImageStore {
   }
 
   #checksumPath(digest: string): string {
-    return `${this.directory}/checksums/${checked(digest).replace(':', '-')}`;
+    return `${this.directory}/checksums/${requireDigest(digest).replace(':', '-')}`;
   }
 
   #partialPath(digest: string): string {
-    return `${this.directory}/partial/${checked(digest).replace(':', '-')}`;
+    return `${this.directory}/partial/${requireDigest(digest).replace(':', '-')}`;
   }
 
   /** Uses a hash, because an image name may contain slashes or be too long for a file name. */
@@ -379,27 +381,27 @@ export class ImageStore {
     return `${this.directory}/names/${createHash('sha256').update(name).digest('hex')}.json`;
   }
 
-  async #names(folder: string): Promise<string[]> {
+  async #listFolder(folder: string): Promise<string[]> {
     const path = `${this.directory}/${folder}`;
     return (await this.#world.disk.exists(path)) ? this.#world.disk.list(path) : [];
   }
 
-  async #records<T extends object>(
+  async #readRecords<T extends object>(
     folder: string,
-    unreadable = (error: unknown): undefined => {
+    onReadError = (error: unknown): undefined => {
       throw error;
     },
   ): Promise<(readonly [path: string, record: T])[]> {
-    const paths = (await this.#names(folder)).filter((name) => name.endsWith('.json'));
+    const paths = (await this.#listFolder(folder)).filter((name) => name.endsWith('.json'));
     const read = paths.map(async (name) => {
       const path = `${this.directory}/${folder}/${name}`;
-      const record = await this.#record<T>(path).catch(unreadable);
+      const record = await this.#readRecord<T>(path).catch(onReadError);
       return record === undefined ? [] : [[path, record] as const];
     });
     return (await Promise.all(read)).flat();
   }
 
-  async #record<T extends object>(path: string): Promise<T | undefined> {
+  async #readRecord<T extends object>(path: string): Promise<T | undefined> {
     try {
       return decodeDocument(path, await this.#world.disk.readFile(path), recordFormat) as T;
     } catch (error) {
@@ -445,11 +447,11 @@ export class ImageStore {
 }
 
 /** For records that are not flushed, which a power cut may leave empty. */
-function ifDamaged(error: unknown): undefined {
+function ignoreDamaged(error: unknown): undefined {
   if (!(error instanceof DamagedDocumentError)) throw error;
 }
 
-function parsed(bytes: Uint8Array): unknown {
+function tryParseJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));
   } catch {
@@ -457,7 +459,7 @@ function parsed(bytes: Uint8Array): unknown {
   }
 }
 
-function checked(digest: string): string {
+function requireDigest(digest: string): string {
   if (!isDigest(digest)) throw new RegistryError('invalid', `${JSON.stringify(digest)} is not a digest`);
   return digest;
 }

@@ -37,7 +37,7 @@ const trailerBytesMax = 16 * 1024 * 1024;
 const pathBytesMax = 4096;
 
 /** Formats a name for messages. */
-export const shown = (name: string) => JSON.stringify(Buffer.from(name, 'latin1').toString('utf8'));
+export const quoteTarName = (name: string) => JSON.stringify(Buffer.from(name, 'latin1').toString('utf8'));
 
 const typesByFlag: Readonly<Record<string, TarEntryType>> = {
   '\0': 'file',
@@ -79,7 +79,7 @@ async function* entriesOf(source: ByteReader, sparse: boolean): AsyncGenerator<T
     const header = await source.take(blockBytes);
     if (header.every((byte) => byte === 0)) return; // Two empty blocks mark the end, but may be missing.
     if (header.length < blockBytes) throw new TarError('the archive ends in the middle of an entry');
-    checkSum(header);
+    verifyChecksum(header);
     const flag = String.fromCharCode(header[156] ?? 0);
     const sizeBytes = numberAt(header, 124, 12);
     if ('xgLK'.includes(flag)) {
@@ -91,7 +91,7 @@ async function* entriesOf(source: ByteReader, sparse: boolean): AsyncGenerator<T
       extensions.add(flag, header, data, sizeBytes);
       continue;
     }
-    const entry = entryOf(header, flag, sizeBytes, extensions);
+    const entry = parseEntry(header, flag, sizeBytes, extensions);
     extensions = new Extensions(sparse);
     yield entry;
     const missingBytes = yield* source.pieces(padded(entry.sizeBytes));
@@ -102,46 +102,47 @@ async function* entriesOf(source: ByteReader, sparse: boolean): AsyncGenerator<T
   }
 }
 
-function entryOf(header: Buffer, flag: string, sizeInHeader: number, extensions: Extensions): TarEntry {
+function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensions: Extensions): TarEntry {
   const prefix = header.toString('latin1', 257, 263) === 'ustar\0' ? textAt(header, 345, 155) : '';
   const name = extensions.path ?? `${prefix === '' ? '' : `${prefix}/`}${textAt(header, 0, 100)}`;
   const type = typesByFlag[flag];
-  if (type === undefined) throw new TarError(`${shown(name)} has the unknown type ${JSON.stringify(flag)}`);
+  if (type === undefined)
+    throw new TarError(`${quoteTarName(name)} has the unknown type ${JSON.stringify(flag)}`);
   // Old archives mark directories by a slash at the end of a file's name.
   const entryType = type === 'file' && name.endsWith('/') ? 'directory' : type;
   const sizeBytes = entryType === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
   if (entryType !== 'file' && sizeBytes !== 0)
-    throw new TarError(`${shown(name)} is a ${entryType} with data`);
+    throw new TarError(`${quoteTarName(name)} is a ${entryType} with data`);
   const linkName = extensions.linkPath ?? textAt(header, 157, 100);
-  const target = entryType === 'link' ? pathOf(linkName) : entryType === 'symlink' ? linkName : '';
+  const target = entryType === 'link' ? normalizePath(linkName) : entryType === 'symlink' ? linkName : '';
   const headers = Buffer.concat([...extensions.raw, header]);
-  const entry = { path: pathOf(name), type: entryType, target, sizeBytes, header: headers };
+  const entry = { path: normalizePath(name), type: entryType, target, sizeBytes, header: headers };
   return extensions.sparseMap === undefined
     ? entry
-    : { extents: extentsOf(extensions.sparseMap, entry), ...entry };
+    : { extents: parseExtents(extensions.sparseMap, entry), ...entry };
 }
 
 /** Parses `OFFSET,SIZE,OFFSET,SIZE`. */
-function extentsOf(map: string, { path, sizeBytes }: TarEntry): Extent[] {
+function parseExtents(map: string, { path, sizeBytes }: TarEntry): Extent[] {
   const numbers = map.split(',');
   const extents: Extent[] = [];
   let end = 0;
   for (let index = 0; index < numbers.length; index += 2) {
-    const [at, bytes] = [sizeOf(Number(numbers[index])), sizeOf(Number(numbers[index + 1]))];
-    if (at < end) throw new TarError(`the parts of ${shown(path)} overlap`);
-    end = sizeOf(at + bytes);
+    const [at, bytes] = [requireSize(Number(numbers[index])), requireSize(Number(numbers[index + 1]))];
+    if (at < end) throw new TarError(`the parts of ${quoteTarName(path)} overlap`);
+    end = requireSize(at + bytes);
     extents.push({ at, bytes });
   }
   if (extents.reduce((sum, { bytes }) => sum + bytes, 0) !== sizeBytes)
-    throw new TarError(`the parts of ${shown(path)} do not add up to its data`);
+    throw new TarError(`the parts of ${quoteTarName(path)} do not add up to its data`);
   return extents;
 }
 
-function pathOf(name: string): string {
+function normalizePath(name: string): string {
   if (name.length > pathBytesMax) throw new TarError(`a name of more than ${pathBytesMax} bytes`);
-  if (name.includes('\0')) throw new TarError(`${shown(name)}: a name with a zero byte`);
+  if (name.includes('\0')) throw new TarError(`${quoteTarName(name)}: a name with a zero byte`);
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');
-  if (parts.includes('..')) throw new TarError(`${shown(name)} points outside the layer`);
+  if (parts.includes('..')) throw new TarError(`${quoteTarName(name)} points outside the layer`);
   return parts.join('/');
 }
 
@@ -186,7 +187,7 @@ class Extensions {
       if (key === 'GNU.sparse.map') this.sparseMap = value;
       if (key === 'path') this.path = value;
       if (key === 'linkpath') this.linkPath = value;
-      if (key === 'size') this.sizeBytes = sizeOf(Number(value));
+      if (key === 'size') this.sizeBytes = requireSize(Number(value));
       at += length;
     }
   }
@@ -209,20 +210,20 @@ function numberAt(header: Buffer, start: number, length: number): number {
       .replace(/[\0 ]+/g, ' ')
       .trim();
     if (!/^[0-7]*$/.test(digits)) throw new TarError('a header with an invalid number');
-    return sizeOf(Number.parseInt(digits || '0', 8));
+    return requireSize(Number.parseInt(digits || '0', 8));
   }
   let value = (field[0] ?? 0) & 0x7f;
   for (const byte of field.subarray(1)) value = value * 256 + byte;
-  return sizeOf(value);
+  return requireSize(value);
 }
 
-function sizeOf(value: number): number {
+function requireSize(value: number): number {
   if (!Number.isSafeInteger(value) || value < 0) throw new TarError('a size out of range');
   return value;
 }
 
 /** Checks the sum of the header's bytes, in which the checksum field itself counts as blanks. */
-function checkSum(header: Buffer): void {
+function verifyChecksum(header: Buffer): void {
   let sum = 0;
   for (let at = 0; at < blockBytes; at += 1) sum += at >= 148 && at < 156 ? 0x20 : (header[at] ?? 0);
   if (numberAt(header, 148, 8) !== sum) throw new TarError('this is not a tar archive, or it is damaged');

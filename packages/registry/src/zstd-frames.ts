@@ -31,25 +31,25 @@ export function isZstd(start: Buffer): boolean {
 export async function* zstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
   for (let start = await source.peek(magicBytes); start.length > 0; start = await source.peek(magicBytes)) {
     if (!isZstd(start)) throw new TarError('other data follows the zstd frames');
-    if (start.readUInt32LE() === frameMagic) yield frame(source);
+    if (start.readUInt32LE() === frameMagic) yield readFrame(source);
     else {
-      const bytes = (await exactly(source, magicBytes + 4)).readUInt32LE(magicBytes);
-      if ((await source.discard(bytes)) < bytes) throw cutOff();
+      const bytes = (await readExactly(source, magicBytes + 4)).readUInt32LE(magicBytes);
+      if ((await source.discard(bytes)) < bytes) throw truncatedError();
     }
   }
 }
 
-async function* frame(source: ByteReader): AsyncGenerator<Buffer> {
+async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
   const descriptor = (await source.peek(magicBytes + 1))[magicBytes] ?? 0;
-  let before = await exactly(source, frameHeaderBytes(descriptor));
-  for (let isLast = false; !isLast; before = Buffer.alloc(0)) {
-    const header = await exactly(source, blockHeaderBytes);
+  let frameHeader = await readExactly(source, frameHeaderBytes(descriptor));
+  for (let isLast = false; !isLast; frameHeader = Buffer.alloc(0)) {
+    const header = await readExactly(source, blockHeaderBytes);
     const fields = header.readUIntLE(0, blockHeaderBytes);
     isLast = (fields & 1) === 1;
     const contentBytes = ((fields >> 1) & 3) === runLengthBlock ? 1 : fields >> 3;
     const hasChecksum = isLast && (descriptor & 0x04) !== 0;
-    const rest = await exactly(source, contentBytes + (hasChecksum ? checksumBytes : 0));
-    yield Buffer.concat([before, header, rest]);
+    const rest = await readExactly(source, contentBytes + (hasChecksum ? checksumBytes : 0));
+    yield Buffer.concat([frameHeader, header, rest]);
   }
 }
 
@@ -62,10 +62,10 @@ function frameHeaderBytes(descriptor: number): number {
   return magicBytes + 1 + window + dictionaryId + contentSize;
 }
 
-async function exactly(source: ByteReader, bytes: number): Promise<Buffer> {
+async function readExactly(source: ByteReader, bytes: number): Promise<Buffer> {
   const taken = await source.take(bytes);
-  if (taken.length < bytes) throw cutOff();
+  if (taken.length < bytes) throw truncatedError();
   return taken;
 }
 
-const cutOff = () => new TarError('the archive ends in the middle of a zstd frame');
+const truncatedError = () => new TarError('the archive ends in the middle of a zstd frame');

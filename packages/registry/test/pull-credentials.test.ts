@@ -8,11 +8,12 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   registry.addImage('private/app', 'latest', [randomBytes(10)]);
   const users = ['wrong:old', 'me:se:cret'];
   const [, valid = ''] = users;
-  const given = (authorization = '') => Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
+  const decodeBasicAuth = (authorization = '') =>
+    Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
   registry.instead = ({ url = '', headers }, response) => {
     if (url.startsWith('/token')) {
       t.match(url, 'service=here&scope=repository%3Aprivate%2Fapp%3Apull');
-      const isKnown = given(headers.authorization) === valid;
+      const isKnown = decodeBasicAuth(headers.authorization) === valid;
       response.writeHead(isKnown || headers.authorization === undefined ? 200 : 401);
       response.end(JSON.stringify({ access_token: isKnown ? 'good' : 'anonymous' }));
       return true;
@@ -39,7 +40,7 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   await pull(`${host}/private/app`, { credentials: right });
   await store.remove(`${host}/private/app:latest`);
   registry.instead = ({ headers }, response) => {
-    if (given(headers.authorization) === valid) return false;
+    if (decodeBasicAuth(headers.authorization) === valid) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x, y"' }).end();
     return true;
   };

@@ -20,7 +20,7 @@ const { certPem: cert, keyPem: key } = await issueCertificate(authority, subject
 const failureOf = (pull: Promise<unknown>) => pull.then(() => 'no failure', messageOf);
 
 /** Resolves every name to this machine, in both families. `then` runs while the first connection is made. */
-function resolveLocally(t: Test, then = () => {}): void {
+function resolveLocally(t: Test, afterLookup = () => {}): void {
   const addresses = [
     { address: '127.0.0.1', family: 4 },
     { address: '::1', family: 6 },
@@ -31,7 +31,7 @@ function resolveLocally(t: Test, then = () => {}): void {
     lookup: (_name: string, _options: object, done: (error: null, found: LookupAddress[]) => void) =>
       setImmediate(() => {
         done(null, addresses);
-        then();
+        afterLookup();
       }),
   });
 }
@@ -117,14 +117,14 @@ t.test('the error for an unusable proxy omits its password, and its NO_PROXY adv
     'http://me:secret@': /HTTPS?_PROXY is not a valid proxy URL/,
   };
   for (const [proxy, expected] of Object.entries(proxies)) {
-    const through = (NO_PROXY = '') => ({
+    const withProxy = (NO_PROXY = '') => ({
       proxies: proxySettings({ HTTP_PROXY: proxy, HTTPS_PROXY: proxy, NO_PROXY }),
     });
-    await t.rejects(pull('secure.example/app', through()), expected);
-    const message = await failureOf(pull('plain.example/app', through()));
+    await t.rejects(pull('secure.example/app', withProxy()), expected);
+    const message = await failureOf(pull('plain.example/app', withProxy()));
     t.match(message, expected);
     t.notMatch(message, 'secret');
-    await t.resolves(pull('plain.example/app', through(/add (\S+) to NO_PROXY/.exec(message)?.[1])));
+    await t.resolves(pull('plain.example/app', withProxy(/add (\S+) to NO_PROXY/.exec(message)?.[1])));
   }
 });
 
@@ -135,9 +135,9 @@ t.test("the advice for a proxy on a node's 127.0.0.1, and for one with a passwor
     pull('nginx', { shownFolder: './certs.d', proxies: proxySettings({ HTTPS_PROXY }) });
   const adviceFor = async (proxy?: string) =>
     /HTTPS_PROXY=(\S+\d)/.exec(await failureOf(pullInNode(proxy)))?.[1];
-  const ofMachine = await adviceFor(`http://127.0.0.2:${port}`);
-  t.equal(ofMachine, `http://host.docker.internal:${port}`);
-  await t.resolves(pullInNode(await adviceFor(ofMachine)));
+  const hostProxy = await adviceFor(`http://127.0.0.2:${port}`);
+  t.equal(hostProxy, `http://host.docker.internal:${port}`);
+  await t.resolves(pullInNode(await adviceFor(hostProxy)));
 });
 
 t.test('a slow handshake is not given up for an address family that does not work', async (t) => {

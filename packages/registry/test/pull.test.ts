@@ -109,11 +109,11 @@ t.test('an image whose files were deleted is pulled again', async (t) => {
 t.test('a process with a skewed clock recognizes running and finished pulls', async (t) => {
   const { store, directory } = await setUp(t);
   const clock = { ...world.clock, nowMs: () => world.clock.nowMs() + 3_600_000 };
-  const ahead = new ImageStore({ ...world, clock }, store.directory);
+  const skewedStore = new ImageStore({ ...world, clock }, store.directory);
   await store.during('slow', async () => {
     const { digest } = await store.addContent([Buffer.from('a layer')]);
-    t.match(await ahead.pulls(), [{ name: 'slow' }]);
-    await ahead.collect();
+    t.match(await skewedStore.pulls(), [{ name: 'slow' }]);
+    await skewedStore.collect();
     t.ok(await store.has(digest));
   });
   const killed = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
@@ -142,14 +142,18 @@ t.test('files that are empty after a power cut do not stop the clean-up', async 
 
 t.test('the image for this platform is selected; build attestations are ignored', async (t) => {
   const { registry, pull, host } = await setUp(t);
-  const of = (architecture: string, variant?: string, os = 'linux') => ({
+  const addPlatformImage = (architecture: string, variant?: string, os = 'linux') => ({
     ...registry.addImage('app', undefined, [randomBytes(10)]),
     platform: { architecture, os, ...(variant === undefined ? {} : { variant }) },
   });
-  const [amd64, arm64] = [of('amd64'), of('arm64', 'v8')];
-  const index = registry.addIndex('app', 'latest', [of('unknown', undefined, 'unknown'), arm64, amd64]);
+  const [amd64, arm64] = [addPlatformImage('amd64'), addPlatformImage('arm64', 'v8')];
+  const index = registry.addIndex('app', 'latest', [
+    addPlatformImage('unknown', undefined, 'unknown'),
+    arm64,
+    amd64,
+  ]);
   t.match(await pull(`${host}/app`), { digest: index.digest, manifest: { digest: amd64.digest } });
-  registry.addIndex('app', 'arm', [of('unknown', undefined, 'unknown'), arm64]);
+  registry.addIndex('app', 'arm', [addPlatformImage('unknown', undefined, 'unknown'), arm64]);
   await t.rejects(pull(`${host}/app:arm`), /image is for linux\/arm64\/v8, this machine is linux\/amd64/);
   registry.addDocument('app', 'old', 'application/vnd.docker.distribution.manifest.v1+prettyjws', {
     schemaVersion: 1,

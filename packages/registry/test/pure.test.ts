@@ -59,9 +59,9 @@ t.test('the environment selects the HTTP proxy', async (t) => {
     http_proxy: 'http://u:p@plain:1',
     NO_PROXY: 'intern.example, .sub.example,10.0.0.0/8,x:5000',
   };
-  const of = (url: string) => proxyOf(new URL(url), proxySettings(env))?.host;
-  t.equal(of('https://docker.io/'), 'proxy:3128');
-  t.equal(of('http://docker.io/'), 'plain:1');
+  const proxyHostOf = (url: string) => proxyOf(new URL(url), proxySettings(env))?.host;
+  t.equal(proxyHostOf('https://docker.io/'), 'proxy:3128');
+  t.equal(proxyHostOf('http://docker.io/'), 'plain:1');
   for (const url of [
     'https://localhost:5000/',
     'https://127.0.0.1/',
@@ -71,9 +71,9 @@ t.test('the environment selects the HTTP proxy', async (t) => {
     'https://10.1.2.3/',
     'https://x:5000/',
   ])
-    t.equal(of(url), undefined, url);
+    t.equal(proxyHostOf(url), undefined, url);
   for (const url of ['https://sub.example/', 'https://11.1.2.3/', 'https://x/', 'https://notintern.example/'])
-    t.equal(of(url), 'proxy:3128', url);
+    t.equal(proxyHostOf(url), 'proxy:3128', url);
 });
 
 t.test('layers may be plain, gzip or zstd, whatever their media type', async (t) => {

@@ -36,7 +36,7 @@ import {
   encodeLeaseId,
 } from './lease-codec.js';
 import { type Member, Members } from './members.js';
-import { deadlineMsDefault, lateError, mayRetry, retryDelayMaxMs, retryDelayMinMs } from './retry.js';
+import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from './retry.js';
 import { revealStoreMessage } from './reveal.js';
 import { ResumingWatch } from './watch-client.js';
 
@@ -44,7 +44,7 @@ import { ResumingWatch } from './watch-client.js';
  * Time limit for the first attempt of a read. Each further attempt gets twice as long, so that a
  * slow read succeeds in the end.
  */
-const tryDeadlineMs = 1_500;
+const firstAttemptTimeoutMs = 1_500;
 
 export interface StoreClientOptions {
   /** Addresses of all members. The client learns the members' names from their responses. */
@@ -62,7 +62,7 @@ export function connectStore(context: WireContext, options: StoreClientOptions):
   return new StoreClient(context, options);
 }
 
-interface CallKind extends StoreCallOptions {
+interface ResolvedCallOptions extends StoreCallOptions {
   readonly deadlineMs: number;
   readonly write: boolean;
 }
@@ -95,14 +95,14 @@ class StoreClient implements Store {
   async range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const message = { head: null, payload: encodeRange(request) };
     return decodeRangeResponse(
-      (await this.#call('store.range', message, callKind(options, { write: false }))).payload,
+      (await this.#call('store.range', message, resolveCallOptions(options, { write: false }))).payload,
     );
   }
 
   async txn(request: TxnRequest, options?: StoreCallOptions): Promise<TxnResponse> {
     const message = { head: null, payload: encodeTxn(request) };
     return decodeTxnResponse(
-      (await this.#call('store.txn', message, callKind(options, { write: true }))).payload,
+      (await this.#call('store.txn', message, resolveCallOptions(options, { write: true }))).payload,
     );
   }
 
@@ -135,22 +135,26 @@ class StoreClient implements Store {
     options?: StoreCallOptions & { readonly physical?: boolean },
   ): Promise<void> {
     const head = { revision, physical: options?.physical === true };
-    await this.#call('store.compact', { head, payload: noBytes }, callKind(options, { write: true }));
+    await this.#call(
+      'store.compact',
+      { head, payload: noBytes },
+      resolveCallOptions(options, { write: true }),
+    );
   }
 
   async leaseGrant(request: LeaseGrantRequest, options?: StoreCallOptions): Promise<LeaseGrantResponse> {
-    const response = await this.#lease('store.leaseGrant', encodeLeaseGrant(request), true, options);
+    const response = await this.#callLease('store.leaseGrant', encodeLeaseGrant(request), true, options);
     return decodeLeaseGrantResponse(response);
   }
 
   async leaseRevoke(id: LeaseId, options?: StoreCallOptions): Promise<void> {
-    await this.#lease('store.leaseRevoke', encodeLeaseId(id), true, options);
+    await this.#callLease('store.leaseRevoke', encodeLeaseId(id), true, options);
   }
 
   /** Retried like a read, since renewing twice does no harm. */
   async leaseKeepAlive(id: LeaseId, options?: StoreCallOptions): Promise<LeaseKeepAliveResponse> {
     return decodeLeaseGrantResponse(
-      await this.#lease('store.leaseKeepAlive', encodeLeaseId(id), false, options),
+      await this.#callLease('store.leaseKeepAlive', encodeLeaseId(id), false, options),
     );
   }
 
@@ -159,27 +163,28 @@ class StoreClient implements Store {
     options?: StoreCallOptions & { readonly keys?: boolean },
   ): Promise<LeaseTimeToLiveResponse> {
     const request = encodeLeaseId(id, options?.keys === true);
-    return decodeTimeToLiveResponse(await this.#lease('store.leaseTimeToLive', request, false, options));
+    return decodeTimeToLiveResponse(await this.#callLease('store.leaseTimeToLive', request, false, options));
   }
 
   async leaseLeases(options?: StoreCallOptions): Promise<LeaseLeasesResponse> {
-    return decodeLeasesResponse(await this.#lease('store.leaseLeases', noBytes, false, options));
+    return decodeLeasesResponse(await this.#callLease('store.leaseLeases', noBytes, false, options));
   }
 
-  async #lease(
+  async #callLease(
     method: string,
     payload: Uint8Array,
     write: boolean,
     options: StoreCallOptions | undefined,
   ): Promise<Uint8Array> {
-    return (await this.#call(method, { head: null, payload }, callKind(options, { write }))).payload;
+    return (await this.#call(method, { head: null, payload }, resolveCallOptions(options, { write })))
+      .payload;
   }
 
   async status(options?: StoreCallOptions): Promise<StatusResponse> {
     const { head } = await this.#call(
       'store.status',
       { head: {}, payload: noBytes },
-      callKind(options, { write: false }),
+      resolveCallOptions(options, { write: false }),
     );
     if (!isStatus(head)) throw storeError('corrupt', { detail: 'status answer not understood' });
     return head;
@@ -195,13 +200,13 @@ class StoreClient implements Store {
    * Tries members until the deadline: the leader if it is known, otherwise the client's home member. A write
    * that may have been executed is not retried.
    */
-  async #call(method: string, message: Message, options: CallKind): Promise<Message> {
+  async #call(method: string, message: Message, options: ResolvedCallOptions): Promise<Message> {
     const { clock, timers, random } = this.#context.world;
     const untilMs = clock.monotonicMs() + options.deadlineMs;
     const gone = () => options.signal?.aborted === true;
     let delayMs = retryDelayMinMs;
     let failingSinceMs: number | undefined;
-    let tryMs = tryDeadlineMs;
+    let tryMs = firstAttemptTimeoutMs;
     for (;;) {
       const member =
         this.#members.ready(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
@@ -218,7 +223,7 @@ class StoreClient implements Store {
         failingSinceMs ??= nowMs;
         this.#members.failed(member, error, nowMs - failingSinceMs);
         if (!mayRetry(failure, options.write)) throw failure;
-        if (nowMs + delayMs >= untilMs) throw lateError(failure);
+        if (nowMs + delayMs >= untilMs) throw deadlineError(failure);
         if (failure.code === 'timeout') tryMs *= 2;
       }
       await timers.sleep(delayMs * (0.5 + random.next() / 2));
@@ -230,7 +235,7 @@ class StoreClient implements Store {
     member: Member,
     method: string,
     message: Message,
-    options: CallKind & { readonly untilMs: number; readonly tryMs: number },
+    options: ResolvedCallOptions & { readonly untilMs: number; readonly tryMs: number },
   ): Promise<Message> {
     const { clock } = this.#context.world;
     const nowMs = clock.monotonicMs();
@@ -247,7 +252,10 @@ class StoreClient implements Store {
   }
 }
 
-function callKind(options: StoreCallOptions | undefined, { write }: Pick<CallKind, 'write'>): CallKind {
+function resolveCallOptions(
+  options: StoreCallOptions | undefined,
+  { write }: Pick<ResolvedCallOptions, 'write'>,
+): ResolvedCallOptions {
   const { deadlineMs = deadlineMsDefault, signal, trace } = options ?? {};
   return { deadlineMs, signal, trace, write };
 }

@@ -27,13 +27,13 @@ export const txnDepthMax = 16;
 const compareTargets = ['version', 'createRevision', 'modRevision', 'lease', 'value'] as const;
 const compareResults = ['equal', 'notEqual', 'greater', 'less'] as const;
 
-function pick<T>(options: readonly T[], index: number): T {
+function enumValue<T>(options: readonly T[], index: number): T {
   const found = options[index];
   if (found === undefined) throw new BytesError(`no such choice: ${index}`);
   return found;
 }
 
-function list<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
+function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const items: T[] = [];
   for (let left = reader.count(); left > 0; left -= 1) items.push(read(reader));
   return items;
@@ -96,7 +96,7 @@ function readRange(reader: ByteReader): RangeRequest {
   const sort =
     (bits & 8) === 0
       ? {}
-      : { sortTarget: pick(sortTargets, reader.u8()), sortOrder: pick(sortOrders, reader.u8()) };
+      : { sortTarget: enumValue(sortTargets, reader.u8()), sortOrder: enumValue(sortOrders, reader.u8()) };
   if ((bits & 16) === 0) return { ...request, ...sort };
   const minModRevision = reader.int();
   const maxModRevision = reader.int();
@@ -129,7 +129,7 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
 }
 
 function readOperation(reader: ByteReader, depth: number): Operation {
-  const type = pick(operationTypes, reader.u8());
+  const type = enumValue(operationTypes, reader.u8());
   switch (type) {
     case 'put': {
       const key = reader.bytes();
@@ -160,8 +160,8 @@ function writeCompare(writer: ByteWriter, compare: Compare): void {
 
 function readCompare(reader: ByteReader): Compare {
   const range = readKeyRange(reader);
-  const target = pick(compareTargets, reader.u8());
-  const result = pick(compareResults, reader.u8());
+  const target = enumValue(compareTargets, reader.u8());
+  const result = enumValue(compareResults, reader.u8());
   if (target === 'value') return { target, result, bytes: reader.bytes(), ...range };
   if (target === 'lease') return { target, result, lease: reader.bigUint(), ...range };
   return { target, result, number: reader.int(), ...range };
@@ -177,9 +177,9 @@ function readTxn(reader: ByteReader, depth: number): TxnRequest {
   if (depth > txnDepthMax) throw new BytesError(`transactions nested more than ${txnDepthMax} deep`);
   const operation = () => readOperation(reader, depth);
   return {
-    compare: list(reader, readCompare),
-    success: list(reader, operation),
-    failure: list(reader, operation),
+    compare: readList(reader, readCompare),
+    success: readList(reader, operation),
+    failure: readList(reader, operation),
   };
 }
 
@@ -291,19 +291,19 @@ export function writeOperationResponse(writer: ByteWriter, response: OperationRe
 
 function readOperationResponse(reader: ByteReader, depth = 0): OperationResponse {
   if (depth > txnDepthMax) throw new BytesError(`answers nested more than ${txnDepthMax} deep`);
-  const type = pick(operationTypes, reader.u8());
+  const type = enumValue(operationTypes, reader.u8());
   switch (type) {
     case 'put': {
-      const [prevKv] = list(reader, readKeyValue);
+      const [prevKv] = readList(reader, readKeyValue);
       return prevKv === undefined ? { type } : { type, prevKv };
     }
     case 'deleteRange':
-      return { type, deleted: reader.uint(), prevKvs: list(reader, readKeyValue) };
+      return { type, deleted: reader.uint(), prevKvs: readList(reader, readKeyValue) };
     case 'range':
-      return { type, kvs: list(reader, readKeyValue), more: reader.flags(1) === 1, count: reader.uint() };
+      return { type, kvs: readList(reader, readKeyValue), more: reader.flags(1) === 1, count: reader.uint() };
     case 'txn': {
       const succeeded = reader.flags(1) === 1;
-      return { type, succeeded, responses: list(reader, () => readOperationResponse(reader, depth + 1)) };
+      return { type, succeeded, responses: readList(reader, () => readOperationResponse(reader, depth + 1)) };
     }
     default:
       return type satisfies never;
@@ -323,7 +323,7 @@ export function decodeTxnResponse(bytes: Uint8Array): TxnResponse {
   return whole(reader, {
     header: readHeader(reader),
     succeeded: reader.flags(1) === 1,
-    responses: list(reader, () => readOperationResponse(reader)),
+    responses: readList(reader, () => readOperationResponse(reader)),
   });
 }
 
@@ -339,7 +339,7 @@ export function decodeRangeResponse(bytes: Uint8Array): RangeResponse {
   const reader = new ByteReader(bytes);
   return whole(reader, {
     header: readHeader(reader),
-    kvs: list(reader, readKeyValue),
+    kvs: readList(reader, readKeyValue),
     more: reader.flags(1) === 1,
     count: reader.uint(),
   });
@@ -369,7 +369,7 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
   const reader = new ByteReader(bytes);
   const header = readHeader(reader);
   const fragment = reader.flags(1) === 1;
-  return whole(reader, { header, events: list(reader, readEvent), ...(fragment ? { fragment } : {}) });
+  return whole(reader, { header, events: readList(reader, readEvent), ...(fragment ? { fragment } : {}) });
 }
 
 /** Approximate size of an event on the wire, for limits. */

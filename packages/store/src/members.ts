@@ -19,7 +19,7 @@ const avoidLeaderMs = 5_000;
 const pollMinMs = 1;
 const pollMaxMs = 25;
 
-type Clock = Pick<World, 'clock' | 'timers' | 'random'>;
+type MembersWorld = Pick<World, 'clock' | 'timers' | 'random'>;
 
 /** A member as this client sees it. Invariant: its pending requests were sent on its current connection. */
 export class Member {
@@ -106,7 +106,7 @@ export class Member {
  * another member as leader. This keeps the number of TLS handshakes low when many clients start together.
  */
 export class Members {
-  readonly #world: Clock;
+  readonly #world: MembersWorld;
   readonly #dial: (address: Address) => WireClient;
   readonly #stopFollowing: () => void;
   #members: readonly Member[];
@@ -122,14 +122,18 @@ export class Members {
   #unreachable: { readonly leader: string; readonly untilMs: number } | undefined;
   #closed = false;
 
-  constructor(world: Clock, listed: MayChange<readonly Address[]>, dial: (address: Address) => WireClient) {
+  constructor(
+    world: MembersWorld,
+    listed: MayChange<readonly Address[]>,
+    dial: (address: Address) => WireClient,
+  ) {
     const addresses = currentOf(listed);
     if (addresses.length === 0)
       throw storeError('invalidArgument', { detail: 'no members of the store are configured' });
     this.#world = world;
     this.#members = addresses.map((address) => new Member(address, dial));
     this.#home = world.random.int(addresses.length);
-    this.#at(this.#home).dial();
+    this.#memberAt(this.#home).dial();
     this.#dial = dial;
     this.#stopFollowing = onChange(listed, (later) => this.#replace(later));
   }
@@ -137,7 +141,7 @@ export class Members {
   /** An empty list is ignored, because a store always has a member. */
   #replace(addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
-    const [before, home] = [this.#members, this.#at(this.#home)];
+    const [before, home] = [this.#members, this.#memberAt(this.#home)];
     const known = ({ host, port }: Address) =>
       before.find(({ address }) => address.host === host && address.port === port);
     this.#members = addresses.map((address) => known(address) ?? new Member(address, this.#dial));
@@ -156,7 +160,7 @@ export class Members {
     const leader = this.#leader;
     if (leader === undefined) return this.#usableHome();
     const found = this.#members.find((member) => member.is(leader) === true);
-    if (found !== undefined && usable(found)) return found;
+    if (found !== undefined && isUsable(found)) return found;
     if (!this.#forwarded) return undefined;
     const chosen = this.#chooseLeader(nowMs);
     return chosen === 'wait' || chosen === undefined ? this.#usableHome() : chosen;
@@ -196,7 +200,7 @@ export class Members {
    */
   failed(member: Member, error: WireError, failingMs: number): void {
     // The member is overloaded, or this side read too slowly. Another member would not help.
-    if (error.code === 'resourceExhausted' || (error.code === 'deadlineExceeded' && usable(member))) return;
+    if (error.code === 'resourceExhausted' || (error.code === 'deadlineExceeded' && isUsable(member))) return;
     const { leader, store } = error.details;
     if (typeof leader === 'string' && leader !== '' && member.is(leader) !== true) {
       this.#leader = leader;
@@ -204,11 +208,13 @@ export class Members {
       return;
     }
     if (this.#leader !== undefined && member.is(this.#leader) === true) this.#leader = undefined;
-    if (this.#at(this.#home) !== member) return;
+    if (this.#memberAt(this.#home) !== member) return;
     const responds = store !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
     if (responds && failingMs < responseTimeoutMs) return;
-    const fallback = responds ? undefined : this.#members.find((other) => other !== member && usable(other));
+    const fallback = responds
+      ? undefined
+      : this.#members.find((other) => other !== member && isUsable(other));
     this.#home = fallback === undefined ? this.#home + 1 : this.#members.indexOf(fallback);
   }
 
@@ -229,15 +235,15 @@ export class Members {
     await Promise.all(this.#members.map((member) => member.close()));
   }
 
-  #at(index: number): Member {
+  #memberAt(index: number): Member {
     const member = this.#members[index % this.#members.length];
     if (member === undefined) throw storeError('unavailable', { detail: 'no members are configured' });
     return member;
   }
 
   #usableHome(): Member | undefined {
-    const home = this.#at(this.#home);
-    return usable(home) ? home : undefined;
+    const home = this.#memberAt(this.#home);
+    return isUsable(home) ? home : undefined;
   }
 
   /**
@@ -248,16 +254,16 @@ export class Members {
     const leader = forWatch ? undefined : this.#chooseLeader(nowMs);
     if (leader === 'wait') return undefined;
     if (leader !== undefined) return leader;
-    const inTurn = this.#members.map((_, offset) => this.#at(this.#home + offset));
-    const [home] = inTurn;
-    if (home !== undefined && (usable(home) || this.#keepConnecting(home, nowMs)))
-      return usable(home) ? this.#settle(home, nowMs) : undefined;
+    const rotation = this.#members.map((_, offset) => this.#memberAt(this.#home + offset));
+    const [home] = rotation;
+    if (home !== undefined && (isUsable(home) || this.#keepConnecting(home, nowMs)))
+      return isUsable(home) ? this.#setHome(home, nowMs) : undefined;
     // The home member fails. Use another connected member; if there is none, try the others one at a time.
-    const fallback = inTurn.find((member) => usable(member));
-    if (fallback !== undefined) return this.#settle(fallback, nowMs);
-    if (inTurn.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
-    const next = inTurn.find((member) => !member.dialed);
-    if (next === undefined) return inTurn.find((member) => member.connected);
+    const fallback = rotation.find((member) => isUsable(member));
+    if (fallback !== undefined) return this.#setHome(fallback, nowMs);
+    if (rotation.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
+    const next = rotation.find((member) => !member.dialed);
+    if (next === undefined) return rotation.find((member) => member.connected);
     this.#keepConnecting(next, nowMs);
     return undefined;
   }
@@ -277,7 +283,7 @@ export class Members {
     const candidates =
       found === undefined ? this.#members.filter((member) => member.is(leader) === undefined) : [found];
     for (const member of candidates) {
-      if (usable(member)) return member;
+      if (isUsable(member)) return member;
       if (this.#keepConnecting(member, nowMs)) return 'wait';
     }
     // The leader is gone, or no configured member has its name. The other members will name the new one.
@@ -287,13 +293,13 @@ export class Members {
   }
 
   /** Makes `member` the new home, and stops connecting to members that could not be reached. */
-  #settle(member: Member, nowMs: number): Member {
+  #setHome(member: Member, nowMs: number): Member {
     this.#home = this.#members.indexOf(member);
     for (const other of this.#members) if (!other.isConnecting(nowMs)) other.stopDialing();
     return member;
   }
 }
 
-function usable(member: Member): boolean {
+function isUsable(member: Member): boolean {
   return member.connected && member.client.silentMs < unresponsiveMsMax;
 }

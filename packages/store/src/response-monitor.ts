@@ -1,12 +1,12 @@
 /** Detects a peer that has stopped responding to requests. Times come from a monotonic clock. */
 export class ResponseMonitor {
   /** Pending requests with the times when they were sent, oldest first. */
-  readonly #underWay = new Set<{ readonly sinceMs: number }>();
+  readonly #pending = new Set<{ readonly sinceMs: number }>();
   #respondedAtMs = 0;
 
   /** The number of pending requests. */
   get underWay(): number {
-    return this.#underWay.size;
+    return this.#pending.size;
   }
 
   /**
@@ -14,7 +14,7 @@ export class ResponseMonitor {
    * peer, to this or another request.
    */
   lasts(nowMs: number, longerThanMs: number): boolean {
-    const [oldest] = this.#underWay;
+    const [oldest] = this.#pending;
     return oldest !== undefined && nowMs - Math.max(oldest.sinceMs, this.#respondedAtMs) > longerThanMs;
   }
 
@@ -24,9 +24,9 @@ export class ResponseMonitor {
    */
   asked(nowMs: number): (respondedAtMs: number | undefined) => void {
     const request = { sinceMs: nowMs };
-    this.#underWay.add(request);
+    this.#pending.add(request);
     return (respondedAtMs) => {
-      this.#underWay.delete(request);
+      this.#pending.delete(request);
       if (respondedAtMs !== undefined) this.#respondedAtMs = respondedAtMs;
     };
   }

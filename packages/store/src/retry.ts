@@ -13,6 +13,6 @@ export function mayRetry(error: StoreError, write: boolean): boolean {
 }
 
 /** Returns the error for a call whose deadline leaves no time for another attempt. */
-export function lateError(cause: StoreError): StoreError {
+export function deadlineError(cause: StoreError): StoreError {
   return storeError('timeout', { detail: cause.message, mayHaveExecuted: cause.mayHaveExecuted, cause });
 }

@@ -1,5 +1,5 @@
 import type { MessageContent } from '@kubelab/telemetry';
-import { decoded } from '@kubelab/telemetry/contents';
+import { decodeForDisplay } from '@kubelab/telemetry/contents';
 import { hidden, withoutSecrets } from '@kubelab/telemetry/redaction';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
@@ -88,7 +88,7 @@ function readable(part: unknown): unknown {
 function storedObject(key: string, value: Uint8Array): unknown {
   const [, group, resource] = objectKey.exec(key) ?? [];
   if (group === undefined || resource === undefined) return hidden;
-  return decoded(value, (object) =>
+  return decodeForDisplay(value, (object) =>
     withoutSecrets({ group: group === 'core' ? '' : group, resource }, object),
   );
 }

@@ -57,9 +57,9 @@ t.test('written values can be read at any revision, with their versions', async 
   const range = { key: bytes('/a/'), rangeEnd: prefixEnd(bytes('/a/')) };
   const now = await store.range({ ...range, limit: 1 });
   t.match([now.count, now.more, text(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
-  const then = await store.range({ ...range, revision: first.header.revision });
+  const earlier = await store.range({ ...range, revision: first.header.revision });
   t.same(
-    then.kvs.map((kv) => text(kv.value)),
+    earlier.kvs.map((kv) => text(kv.value)),
     ['one'],
   );
   const counted = await store.range({ ...range, countOnly: true });
@@ -153,8 +153,8 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
     failure: [],
   });
   const revision = header.revision + 1;
-  for (const both of [responses, live]) {
-    const response = await nextEvents(both);
+  for (const iterator of [responses, live]) {
+    const response = await nextEvents(iterator);
     t.same(describeEvents(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
     t.equal(text(response.events.find((event) => event.type === 'delete')?.prevKv?.value), 'a');
     t.equal(response.header.revision, revision);
@@ -268,21 +268,21 @@ t.test('status() describes the member that responds', async (t) => {
 t.test(
   'if all members are down, calls fail at their deadline; after close() they fail at once',
   async (t) => {
-    const lost = connectEtcd({ world }, { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true });
-    await t.rejects(lost.range({ key: bytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
+    const unreachable = connectEtcd({ world }, { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true });
+    await t.rejects(unreachable.range({ key: bytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
     const operation = { type: 'put', key: bytes('k'), value: bytes('v') } as const;
-    const write = lost.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 100 });
+    const write = unreachable.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 100 });
     await t.rejects(write, { code: 'timeout', mayHaveExecuted: false });
-    await lost.close();
-    await t.rejects(lost.status(), { code: 'unavailable' });
+    await unreachable.close();
+    await t.rejects(unreachable.status(), { code: 'unavailable' });
   },
 );
 
 t.test('one unavailable member has no effect while another responds', async (t) => {
   const endpoints = [{ host: '127.0.0.1', port: 1 }, ...etcd.endpoints];
   for (let n = 0; n < 3; n += 1) {
-    const either = connectEtcd({ world }, { endpoints, plain: true });
-    t.equal((await either.range({ key: bytes('/nothing') })).count, 0);
-    await either.close();
+    const client = connectEtcd({ world }, { endpoints, plain: true });
+    t.equal((await client.range({ key: bytes('/nothing') })).count, 0);
+    await client.close();
   }
 });

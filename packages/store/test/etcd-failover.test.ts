@@ -18,9 +18,9 @@ const text = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toStrin
 let etcd: EtcdCluster;
 let store: Store;
 const stores: Store[] = [];
-const strangers: Store[] = [];
+const untrustedClients: Store[] = [];
 
-async function filesOf(directory: string, name: string, hosts = ['127.0.0.1', 'localhost']) {
+async function issueTlsFiles(directory: string, name: string, hosts = ['127.0.0.1', 'localhost']) {
   await ensurePki(world, directory, [{ name, commonName: name, organizations: [], hosts }]);
   return {
     caFile: `${directory}/ca.crt`,
@@ -30,21 +30,21 @@ async function filesOf(directory: string, name: string, hosts = ['127.0.0.1', 'l
 }
 
 function connect(options: Parameters<typeof connectEtcd>[1]): Store {
-  const made = connectEtcd({ world }, options);
-  stores.push(made);
-  return made;
+  const client = connectEtcd({ world }, options);
+  stores.push(client);
+  return client;
 }
 
 skipFileIf(missingPrograms('etcd'));
 
 t.before(async () => {
   const directory = t.testdir();
-  etcd = await startEtcd({ members: 3, tls: await filesOf(`${directory}/pki`, 'etcd') });
-  const tls = await loadTls(world, await filesOf(`${directory}/pki`, 'apiserver'));
+  etcd = await startEtcd({ members: 3, tls: await issueTlsFiles(`${directory}/pki`, 'etcd') });
+  const tls = await loadTls(world, await issueTlsFiles(`${directory}/pki`, 'apiserver'));
   store = connect({ endpoints: etcd.endpoints, tls });
-  const stranger = await loadTls(world, await filesOf(`${directory}/other`, 'stranger'));
-  strangers.push(connect({ endpoints: etcd.endpoints, tls: stranger }));
-  strangers.push(connect({ endpoints: etcd.endpoints, tls: { ...stranger, caPem: tls.caPem } }));
+  const untrusted = await loadTls(world, await issueTlsFiles(`${directory}/other`, 'stranger'));
+  untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: untrusted }));
+  untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: { ...untrusted, caPem: tls.caPem } }));
 });
 t.teardown(async () => {
   await Promise.all(stores.map((opened) => opened.close()));
@@ -71,19 +71,19 @@ async function put(key: string, value: string): Promise<void> {
 async function leaderOf(cluster: EtcdCluster): Promise<EtcdMember> {
   const { leader } = await store.status();
   for (const member of cluster.members) {
-    const only = connect({ endpoints: [member.client], tls: await ownTls() });
-    if ((await only.status()).header.memberId === leader) return member;
+    const memberClient = connect({ endpoints: [member.client], tls: await clientTls() });
+    if ((await memberClient.status()).header.memberId === leader) return member;
   }
   throw new Error('no member is the leader');
 }
 
-async function ownTls() {
-  return loadTls(world, await filesOf(`${t.testdirName}/pki`, 'apiserver'));
+async function clientTls() {
+  return loadTls(world, await issueTlsFiles(`${t.testdirName}/pki`, 'apiserver'));
 }
 
 t.test('clients without a certificate of the CA, and servers of another CA, are refused', async (t) => {
-  for (const stranger of strangers)
-    await t.rejects(stranger.range({ key: bytes('k') }, { deadlineMs: 300 }), {
+  for (const untrusted of untrustedClients)
+    await t.rejects(untrusted.range({ key: bytes('k') }, { deadlineMs: 300 }), {
       code: 'timeout',
       mayHaveExecuted: false,
     });
@@ -146,16 +146,18 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
 });
 
 t.test('a server is refused if its certificate has another name', async (sub) => {
-  const misnamed = await startEtcd({ tls: await filesOf(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']) });
+  const misnamed = await startEtcd({
+    tls: await issueTlsFiles(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']),
+  });
   sub.teardown(() => misnamed.stop());
-  const other = connect({ endpoints: misnamed.endpoints, tls: await ownTls() });
+  const other = connect({ endpoints: misnamed.endpoints, tls: await clientTls() });
   await sub.rejects(other.range({ key: bytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });
 });
 
 /** Runs `body` while the member that the store currently uses hangs. */
-async function hanging(body: (name: string) => Promise<void>): Promise<void> {
+async function withPausedMember(body: (name: string) => Promise<void>): Promise<void> {
   const { name } = await store.status();
   const member = etcd.members.find((_, at) => name === `m${at}`);
   if (member === undefined) throw new Error(`who is ${name}?`);
@@ -176,7 +178,7 @@ async function untilMemberFollows(): Promise<void> {
     const { leader, header } = await store.status();
     if (leader !== header.memberId) return;
     // Longer than an election timeout.
-    await hanging(() => world.timers.sleep(1_500));
+    await withPausedMember(() => world.timers.sleep(1_500));
     await put('/follows', 'x');
   }
 }
@@ -190,7 +192,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
     const response: WatchResponse | undefined = value;
     return response?.events.map(({ kv }) => text(kv.key));
   };
-  await hanging(async (name) => {
+  await withPausedMember(async (name) => {
     t.equal((await store.range({ key: bytes('/f/0') })).count, 1);
     t.not((await store.status()).name, name);
     await put('/h/1', 'x');
@@ -199,7 +201,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
   // The client also moves on if only writes get no response: the next write after two
   // seconds goes to another member.
   await untilMemberFollows();
-  await hanging(async () => {
+  await withPausedMember(async () => {
     const operation = { type: 'put', key: bytes('/h/2'), value: bytes('x') } as const;
     const write = () => store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 2_400 });
     const lost = write().catch((error: unknown) => error);

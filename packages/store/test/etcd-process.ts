@@ -79,7 +79,7 @@ class Member implements EtcdMember {
   readonly client: Address;
   readonly #args: readonly string[];
   #child: ChildProcess | undefined;
-  #over: Promise<void> = Promise.resolve();
+  #exited: Promise<void> = Promise.resolve();
 
   constructor(client: Address, args: readonly string[]) {
     this.client = client;
@@ -92,20 +92,20 @@ class Member implements EtcdMember {
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     this.#child = child;
-    this.#over = new Promise((resolve) => child.on('close', () => resolve()));
+    this.#exited = new Promise((resolve) => child.on('close', () => resolve()));
     let log = '';
     await new Promise<void>((resolve, reject) => {
-      const absent = (cause?: Error) =>
+      const rejectMissingEtcd = (cause?: Error) =>
         reject(
           new Error('this test needs etcd: apt-get install etcd-server etcd-client util-linux', { cause }),
         );
-      child.on('error', absent);
+      child.on('error', rejectMissingEtcd);
       child.stderr.on('data', (data: Buffer) => {
         if (log.length < 100_000) log += data.toString();
         if (/ready to serve client requests|serving client (traffic|requests)/.test(log)) resolve();
       });
       child.on('close', (code) => {
-        if (code === 127) absent();
+        if (code === 127) rejectMissingEtcd();
         else reject(new Error(`etcd ended with ${code}:\n${log}`));
       });
     });
@@ -113,7 +113,7 @@ class Member implements EtcdMember {
 
   kill(): Promise<void> {
     this.#child?.kill('SIGKILL');
-    return this.#over;
+    return this.#exited;
   }
 
   pause(): void {

@@ -5,7 +5,7 @@ import type { KeyValue, RangeRequest, RangeResponse, WatchRequest, WatchResponse
 import { storeError } from '../src/errors.js';
 import { GrpcError } from '../src/etcd/channel.adapter.js';
 import type { etcdMessages, Message } from '../src/etcd/index.js';
-import { inPages } from '../src/etcd/pages.js';
+import { readInPages } from '../src/etcd/pages.js';
 import { ProgressCheck, reportsProgressInOrder } from '../src/etcd/progress.js';
 import { grpcCodes } from '../src/etcd/status.js';
 import { EtcdWatch } from '../src/etcd/watch.js';
@@ -45,24 +45,24 @@ const put = (key: string, revision: number, version = 1) => ({
   kv: kv(key, revision, version),
   prevKv: undefined,
 });
-const gone = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
+const deletion = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
 
 interface Script {
   readonly answers: readonly (EtcdResponse | GrpcError)[];
 }
 
-interface Keys {
+interface FakeServer {
   readonly version: string;
   range(request: RangeRequest): Promise<RangeResponse>;
 }
 
-const noKeys: Keys = {
+const defaultServer: FakeServer = {
   version: '3.5.21',
   range: () => Promise.reject(new Error('unexpected range request')),
 };
 
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
-function watched(request: WatchRequest, scripts: readonly Script[], keys: Keys = noKeys) {
+function scriptedWatch(request: WatchRequest, scripts: readonly Script[], keys: FakeServer = defaultServer) {
   const sent: unknown[] = [];
   let opened = 0;
   const watch: EtcdWatch = new EtcdWatch(world, request, {
@@ -110,28 +110,28 @@ const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member
 const all = { key: bytes('/'), rangeEnd: prefixEnd(bytes('/')), startRevision: 5 };
 
 t.test('a revision that is interrupted between its fragments continues at the next one', async (t) => {
-  const five = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
-  const { responses, sent, watch } = watched({ ...all, fragment: true }, [
+  const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
+  const { responses, sent, watch } = scriptedWatch({ ...all, fragment: true }, [
     {
       answers: [
         reply(9, { created: true }),
-        reply(9, { events: [put('/x', 5), ...five.slice(0, 1)], fragment: true }),
-        reply(9, { events: five.slice(1, 2), fragment: true }),
+        reply(9, { events: [put('/x', 5), ...fragmentedEvents.slice(0, 1)], fragment: true }),
+        reply(9, { events: fragmentedEvents.slice(1, 2), fragment: true }),
         broken,
       ],
     },
     {
       answers: [
         reply(9, { created: true }),
-        reply(9, { events: five.slice(0, 1), fragment: true }),
-        reply(9, { events: five.slice(1, 3), fragment: true }),
+        reply(9, { events: fragmentedEvents.slice(0, 1), fragment: true }),
+        reply(9, { events: fragmentedEvents.slice(1, 3), fragment: true }),
         broken,
       ],
     },
     {
       answers: [
         reply(9, { created: true }),
-        reply(9, { events: [...five, put('/y', 7)] }),
+        reply(9, { events: [...fragmentedEvents, put('/y', 7)] }),
         reply(9, { events: [put('/z', 8)] }),
       ],
     },
@@ -152,7 +152,7 @@ t.test('a revision that is interrupted between its fragments continues at the ne
 });
 
 t.test('progress that is requested before the watch exists is requested later, once', async (t) => {
-  const { responses, sent, watch } = watched(all, [
+  const { responses, sent, watch } = scriptedWatch(all, [
     { answers: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
   ]);
   watch.requestProgress();
@@ -162,7 +162,9 @@ t.test('progress that is requested before the watch exists is requested later, o
 });
 
 /** Simulates etcd's range over a history of keys, by the revision that created or deleted them. */
-function history(changes: readonly (readonly [revision: number, key: string, alive: boolean])[]): Keys {
+function oldServerWith(
+  changes: readonly (readonly [revision: number, key: string, alive: boolean])[],
+): FakeServer {
   return {
     version: '3.4.23',
     range: async (request) => {
@@ -185,30 +187,30 @@ function history(changes: readonly (readonly [revision: number, key: string, ali
 }
 
 t.test('progress of an old server that precedes its events is ignored', async (t) => {
-  const keys = history([
+  const keys = oldServerWith([
     [2, '/a', true],
     [5, '/b', true],
     [6, '/other', true],
     [7, '/a', false],
     [8, '/b', true],
   ]);
-  const early = (revision: number) => reply(revision, { watchId: -1 });
-  const { responses, watch } = watched(
+  const progressReply = (revision: number) => reply(revision, { watchId: -1 });
+  const { responses, watch } = scriptedWatch(
     all,
     [
       {
         answers: [
           reply(8, { created: true }),
-          early(4),
-          early(5),
+          progressReply(4),
+          progressReply(5),
           reply(8, { events: [put('/b', 5), put('/other', 6)] }),
-          early(6),
-          early(7),
-          reply(8, { events: [gone('/a', 7)] }),
-          early(7),
-          early(8),
+          progressReply(6),
+          progressReply(7),
+          reply(8, { events: [deletion('/a', 7)] }),
+          progressReply(7),
+          progressReply(8),
           reply(8, { events: [put('/b', 8, 2)] }),
-          early(8),
+          progressReply(8),
           reply(9),
         ],
       },
@@ -230,7 +232,7 @@ t.test('progress of an old server that precedes its events is ignored', async (t
 
 t.test('a watch ends if the progress of an old server can no longer be checked', async (t) => {
   const compacted = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
-  const { responses } = watched(
+  const { responses } = scriptedWatch(
     all,
     [{ answers: [reply(8, { created: true }), reply(8, { watchId: -1 })] }],
     compacted,
@@ -250,14 +252,14 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
     { answers: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
     { answers: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },
   ];
-  const compacted = watched(all, canceled({ compactRevision: 7 })).responses;
+  const compacted = scriptedWatch(all, canceled({ compactRevision: 7 })).responses;
   await t.rejects(compacted.next(), { code: 'compacted', compactRevision: 7 });
-  const denied = watched(
+  const denied = scriptedWatch(
     all,
     canceled({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
   await t.rejects(denied.next(), { code: 'permissionDenied' });
-  const other = watched(all, canceled({ cancelReason: 'etcdserver: no leader' }));
+  const other = scriptedWatch(all, canceled({ cancelReason: 'etcdserver: no leader' }));
   t.same(await take(other.responses, 1), ['9: put /a@9']);
   other.watch.close();
 });
@@ -276,7 +278,7 @@ t.test('a range in pages is of one revision, and starts again if that was compac
     return { header: header(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
   };
   const range = { key: bytes('/k/'), rangeEnd: prefixEnd(bytes('/k/')) };
-  const whole = await inPages(range, read);
+  const whole = await readInPages(range, read);
   t.same([whole.kvs.length, whole.count, whole.more, whole.header.revision], [25_000, 25_000, false, 10]);
   t.same(
     requests.map((request) => [request.revision, request.limit]),
@@ -290,14 +292,14 @@ t.test('a range in pages is of one revision, and starts again if that was compac
     whole.kvs.map(({ key }) => text(key)),
     keys.map(text),
   );
-  const some = await inPages({ ...range, limit: 12_000 }, read);
+  const some = await readInPages({ ...range, limit: 12_000 }, read);
   t.same([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);
   compactAt = requests.length + 2;
-  t.equal((await inPages(range, read)).kvs.length, 25_000);
+  t.equal((await readInPages(range, read)).kvs.length, 25_000);
   compactAt = requests.length + 2;
-  await t.rejects(inPages({ ...range, revision: 3 }, read), { code: 'compacted' });
+  await t.rejects(readInPages({ ...range, revision: 3 }, read), { code: 'compacted' });
   requests.length = 0;
   compactAt = 0;
-  await inPages({ ...range, sortTarget: 'value', sortOrder: 'descend' }, read);
+  await readInPages({ ...range, sortTarget: 'value', sortOrder: 'descend' }, read);
   t.equal(requests.length, 1, 'a range that is not sorted by key takes a single request');
 });

@@ -108,15 +108,15 @@ class Cluster {
 
   /** Runs `body` in virtual time with all members up. */
   async run(body: () => Promise<void>): Promise<void> {
-    let over = false;
+    let isDone = false;
     const done = (async () => {
       for (const host of hosts) await this.start(host);
       await body();
     })().finally(() => {
-      over = true;
+      isDone = true;
     });
     done.catch(() => undefined);
-    const finished = await this.simulation.run({ untilMs: 120_000, until: () => over });
+    const finished = await this.simulation.run({ untilMs: 120_000, until: () => isDone });
     if (!finished) throw new Error('not done in two virtual minutes');
     await done;
   }
@@ -234,10 +234,10 @@ t.test('when its member dies, a client uses another within two seconds, and watc
       const [home = ''] = cluster.answered;
       cluster.simulation.crash(home);
       if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
-      const goesOn = watch.next();
+      const nextResponse = watch.next();
       t.ok((await timed(cluster, () => store.range(range))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
-      await goesOn;
+      await nextResponse;
       t.not(cluster.answered.at(-1), home);
       await store.close();
     });
@@ -332,15 +332,15 @@ t.test('with all members down, calls fail at their deadline, and succeed when on
     for (const host of hosts) cluster.simulation.crash(host);
     await t.rejects(store.txn(write, { deadlineMs: 3_000 }), { code: /timeout|unavailable/ });
     await t.rejects(store.txn(write, { deadlineMs: 3_000 }), { code: 'timeout', mayHaveExecuted: false });
-    const gone = new AbortController();
-    const given = store.range(range, { signal: gone.signal });
-    gone.abort();
-    await t.rejects(given, { code: 'timeout' });
-    const goesOn = watch.next();
+    const controller = new AbortController();
+    const pending = store.range(range, { signal: controller.signal });
+    controller.abort();
+    await t.rejects(pending, { code: 'timeout' });
+    const nextResponse = watch.next();
     await cluster.start('c');
     cluster.leader = 'c';
     t.ok((await timed(cluster, () => store.txn(write))) < 5_000);
-    await goesOn;
+    await nextResponse;
     await store.close();
     await t.rejects(store.range(range), { code: 'unavailable' });
   });

@@ -3,7 +3,7 @@ import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 /** Interval of the measurements. Each one wakes the process. */
 const resolutionMs = 20;
 /** The measurements stop if nobody has read them for this long. Prometheus reads every 15 s to 60 s. */
-const readForMs = 150_000;
+const idleTimeoutMs = 150_000;
 
 export interface LagSeconds {
   readonly p50: number;
@@ -14,7 +14,7 @@ export interface LagSeconds {
 /** Measures how late the event loop runs its timers, from the first read until nobody reads any more. */
 export class EventLoopLag {
   #histogram: IntervalHistogram | undefined;
-  #unread: NodeJS.Timeout | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
 
   get isMeasuring(): boolean {
     return this.#histogram !== undefined;
@@ -22,8 +22,8 @@ export class EventLoopLag {
 
   /** Returns the delays since the last read. Undefined: the measurements start with this read. */
   read(): LagSeconds | undefined {
-    clearTimeout(this.#unread);
-    this.#unread = setTimeout(() => this.stop(), readForMs).unref();
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => this.stop(), idleTimeoutMs).unref();
     const histogram = this.#histogram;
     if (histogram === undefined) {
       this.#histogram = monitorEventLoopDelay({ resolution: resolutionMs });
@@ -42,7 +42,7 @@ export class EventLoopLag {
   }
 
   stop(): void {
-    clearTimeout(this.#unread);
+    clearTimeout(this.#idleTimer);
     this.#histogram?.disable();
     this.#histogram = undefined;
   }

@@ -23,14 +23,14 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
   const time = String(fields.time).slice(11, 23);
   const rest = Object.entries(fields)
     .filter(([name]) => !standardFields.has(name))
-    .map(([name, value]) => `${paint(90, `${printable(name)}=`)}${shown(value)}`);
+    .map(([name, value]) => `${paint(90, `${printable(name)}=`)}${formatValue(value)}`);
   const trace =
     fields.traceId === undefined ? [] : [paint(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];
-  const who = printable(String(fields.instance)).padEnd(20);
+  const instance = printable(String(fields.instance)).padEnd(20);
   const parts = [
     paint(90, time),
     paint(colour, mark),
-    paint(36, who),
+    paint(36, instance),
     printable(String(fields.msg ?? '')),
     ...rest,
     ...trace,
@@ -48,7 +48,7 @@ function parse(line: string): Record<string, unknown> | undefined {
   }
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   return printable(text !== undefined && /^[^\s"]+$/.test(text) ? text : JSON.stringify(value));
 }
@@ -56,6 +56,6 @@ function shown(value: unknown): string {
 function errorLines(error: unknown): string[] {
   if (error === undefined) return [];
   const { stack } = propertiesOf(error);
-  const text = typeof stack === 'string' ? stack : shown(error);
+  const text = typeof stack === 'string' ? stack : formatValue(error);
   return text.split('\n').map((line) => `    ${printable(line.trim())}`);
 }

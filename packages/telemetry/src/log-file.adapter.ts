@@ -27,7 +27,7 @@ export class LogFile {
     const bytes = Buffer.from(line);
     const isFull = this.#bytesMax > 0 && this.#bytes > 0 && this.#bytes + bytes.length > this.#bytesMax;
     try {
-      if (isFull) this.#begin();
+      if (isFull) this.#rotate();
       let written = 0;
       while (written < bytes.length) written += writeSync(this.#file, bytes, written);
       this.#bytes += written;
@@ -37,7 +37,7 @@ export class LogFile {
     }
   }
 
-  #begin(): void {
+  #rotate(): void {
     renameSync(this.#path, `${this.#path}.1`);
     const next = openSync(this.#path, 'a', 0o600);
     closeSync(this.#file);

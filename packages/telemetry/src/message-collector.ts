@@ -42,7 +42,7 @@ export function createMessageCollector(
     nowMs: () => clock.nowMs(),
     isCapturing: () => capturing.size > 0,
     record: (received, read) => {
-      const message = shortened(received);
+      const message = truncateMessage(received);
       count += 1;
       latest.add(
         message,
@@ -71,7 +71,7 @@ export function createMessageCollector(
  * Truncates long strings, because clients control all of them, including the sender's name and the trace.
  * Usually nothing is too long, and the message itself is returned.
  */
-export function shortened(message: MessageRecord): MessageRecord {
+export function truncateMessage(message: MessageRecord): MessageRecord {
   const { from, to, kind, key, trace } = message;
   if (!(isLong(from) || isLong(to) || isLong(kind) || isLong(key) || isLong(trace))) return message;
   const short = { from: shortText(from), to: shortText(to), kind: shortText(kind), key: shortText(key) };

@@ -12,7 +12,7 @@ export type Labels = Readonly<Record<string, string>>;
 const seriesMax = 2_000;
 const valueLengthMax = 100;
 
-interface Collected {
+interface Metric {
   text(): string;
 }
 
@@ -32,12 +32,12 @@ export interface MetricValues {
   distribution(name: string): Distribution | undefined;
 }
 
-export class Counter implements Collected {
+export class Counter implements Metric {
   readonly #series: SeriesMap<{ value: number }>;
-  readonly #head: string;
+  readonly #header: string;
 
   constructor(name: string, help: string, labelNames: readonly string[], type: 'counter' | 'gauge') {
-    this.#head = head(name, help, type);
+    this.#header = formatHeader(name, help, type);
     this.#series = new SeriesMap(name, labelNames, () => ({ value: 0 }));
   }
 
@@ -67,7 +67,7 @@ export class Counter implements Collected {
 
   text(): string {
     return (
-      this.#head + this.#series.lines((name, labels, { value }) => `${name}${braced(labels)} ${value}\n`)
+      this.#header + this.#series.lines((name, labels, { value }) => `${name}${braced(labels)} ${value}\n`)
     );
   }
 }
@@ -78,14 +78,14 @@ interface Observations {
   count: number;
 }
 
-export class Histogram implements Collected {
+export class Histogram implements Metric {
   readonly #buckets: readonly number[];
   readonly #series: SeriesMap<Observations>;
-  readonly #head: string;
+  readonly #header: string;
 
   /** `buckets`: upper limits in ascending order, without infinity. */
   constructor(name: string, help: string, labelNames: readonly string[], buckets: readonly number[]) {
-    this.#head = head(name, help, 'histogram');
+    this.#header = formatHeader(name, help, 'histogram');
     this.#buckets = buckets;
     const empty = () => ({ counts: buckets.map(() => 0), sum: 0, count: 0 });
     this.#series = new SeriesMap(name, labelNames, empty);
@@ -126,14 +126,14 @@ export class Histogram implements Collected {
 
   text(): string {
     return (
-      this.#head +
+      this.#header +
       this.#series.lines((name, labels, { counts, sum, count }) => {
-        let below = 0;
+        let cumulative = 0;
         const rows = this.#buckets.map((bound, at) => {
-          below += counts[at] ?? 0;
-          return `${name}_bucket${braced(joined(labels, `le="${bound}"`))} ${below}\n`;
+          cumulative += counts[at] ?? 0;
+          return `${name}_bucket${braced(joinLabels(labels, `le="${bound}"`))} ${cumulative}\n`;
         });
-        rows.push(`${name}_bucket${braced(joined(labels, 'le="+Inf"'))} ${count}\n`);
+        rows.push(`${name}_bucket${braced(joinLabels(labels, 'le="+Inf"'))} ${count}\n`);
         rows.push(`${name}_sum${braced(labels)} ${sum}\n`, `${name}_count${braced(labels)} ${count}\n`);
         return rows.join('');
       })
@@ -143,8 +143,8 @@ export class Histogram implements Collected {
 
 /** All metrics of a component, in the order of their creation. */
 export class Metrics {
-  readonly #all: Collected[] = [];
-  readonly #byName = new Map<string, Collected>();
+  readonly #all: Metric[] = [];
+  readonly #byName = new Map<string, Metric>();
   readonly #updaters: ((isScrape: boolean) => void)[] = [];
 
   counter(name: string, help: string, labelNames: readonly string[] = []): Counter {
@@ -192,7 +192,7 @@ export class Metrics {
     };
   }
 
-  #register<T extends Collected>(name: string, metric: T): T {
+  #register<T extends Metric>(name: string, metric: T): T {
     this.#all.push(metric);
     this.#byName.set(name, metric);
     return metric;
@@ -200,8 +200,8 @@ export class Metrics {
 }
 
 /** Series by the values of their labels, one level for each label. */
-class Level<T> {
-  readonly next = new Map<string, Level<T>>();
+class LabelTrie<T> {
+  readonly next = new Map<string, LabelTrie<T>>();
   series: T | undefined;
 }
 
@@ -211,7 +211,7 @@ class SeriesMap<T> {
   readonly #empty: () => T;
   readonly #byLabels = new Map<string, T>();
   /** Finds a known series without formatting its labels, which takes longer than most measured operations. */
-  #known = new Level<T>();
+  #known = new LabelTrie<T>();
 
   constructor(name: string, labelNames: readonly string[], empty: () => T) {
     this.#name = name;
@@ -220,7 +220,7 @@ class SeriesMap<T> {
   }
 
   of(labels: Labels): T {
-    let level: Level<T> | undefined = this.#known;
+    let level: LabelTrie<T> | undefined = this.#known;
     for (const name of this.#labelNames) {
       level = level.next.get(labels[name] ?? '');
       if (level === undefined) return this.#add(labels);
@@ -234,7 +234,7 @@ class SeriesMap<T> {
     let level = this.#known;
     for (const name of this.#labelNames) {
       const value = labels[name] ?? '';
-      const next = level.next.get(value) ?? new Level<T>();
+      const next = level.next.get(value) ?? new LabelTrie<T>();
       level.next.set(value, next);
       level = next;
     }
@@ -243,19 +243,19 @@ class SeriesMap<T> {
   }
 
   #find(labels: Labels): T {
-    const key = this.#labelNames.map((name) => `${name}="${escaped(labels[name] ?? '')}"`).join(',');
+    const key = this.#labelNames.map((name) => `${name}="${escapeLabelValue(labels[name] ?? '')}"`).join(',');
     const known = this.#byLabels.get(key);
     if (known !== undefined) return known;
     const full = this.#byLabels.size >= seriesMax;
     const retained = full ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
-    const made = this.#byLabels.get(retained) ?? this.#empty();
-    this.#byLabels.set(retained, made);
-    return made;
+    const series = this.#byLabels.get(retained) ?? this.#empty();
+    this.#byLabels.set(retained, series);
+    return series;
   }
 
   clear(): void {
     this.#byLabels.clear();
-    this.#known = new Level();
+    this.#known = new LabelTrie();
   }
 
   /** Returns all series, keyed by their formatted labels. */
@@ -268,7 +268,7 @@ class SeriesMap<T> {
   }
 }
 
-function head(name: string, help: string, type: string): string {
+function formatHeader(name: string, help: string, type: string): string {
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`;
 }
 
@@ -276,11 +276,11 @@ function braced(labels: string): string {
   return labels === '' ? '' : `{${labels}}`;
 }
 
-function joined(labels: string, more: string): string {
+function joinLabels(labels: string, more: string): string {
   return labels === '' ? more : `${labels},${more}`;
 }
 
-function escaped(value: string): string {
+function escapeLabelValue(value: string): string {
   const short = value.length > valueLengthMax ? value.slice(0, valueLengthMax) : value;
   return short.replace(/[\\"\n]/g, (found) => (found === '\n' ? '\\n' : `\\${found}`));
 }

@@ -28,7 +28,7 @@ export type OtlpPost = (body: string | Uint8Array, signal?: AbortSignal) => Prom
 
 /** A client of OTLP/HTTP (https://opentelemetry.io/docs/specs/otlp/). */
 export function otlpClient(options: OtlpClientOptions): OtlpPost {
-  const headers = headersOf(options);
+  const headers = parseHeaders(options);
   headers.set('content-type', options.contentType);
   return async (body, signal) => {
     // Avoids AbortSignal.any(), which would leak one reference per request into a long-lived `signal`.
@@ -38,7 +38,7 @@ export function otlpClient(options: OtlpClientOptions): OtlpPost {
     signal?.addEventListener('abort', cancel);
     try {
       const response = await fetch(options.url, { method: 'POST', headers, body, signal: abort.signal });
-      const content = await beginningOf(response);
+      const content = await readLimitedBody(response);
       if (response.ok) return { body: content };
       const isRetryable = retryableCodes.includes(response.status);
       return {
@@ -55,7 +55,7 @@ export function otlpClient(options: OtlpClientOptions): OtlpPost {
   };
 }
 
-async function beginningOf({ body }: Response): Promise<Uint8Array> {
+async function readLimitedBody({ body }: Response): Promise<Uint8Array> {
   let content = Buffer.alloc(0);
   for await (const chunk of body ?? []) {
     content = Buffer.concat([content, chunk]);
@@ -75,7 +75,7 @@ function retryAfterMsOf({ headers }: Response): number | undefined {
  * Parses a list of headers (https://opentelemetry.io/docs/specs/otel/protocol/exporter/). Values are secret,
  * so errors do not contain them.
  */
-function headersOf({ headers: { variable, value: list }, log }: OtlpClientOptions): Headers {
+function parseHeaders({ headers: { variable, value: list }, log }: OtlpClientOptions): Headers {
   const headers = new Headers();
   for (const pair of list.split(',').filter((text) => text.trim() !== '')) {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(pair.trim()) ?? [];

@@ -6,7 +6,7 @@ import { parseTraceparent } from './trace-context.js';
 
 const queueMax = 4_096;
 const batchMax = 512;
-const everyMs = 2_000;
+const exportIntervalMs = 2_000;
 const retryMsMax = 30_000;
 
 const kinds: Readonly<Record<SpanRecord['kind'], number>> = {
@@ -55,7 +55,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
   const flush = async (): Promise<number> => {
     while (queue.length > 0) {
       const batch = queue.slice(0, batchMax);
-      const response = await post(JSON.stringify(otlpOf(batch)));
+      const response = await post(JSON.stringify(toExportRequest(batch)));
       if ('body' in response) {
         failures = 0;
         exported.add({ error_type: '' }, batch.length);
@@ -63,19 +63,19 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
         if (failures === 0) log.warn({ error: response.problem, url }, 'the collector does not accept spans');
         failures += 1;
         if (response.isRetryable)
-          return Math.min(retryMsMax, response.retryAfterMs ?? everyMs * 2 ** (failures - 1));
+          return Math.min(retryMsMax, response.retryAfterMs ?? exportIntervalMs * 2 ** (failures - 1));
         drop(batch.length, 'not_taken');
       }
       queue.splice(0, batch.length);
     }
-    return everyMs;
+    return exportIntervalMs;
   };
   const schedule = (delayMs: number) => {
     timer = setTimeout(() => {
       sending = flush().then(schedule);
     }, delayMs).unref();
   };
-  schedule(everyMs);
+  schedule(exportIntervalMs);
   return {
     get dropped() {
       return dropped;
@@ -91,7 +91,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
 }
 
 /** Creates an ExportTraceServiceRequest. All spans belong to one component. */
-function otlpOf(batch: readonly SpanRecord[]): object {
+function toExportRequest(batch: readonly SpanRecord[]): object {
   const [first] = batch;
   const resource = {
     attributes: attributesOf({
@@ -101,11 +101,11 @@ function otlpOf(batch: readonly SpanRecord[]): object {
     }),
   };
   return {
-    resourceSpans: [{ resource, scopeSpans: [{ scope: { name: 'kubelab' }, spans: batch.map(spanOf) }] }],
+    resourceSpans: [{ resource, scopeSpans: [{ scope: { name: 'kubelab' }, spans: batch.map(toOtlpSpan) }] }],
   };
 }
 
-function spanOf(span: SpanRecord): object {
+function toOtlpSpan(span: SpanRecord): object {
   const { traceId, spanId, parentSpanId, name, error } = span;
   return {
     traceId,

@@ -4,7 +4,7 @@ import type { PackRecords } from './contract.js';
 const packedCountMin = 128;
 
 interface Pack<T> {
-  readonly unpack: (mention: string) => T[];
+  readonly unpack: (searchText: string) => T[];
   readonly count: number;
   /** The size of its records before they were packed. */
   readonly bytes: number;
@@ -42,11 +42,11 @@ export class RecentRecords<T> {
     while (this.#bytes > this.#bytesMax && this.#count > 1) this.#dropOldest();
   }
 
-  /** Oldest first. Records that do not contain the text `mention` may be left out. */
-  all(mention = ''): T[] {
+  /** Oldest first. Records that do not contain the text `searchText` may be left out. */
+  all(searchText = ''): T[] {
     this.#dropOldPacks();
-    const packed = this.#packs.flatMap(({ unpack }) => unpack(mention));
-    return [...packed, ...this.#inRing()].slice(-this.#countMax);
+    const packed = this.#packs.flatMap(({ unpack }) => unpack(searchText));
+    return [...packed, ...this.#ringRecords()].slice(-this.#countMax);
   }
 
   /**
@@ -54,7 +54,7 @@ export class RecentRecords<T> {
    */
   pack(packRecords: PackRecords): void {
     if (this.#count < packedCountMin) return;
-    this.#packs.push({ unpack: packRecords(this.#inRing()), count: this.#count, bytes: this.#bytes });
+    this.#packs.push({ unpack: packRecords(this.#ringRecords()), count: this.#count, bytes: this.#bytes });
     this.#ring.length = 0;
     this.#sizes.length = 0;
     this.#first = 0;
@@ -76,7 +76,7 @@ export class RecentRecords<T> {
     this.#packs.splice(0, this.#packs.length - retained);
   }
 
-  #inRing(): T[] {
+  #ringRecords(): T[] {
     const records: T[] = [];
     for (let at = 0; at < this.#count; at += 1) {
       const retained = this.#ring[(this.#first + at) % this.#countMax];

@@ -155,7 +155,7 @@ export class RecordingWriter {
   #lastMs = 0;
   #bytes = 0;
   #entries = 0;
-  #leftOut = 0;
+  #omitted = 0;
   #full = false;
 
   constructor(
@@ -170,10 +170,10 @@ export class RecordingWriter {
 
   /** Returns false if the entry was omitted, because the recording is full or the line too long. */
   add(entry: RecordingEntry): boolean {
-    const isIn = !this.#full && this.#add(entry);
-    if (isIn) this.#entries += 1;
-    else this.#leftOut += 1;
-    return isIn;
+    const isAdded = !this.#full && this.#add(entry);
+    if (isAdded) this.#entries += 1;
+    else this.#omitted += 1;
+    return isAdded;
   }
 
   #add(entry: RecordingEntry): boolean {
@@ -196,7 +196,7 @@ export class RecordingWriter {
   }
 
   get leftOut(): number {
-    return this.#leftOut;
+    return this.#omitted;
   }
 
   get bytes(): number {
@@ -246,19 +246,19 @@ export class RecordingReader {
   end(): { readonly entries: readonly RecordingEntry[]; readonly truncated: boolean } {
     const last = this.#rest;
     this.#rest = '';
-    const isCut = last.trim() !== '' && this.#header !== undefined && json(last) === undefined;
-    const entries = isCut ? [] : this.#read(last);
+    const isTruncated = last.trim() !== '' && this.#header !== undefined && tryParseJson(last) === undefined;
+    const entries = isTruncated ? [] : this.#read(last);
     if (this.#header === undefined) throw new RecordingError(1, 'the file is empty, not a recording');
-    return { entries, truncated: isCut };
+    return { entries, truncated: isTruncated };
   }
 
   #read(line: string): RecordingEntry[] {
     this.#line += 1;
     if (line.trim() === '') return [];
-    const value = json(line);
-    if (value === undefined) throw new RecordingError(this.#line, `not JSON: ${shortened(line)}`);
-    if (this.#header !== undefined) return [entryOf(value, this.#line)];
-    this.#header = headerOf(value, this.#line);
+    const value = tryParseJson(line);
+    if (value === undefined) throw new RecordingError(this.#line, `not JSON: ${truncate(line)}`);
+    if (this.#header !== undefined) return [parseEntry(value, this.#line)];
+    this.#header = parseHeader(value, this.#line);
     return [];
   }
 }
@@ -273,7 +273,7 @@ export function parseRecording(text: string): Recording {
   return { header, entries: [...first, ...last].sort((a, b) => a.t - b.t), truncated };
 }
 
-function json(line: string): unknown {
+function tryParseJson(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch {
@@ -281,7 +281,7 @@ function json(line: string): unknown {
   }
 }
 
-function headerOf(value: unknown, line: number): RecordingHeader {
+function parseHeader(value: unknown, line: number): RecordingHeader {
   if (!isRecord(value) || value.kubelab !== 'recording')
     throw new RecordingError(
       line,
@@ -293,16 +293,16 @@ function headerOf(value: unknown, line: number): RecordingHeader {
   if (typeof startedAtMs !== 'number')
     throw new RecordingError(line, 'startedAtMs is missing: milliseconds since the epoch');
   if (source !== 'cluster' && source !== 'simulation')
-    throw new RecordingError(line, `source is cluster or simulation, not ${shown(source)}`);
+    throw new RecordingError(line, `source is cluster or simulation, not ${formatValue(source)}`);
   if (seed !== undefined && typeof seed !== 'number')
-    throw new RecordingError(line, `seed is a number, not ${shown(seed)}`);
+    throw new RecordingError(line, `seed is a number, not ${formatValue(seed)}`);
   if (!isListOf(components, { name: 'string', kind: 'string' }))
     throw new RecordingError(line, 'components is a list of { name, kind }');
   const known = components.map(({ name, kind }) => ({ name: String(name), kind: String(kind) }));
   return { startedAtMs, source, components: known, ...(seed === undefined ? {} : { seed }) };
 }
 
-function entryOf(value: unknown, line: number): RecordingEntry {
+function parseEntry(value: unknown, line: number): RecordingEntry {
   if (!isRecord(value) || typeof value.t !== 'number' || !Number.isFinite(value.t))
     throw new RecordingError(line, 'the field t is missing: milliseconds since the start');
   const kinds = Object.keys(shapes).filter((kind) => kind in value);
@@ -391,45 +391,45 @@ const faultFields: Fields = {
  * as '.from: must be a string'; '' if it is valid.
  */
 const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string }>> = {
-  message: { wrong: (value) => wrongFields(value, messageFields) },
-  status: { wrong: (value) => wrongList(value, statusFields) },
-  raft: { wrong: (value) => wrongList(value, raftFields) || wrongRaftDetails(value) },
-  span: { wrong: (value) => wrongFields(value, spanFields) },
-  fault: { wrong: (value) => wrongFields(value, faultFields) },
+  message: { wrong: (value) => fieldsError(value, messageFields) },
+  status: { wrong: (value) => listError(value, statusFields) },
+  raft: { wrong: (value) => listError(value, raftFields) || raftDetailsError(value) },
+  span: { wrong: (value) => fieldsError(value, spanFields) },
+  fault: { wrong: (value) => fieldsError(value, faultFields) },
   note: { wrong: (value) => (typeof value === 'string' ? '' : ': must be a string') },
 };
 
 /** Checks the optional fields in a list of RaftMemberStatus. */
-function wrongRaftDetails(members: unknown): string {
+function raftDetailsError(members: unknown): string {
   for (const [at, { terms, electionTimer }] of (isListOf(members, {}) ? members : []).entries()) {
-    const inTerms = terms === undefined ? '' : wrongList(terms, { index: 'number', term: 'number' });
-    if (inTerms !== '') return `[${at}].terms${inTerms}`;
-    const inTimer =
+    const termsError = terms === undefined ? '' : listError(terms, { index: 'number', term: 'number' });
+    if (termsError !== '') return `[${at}].terms${termsError}`;
+    const timerError =
       electionTimer === undefined
         ? ''
-        : wrongFields(electionTimer, { timeoutMs: 'number', leftMs: 'number' });
-    if (inTimer !== '') return `[${at}].electionTimer${inTimer}`;
+        : fieldsError(electionTimer, { timeoutMs: 'number', leftMs: 'number' });
+    if (timerError !== '') return `[${at}].electionTimer${timerError}`;
   }
   return '';
 }
 
-function wrongFields(value: unknown, fields: Fields): string {
+function fieldsError(value: unknown, fields: Fields): string {
   if (!isRecord(value)) return ': must be an object';
   const wrong = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
-  return wrong === undefined ? '' : `.${wrong[0]}: must be ${wrong[1]}, not ${shown(value[wrong[0]])}`;
+  return wrong === undefined ? '' : `.${wrong[0]}: must be ${wrong[1]}, not ${formatValue(value[wrong[0]])}`;
 }
 
-function wrongList(value: unknown, fields: Fields): string {
+function listError(value: unknown, fields: Fields): string {
   if (!Array.isArray(value)) return ': must be a list';
   for (const [at, item] of value.entries()) {
-    const wrong = wrongFields(item, fields);
+    const wrong = fieldsError(item, fields);
     if (wrong !== '') return `[${at}]${wrong}`;
   }
   return '';
 }
 
 function isListOf(value: unknown, fields: Fields): value is readonly Record<string, unknown>[] {
-  return wrongList(value, fields) === '';
+  return listError(value, fields) === '';
 }
 
 function isOfType(value: unknown, type: FieldType): boolean {
@@ -438,10 +438,10 @@ function isOfType(value: unknown, type: FieldType): boolean {
   return type.split('|').includes(value === null ? 'null' : typeof value);
 }
 
-function shown(value: unknown): string {
-  return value === undefined ? 'nothing' : shortened(JSON.stringify(value));
+function formatValue(value: unknown): string {
+  return value === undefined ? 'nothing' : truncate(JSON.stringify(value));
 }
 
-function shortened(text: string): string {
+function truncate(text: string): string {
   return text.length > 60 ? `${text.slice(0, 57)}...` : text;
 }

@@ -1,6 +1,6 @@
 import type { MessageRecord } from './contract.js';
 import type { Journal } from './journal.js';
-import { shortened } from './message-collector.js';
+import { truncateMessage } from './message-collector.js';
 
 /** The number of messages that are saved when a connection is lost. */
 const lastMessagesMax = 48;
@@ -41,7 +41,7 @@ export class SavedMessages {
     else if (kind.startsWith('Heartbeat')) {
       this.#endRepeats();
       this.#heartbeats.add(record);
-    } else if (!kind.startsWith('debug.')) this.#last.add(shortened(record));
+    } else if (!kind.startsWith('debug.')) this.#last.add(truncateMessage(record));
   }
 
   connectionLost(): void {
@@ -68,7 +68,7 @@ export class SavedMessages {
   }
 
   #save(lane: 'elections' | 'lastMessages', record: MessageRecord): void {
-    const short = shortened(record);
+    const short = truncateMessage(record);
     this.#journal.defer(lane, () => JSON.stringify(short), recordBytes + short.key.length);
   }
 }

@@ -39,7 +39,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
   const journal = createJournal(world.clock, options.keepsJournal === true);
   const write = (line: string) => {
     sink.write(line);
-    journal.add('logs', line.length > journalLineMax ? shortened(line) : line.slice(0, -1));
+    journal.add('logs', line.length > journalLineMax ? truncateLine(line) : line.slice(0, -1));
   };
   const logger = pino(
     {
@@ -57,7 +57,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
 }
 
 /** Shortens a log line to its standard fields, plus the beginning of the whole line as text. */
-function shortened(line: string): string {
+function truncateLine(line: string): string {
   const { level, time, component, instance, msg, traceId } = JSON.parse(line);
   const shortenedLine = line.slice(0, journalLineMax / 2);
   return JSON.stringify({ level, time, component, instance, traceId, msg: shortText(msg), shortenedLine });
@@ -85,15 +85,17 @@ export function silentTelemetry(
 
 function wrap(logger: PinoLogger): Logger {
   return {
-    debug: (fields, message) => logger.isLevelEnabled('debug') && logger.debug(plain(fields), message),
-    info: (fields, message) => logger.isLevelEnabled('info') && logger.info(plain(fields), message),
-    warn: (fields, message) => logger.isLevelEnabled('warn') && logger.warn(plain(fields), message),
-    error: (fields, message) => logger.isLevelEnabled('error') && logger.error(plain(fields), message),
-    child: (fields) => wrap(logger.child(plain(fields))),
+    debug: (fields, message) =>
+      logger.isLevelEnabled('debug') && logger.debug(serializeFields(fields), message),
+    info: (fields, message) => logger.isLevelEnabled('info') && logger.info(serializeFields(fields), message),
+    warn: (fields, message) => logger.isLevelEnabled('warn') && logger.warn(serializeFields(fields), message),
+    error: (fields, message) =>
+      logger.isLevelEnabled('error') && logger.error(serializeFields(fields), message),
+    child: (fields) => wrap(logger.child(serializeFields(fields))),
   };
 }
 
-function plain(fields: LogFields): Record<string, unknown> {
+function serializeFields(fields: LogFields): Record<string, unknown> {
   const { trace, error, ...rest } = fields;
   const traceId = traceIdOf(trace);
   return {

@@ -5,9 +5,9 @@ export interface RandomBytes {
   bytes(length: number): Uint8Array;
 }
 
-const form = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
+const traceparentPattern = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 /** A valid context of version 00, which needs no parsing. */
-const usualForm = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
+const version00Pattern = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
 
 export interface TraceContext {
   readonly traceId: string;
@@ -20,7 +20,7 @@ export interface TraceContext {
  * version ff, ids with only zeros.
  */
 export function parseTraceparent(text: string | undefined): TraceContext | undefined {
-  const match = form.exec(text ?? '');
+  const match = traceparentPattern.exec(text ?? '');
   const [, version, traceId = '', spanId = '', flags = ''] = match ?? [];
   if (version === undefined || version === 'ff' || /^0+$/.test(traceId) || /^0+$/.test(spanId))
     return undefined;
@@ -35,7 +35,7 @@ export function newTraceparent(random: RandomBytes): Traceparent {
 
 /** Creates a new span of the parent's trace, or a new trace if the parent is invalid. */
 export function childTraceparent(parent: Traceparent | undefined, random: RandomBytes): Traceparent {
-  if (parent !== undefined && usualForm.test(parent))
+  if (parent !== undefined && version00Pattern.test(parent))
     return `${parent.slice(0, 36)}${hex(random.bytes(8))}${parent.slice(52)}`;
   const context = parseTraceparent(parent);
   if (context === undefined) return newTraceparent(random);

@@ -26,7 +26,7 @@ const linkBytes = 80;
 const linksMax = 32;
 const samplingRatioDefault = 0.01;
 /** A larger difference to the monotonic clock means that the wall clock was changed. */
-const clockSetMs = 5;
+const clockJumpMs = 5;
 
 export interface TracerOptions {
   readonly component: string;
@@ -73,7 +73,7 @@ class RingTracer implements Tracer {
 
   adopt(name: string, kind: SpanKind, own: Traceparent, parent: Traceparent | undefined): Span | undefined {
     if (!isSampled(own)) return undefined;
-    const ended = (span: OpenSpan, error: string) => this.#keep(span, error);
+    const ended = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
     return new OpenSpan({ name, kind, own, parent, startMs: this.nowMs(), ended });
   }
 
@@ -88,7 +88,7 @@ class RingTracer implements Tracer {
     const own = childTraceparent(parent, this.#options.world.random);
     const endMs = this.nowMs();
     const startMs = Math.min(endMs, startMonotonicMs + this.#offsetMs);
-    const ended = (span: OpenSpan, error: string) => this.#keep(span, error);
+    const ended = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
     const span = new OpenSpan({ name, kind: 'internal', own, parent, startMs, ended });
     for (const [key, value] of Object.entries(attributes)) span.set(key, value);
     span.end();
@@ -131,11 +131,11 @@ class RingTracer implements Tracer {
     const { clock } = this.#options.world;
     const monotonicMs = clock.monotonicMs();
     const nowMs = clock.nowMs();
-    if (Math.abs(nowMs - monotonicMs - this.#offsetMs) > clockSetMs) this.#offsetMs = nowMs - monotonicMs;
+    if (Math.abs(nowMs - monotonicMs - this.#offsetMs) > clockJumpMs) this.#offsetMs = nowMs - monotonicMs;
     return monotonicMs + this.#offsetMs;
   }
 
-  #keep(span: OpenSpan, error: string): void {
+  #storeSpan(span: OpenSpan, error: string): void {
     const { component, instance } = this.#options;
     const { name, kind, own, parent, startMs } = span.facts;
     const record: SpanRecord = {
@@ -172,7 +172,7 @@ function sizeOf({ name, attributes, links, error }: SpanRecord): number {
   return bytes;
 }
 
-interface SpanFacts {
+interface SpanFields {
   name: string;
   readonly kind: SpanKind;
   readonly own: Traceparent;
@@ -182,12 +182,12 @@ interface SpanFacts {
 }
 
 class OpenSpan implements Span {
-  readonly facts: SpanFacts;
+  readonly facts: SpanFields;
   readonly attributes: Record<string, AttributeValue> = {};
   readonly links: Traceparent[] = [];
   #finished = false;
 
-  constructor(facts: SpanFacts) {
+  constructor(facts: SpanFields) {
     this.facts = facts;
   }
 

@@ -5,12 +5,12 @@ import {
   type Hop,
   HopRecorder,
   remarkOn,
-  stationsOf,
+  routeNamesOf,
   systemServices,
 } from '../src/connections/index.js';
 import { silentTelemetry } from '../src/telemetry.js';
 
-const ends = { protocol: 'TCP', source: '10.0.0.1:1', destination: '10.96.0.1:80' } as const;
+const addresses = { protocol: 'TCP', source: '10.0.0.1:1', destination: '10.96.0.1:80' } as const;
 const message = {
   timeMs: 0,
   direction: 'send',
@@ -25,7 +25,7 @@ const message = {
 function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
   const metrics = { startMs: 0, durationMs: 1, sentBytes: 0, receivedBytes: 0, skipped: 0 };
   const hop: Hop = {
-    ...ends,
+    ...addresses,
     ...metrics,
     id,
     role,
@@ -39,7 +39,7 @@ function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
   return { ...message, hop };
 }
 
-const taken = (joiner: ConnectionJoiner, nowMs: number) =>
+const takeConnections = (joiner: ConnectionJoiner, nowMs: number) =>
   joiner.take(nowMs).map(({ connection }) => connection);
 
 t.test('without a watcher, few connections are recorded, and the others are counted', async (t) => {
@@ -47,7 +47,8 @@ t.test('without a watcher, few connections are recorded, and the others are coun
   const telemetry = silentTelemetry(world, 'kube-proxy', 'kube-proxy-1');
   const recorder = new HopRecorder({ timers: world.timers, telemetry, role: 'kube-proxy' });
   const burst = (nowMs: number) => {
-    for (let count = 0; count < 500; count += 1) recorder.start('default/web', nowMs, () => ends)?.end('ok');
+    for (let count = 0; count < 500; count += 1)
+      recorder.start('default/web', nowMs, () => addresses)?.end('ok');
     return telemetry.messages.recent().map(({ hop }) => hop);
   };
   t.equal(burst(0).length, 20);
@@ -60,7 +61,7 @@ t.test('without a watcher, few connections are recorded, and the others are coun
   burst(3_000);
   for (const outcome of ['refused', 'denied'] as const) {
     for (let count = 0; count < 50; count += 1)
-      recorder.start('default/web', 3_000, () => ends)?.end(outcome);
+      recorder.start('default/web', 3_000, () => addresses)?.end(outcome);
     const recorded = telemetry.messages.recent().filter(({ hop }) => hop?.outcome === outcome);
     t.equal(recorded.length, 20, `${outcome} has its own quota`);
   }
@@ -70,7 +71,7 @@ t.test('the requests of an Ingress wait for the hops of their connection', async
   const joiner = new ConnectionJoiner();
   for (const id of ['a', 'b'])
     joiner.add(hopRecord(id, 'ingress', { source: 'p:1', isRelayed: true, ingress: 'default/shop' }), 0);
-  t.same(taken(joiner, 900), []);
+  t.same(takeConnections(joiner, 900), []);
   const outer = { service: systemServices.ingress, outcome: 'open' } as const;
   joiner.add(
     hopRecord('c', 'kube-proxy', { ...outer, source: 'l:1', upstream: 'p:1', isRelayed: true }),
@@ -78,19 +79,19 @@ t.test('the requests of an Ingress wait for the hops of their connection', async
   );
   joiner.add(hopRecord('d', 'load-balancer', { ...outer, upstream: 'l:1' }), 1_000);
   t.same(
-    taken(joiner, 1_000).map(stationsOf),
+    takeConnections(joiner, 1_000).map(routeNamesOf),
     Array(2).fill(['client', 'load-balancer', 'kube-proxy', 'ingress/shop']),
   );
-  t.same(taken(joiner, 9_000), [], 'the outer hops are not reported as separate connections');
+  t.same(takeConnections(joiner, 9_000), [], 'the outer hops are not reported as separate connections');
 });
 
 t.test('the load balancer reports the end of a connection whose kube-proxy has died', async (t) => {
   const joiner = new ConnectionJoiner();
   joiner.add(hopRecord('a', 'load-balancer', { outcome: 'open', upstream: 'l:1' }), 0);
   joiner.add(hopRecord('b', 'kube-proxy', { outcome: 'open', source: 'l:1' }), 0);
-  t.match(taken(joiner, 3_000), [{ id: 'b', outcome: 'open', isUpdate: false }]);
+  t.match(takeConnections(joiner, 3_000), [{ id: 'b', outcome: 'open', isUpdate: false }]);
   joiner.add(hopRecord('a', 'load-balancer', { outcome: 'reset', upstream: 'l:1' }), 3_000);
-  t.match(taken(joiner, 6_000), [{ id: 'b', outcome: 'reset', isUpdate: true }]);
+  t.match(takeConnections(joiner, 6_000), [{ id: 'b', outcome: 'reset', isUpdate: true }]);
 });
 
 t.test(
@@ -99,7 +100,7 @@ t.test(
     const joiner = new ConnectionJoiner();
     joiner.add(hopRecord('a', 'load-balancer', { upstream: 'l:1' }), 0);
     joiner.add(hopRecord('b', 'kube-proxy', { source: 'l:1', startMs: 60_000 }), 0);
-    t.match(taken(joiner, 3_000).map(remarkOn), [/^$/, /the pod is unknown.*nftables/]);
+    t.match(takeConnections(joiner, 3_000).map(remarkOn), [/^$/, /the pod is unknown.*nftables/]);
   },
 );
 
@@ -109,7 +110,7 @@ t.test('a connection that two nodes reset at once is reported once', async (t) =
   for (const source of ['l:1', 'l:2'])
     joiner.add(hopRecord(source, 'kube-proxy', { outcome: 'denied', source }), 0);
   t.same(
-    taken(joiner, 3_000).map(({ id, outcome }) => `${id} ${outcome}`),
+    takeConnections(joiner, 3_000).map(({ id, outcome }) => `${id} ${outcome}`),
     ['l:2 denied'],
   );
 });
@@ -124,7 +125,7 @@ t.test('a DNS query belongs to the next connection of the same client to that Se
   const later = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
   for (const [at, more] of later.entries()) joiner.add(hopRecord(String(at), 'kube-proxy', more), 0);
   t.same(
-    taken(joiner, 500).map(({ questions }) => questions.length),
+    takeConnections(joiner, 500).map(({ questions }) => questions.length),
     [0, 0, 0, 1, 0],
   );
 });

@@ -25,7 +25,7 @@ const record = (fields: Partial<CapturedRecord>): CapturedRecord => ({
   ...fields,
 });
 
-const planted: Readonly<Record<string, readonly unknown[]>> = {
+const bodiesWithSecrets: Readonly<Record<string, readonly unknown[]>> = {
   [`${core}/secrets`]: [
     { items: [{ data: { name: secret, kind: secret } }] },
     { kind: 'Pod', stringData: { a: secret } },
@@ -67,7 +67,7 @@ const planted: Readonly<Record<string, readonly unknown[]>> = {
 };
 
 t.test('secret values appear in no captured request, response or event', async (t) => {
-  for (const [path, bodies] of Object.entries(planted))
+  for (const [path, bodies] of Object.entries(bodiesWithSecrets))
     for (const object of bodies) {
       const head = { method: 'PUT', path, query: { command: secret }, headers: { authorization: secret } };
       const bytes = bytesOf(object);

@@ -78,7 +78,7 @@ const entries: readonly RecordingEntry[] = [
   { t: 16, fault },
 ];
 
-function written(some: readonly RecordingEntry[], bytesMax?: number): string {
+function serialize(some: readonly RecordingEntry[], bytesMax?: number): string {
   const lines: string[] = [];
   const writer = new RecordingWriter(
     header,
@@ -90,7 +90,7 @@ function written(some: readonly RecordingEntry[], bytesMax?: number): string {
 }
 
 t.test('entries of every kind are read back, also from split text', async (t) => {
-  const text = written(entries);
+  const text = serialize(entries);
   const plain: unknown = JSON.parse(JSON.stringify({ header, entries, truncated: false }));
   t.same(parseRecording(text), plain);
   t.same(parseRecording(text.trimEnd()), plain, 'without the end of the last line');
@@ -105,7 +105,7 @@ t.test('entries of every kind are read back, also from split text', async (t) =>
 
 t.test('late entries are sorted by time, and equal times keep their order', async (t) => {
   const notes = [5, 3, 4, 3].map((at, n) => ({ t: at, note: String(n) }));
-  const read = parseRecording(written(notes)).entries;
+  const read = parseRecording(serialize(notes)).entries;
   t.same(
     read.map((entry) => ('note' in entry ? entry.note : '')),
     ['1', '3', '2', '0'],
@@ -113,7 +113,7 @@ t.test('late entries are sorted by time, and equal times keep their order', asyn
 });
 
 t.test('an incomplete last line is skipped and reported', async (t) => {
-  const whole = parseRecording(written(entries).slice(0, -9));
+  const whole = parseRecording(serialize(entries).slice(0, -9));
   t.equal(whole.truncated, true);
   t.equal(whole.entries.length, entries.length - 1);
 });
@@ -121,12 +121,12 @@ t.test('an incomplete last line is skipped and reported', async (t) => {
 t.test('a full recording ends with a line that says so, and is valid', async (t) => {
   const lines: string[] = [];
   const writer = new RecordingWriter(header, (text) => lines.push(text), { bytesMax: 900 });
-  const taken = Array.from({ length: 100 }, (_, at) => writer.add({ t: at, note: `note ${at}` }));
+  const accepted = Array.from({ length: 100 }, (_, at) => writer.add({ t: at, note: `note ${at}` }));
   t.equal(writer.full, true);
-  t.ok(taken[0]);
-  t.notOk(taken.at(-1));
-  t.equal(writer.entries, taken.filter(Boolean).length);
-  t.equal(writer.leftOut, taken.filter((isTaken) => !isTaken).length);
+  t.ok(accepted[0]);
+  t.notOk(accepted.at(-1));
+  t.equal(writer.entries, accepted.filter(Boolean).length);
+  t.equal(writer.leftOut, accepted.filter((isAccepted) => !isAccepted).length);
   const text = lines.join('');
   t.ok(Buffer.byteLength(text) <= 900, `${text.length} bytes`);
   const read = parseRecording(text);
@@ -134,38 +134,38 @@ t.test('a full recording ends with a line that says so, and is valid', async (t)
   t.match(read.entries.at(-1), { note: /full \(900 bytes\)/ });
 });
 
-const first = written([]);
-const wrong: readonly (readonly [string, string, RegExp])[] = [
+const headerLine = serialize([]);
+const invalidRecordings: readonly (readonly [string, string, RegExp])[] = [
   ['nothing', '', /^line 1: the file is empty/],
   ['another kind of file', '{"kind":"List"}\n', /^line 1: this is not a recording/],
   ['no JSON', 'hello\n', /^line 1: not JSON: hello$/],
-  ['a later version', first.replace('"version":1', '"version":2'), /^line 1: version 2 is not known/],
+  ['a later version', headerLine.replace('"version":1', '"version":2'), /^line 1: version 2 is not known/],
   [
     'an unknown source',
-    first.replace('cluster', 'dream'),
+    headerLine.replace('cluster', 'dream'),
     /^line 1: source is cluster or simulation, not "dream"/,
   ],
-  ['components without names', first.replace('"name":', '"nom":'), /^line 1: components is a list/],
-  ['an entry without time', `${first}{"note":"x"}\n`, /^line 2: the field t is missing/],
+  ['components without names', headerLine.replace('"name":', '"nom":'), /^line 1: components is a list/],
+  ['an entry without time', `${headerLine}{"note":"x"}\n`, /^line 2: the field t is missing/],
   [
     'an entry without a kind',
-    `${first}{"t":1,"rumour":1}\n`,
+    `${headerLine}{"t":1,"rumour":1}\n`,
     /^line 2: besides t there must be exactly one of message, status, /,
   ],
   [
     'two kinds at once',
-    `${first}{"t":1,"note":"","status":[]}\n`,
+    `${headerLine}{"t":1,"note":"","status":[]}\n`,
     /^line 2: besides t there must be exactly one of /,
   ],
-  ['broken JSON in the middle', `${first}{"t":1,\n{"t":2,"note":""}\n`, /^line 2: not JSON: \{"t":1,$/],
+  ['broken JSON in the middle', `${headerLine}{"t":1,\n{"t":2,"note":""}\n`, /^line 2: not JSON: \{"t":1,$/],
   [
     'a message without its sender',
-    written([{ t: 1, message }]).replace('"from":"etcd-raft-0",', ''),
+    serialize([{ t: 1, message }]).replace('"from":"etcd-raft-0",', ''),
     /^line 2: message\.from: must be string, not nothing$/,
   ],
   [
     'a member whose term is a word',
-    written([
+    serialize([
       { t: 1, note: '' },
       { t: 1, raft: [member, member] },
     ]).replace(/("term":)3(?!.*"term")/, '$1"three"'),
@@ -173,7 +173,7 @@ const wrong: readonly (readonly [string, string, RegExp])[] = [
   ],
 ];
 
-for (const [title, text, expected] of wrong) {
+for (const [title, text, expected] of invalidRecordings) {
   t.test(`${title}: the error names the line and the expected value`, async (t) => {
     t.throws(() => parseRecording(text), { name: 'RecordingError', message: expected });
   });
@@ -181,14 +181,14 @@ for (const [title, text, expected] of wrong) {
 
 t.test('a recording above the size limit is not read', async (t) => {
   const reader = new RecordingReader();
-  reader.push(first);
+  reader.push(headerLine);
   t.throws(() => reader.push('x'.repeat(5 * 2 ** 20)), RecordingError);
 });
 
 t.test('terms and election timers are kept, and wrong ones are refused', async (t) => {
   const details = { terms: [{ index: 1, term: 3 }], electionTimer: { timeoutMs: 1_500, leftMs: 900 } };
   const entries = [{ t: 1, raft: [{ ...member, ...details }] }];
-  const text = written(entries);
+  const text = serialize(entries);
   t.same(parseRecording(text).entries, entries);
   t.throws(
     () => parseRecording(text.replace('[{"index":1,"term":3}]', '3')),

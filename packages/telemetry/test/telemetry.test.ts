@@ -7,7 +7,7 @@ import { createMessageCollector, createTelemetry, formatLogLine, type MessageRec
 
 const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
-function logged(write: (log: ReturnType<typeof createTelemetry>['log']) => void): string[] {
+function captureLogs(write: (log: ReturnType<typeof createTelemetry>['log']) => void): string[] {
   const lines: string[] = [];
   const world = createSimulation({ seed: 1 }).world('host');
   const destination = { write: (line: string) => void lines.push(line) };
@@ -16,7 +16,7 @@ function logged(write: (log: ReturnType<typeof createTelemetry>['log']) => void)
 }
 
 t.test('a log line is one JSON object with time, component and trace', async (t) => {
-  const [line = ''] = logged((log) => log.info({ trace, pods: 3 }, 'bound'));
+  const [line = ''] = captureLogs((log) => log.info({ trace, pods: 3 }, 'bound'));
   t.same(JSON.parse(line), {
     level: 'info',
     time: '2026-01-01T00:00:00.000Z',
@@ -32,21 +32,23 @@ t.test('errors are logged with their causes, also if these are circular', async 
   const inner = new Error('inner');
   const outer = new Error('outer', { cause: inner });
   inner.cause = outer;
-  const [line = ''] = logged((log) => log.error({ error: outer }, 'failed'));
+  const [line = ''] = captureLogs((log) => log.error({ error: outer }, 'failed'));
   t.match(JSON.parse(line), { error: { message: 'outer', cause: { message: 'inner' } } });
 });
 
 t.test('a log line is readable in a terminal', async (t) => {
-  const [line = ''] = logged((log) => log.warn({ trace, node: 'node-1', why: 'two words' }, 'node is late'));
+  const [line = ''] = captureLogs((log) =>
+    log.warn({ trace, node: 'node-1', why: 'two words' }, 'node is late'),
+  );
   t.equal(
     formatLogLine(line, { colour: false }),
     '00:00:00.000 W scheduler-0          node is late node=node-1 why="two words" trace=0af76519',
   );
   t.match(formatLogLine(line, { colour: true }), '\u001b[33mW\u001b[0m');
   t.equal(formatLogLine('something else\n', { colour: false }), 'something else');
-  const [failed = ''] = logged((log) => log.error({ error: new Error('boom') }, 'failed'));
+  const [failed = ''] = captureLogs((log) => log.error({ error: new Error('boom') }, 'failed'));
   t.match(formatLogLine(failed, { colour: false }), /failed\n {4}Error: boom\n {4}at /);
-  const [odd = ''] = logged((log) => log.info({ pod: 'a\u009b2J' }, 'clear \u001b[2J'));
+  const [odd = ''] = captureLogs((log) => log.info({ pod: 'a\u009b2J' }, 'clear \u001b[2J'));
   t.match(formatLogLine(odd, { colour: false }), 'clear ^[[2J pod=a\\u009b2J');
 });
 
@@ -105,15 +107,15 @@ t.test('the collector keeps only the beginning of long texts from clients', asyn
 
 t.test('the collector keeps the latest messages, and passes them to all followers', async (t) => {
   const collector = createMessageCollector({ nowMs: () => 0 }, { messagesMax: 3 });
-  const heard: number[] = [];
-  const stop = collector.follow(({ timeMs }) => heard.push(timeMs));
+  const received: number[] = [];
+  const stop = collector.follow(({ timeMs }) => received.push(timeMs));
   collector.follow(() => {
     throw new Error('a follower that fails is dropped');
   });
   for (let n = 0; n < 5; n += 1) collector.record(record(n));
   stop();
   collector.record(record(5));
-  t.same(heard, [0, 1, 2, 3, 4]);
+  t.same(received, [0, 1, 2, 3, 4]);
   t.same(
     collector.recent().map(({ timeMs }) => timeMs),
     [3, 4, 5],

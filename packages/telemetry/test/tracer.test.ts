@@ -35,13 +35,13 @@ t.test('the last flag of a trace context says whether it is sampled', async (t) 
 });
 
 t.test('new traces are sampled by ratio, based on their ids', async (t) => {
-  const share = (ratio: number) => {
+  const sampledFraction = (ratio: number) => {
     const all = Array.from({ length: 2_000 }, () => rootTraceparent(world.random, ratio));
     return all.filter(isSampled).length / all.length;
   };
-  t.equal(share(0), 0);
-  t.equal(share(1), 1);
-  const half = share(0.5);
+  t.equal(sampledFraction(0), 0);
+  t.equal(sampledFraction(1), 1);
+  const half = sampledFraction(0.5);
   t.ok(half > 0.4 && half < 0.6, `${half} of 0.5`);
   const bytes = { bytes: (length: number) => new Uint8Array(length).fill(7) };
   t.equal(
@@ -91,9 +91,9 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
 
 t.test('the collector is a ring buffer; a listener that throws is removed', async (t) => {
   const tracer = tracerOf({ spansMax: 3 });
-  let heard = 0;
+  let listenerCalls = 0;
   tracer.onEnd(() => {
-    heard += 1;
+    listenerCalls += 1;
     throw new Error('mine');
   });
   for (const name of ['a', 'b', 'c', 'd', 'e'])
@@ -102,7 +102,7 @@ t.test('the collector is a ring buffer; a listener that throws is removed', asyn
     tracer.spans().map(({ name }) => name),
     ['c', 'd', 'e'],
   );
-  t.equal(heard, 1);
+  t.equal(listenerCalls, 1);
 });
 
 t.test('setting the wall clock changes only later spans', async (t) => {

@@ -2,7 +2,7 @@ import type { Flags, Network, Peer, Settings, Site, Topology } from './contract.
 import { type Instance, instancesOf } from './instances.js';
 
 /** A way to run a cluster: as processes, in docker compose, or in Swarm. See `Site` for the meanings. */
-export interface Deployment {
+export interface ClusterLayout {
   readonly topology: Topology;
   readonly network: Network;
   readonly settings: Settings;
@@ -27,15 +27,15 @@ export interface Deployment {
 type Flag = [name: string, value: string | true];
 
 /** Returns the flags that all components have, and then the instance's own. None of them is undefined. */
-export function flagsOf(deployment: Deployment, instance: Instance): Flag[] {
-  const flags = allFlagsOf(deployment, instance);
-  return deployment.peersIn === 'file' ? flags.filter(([flag]) => !peerFlagNames.includes(flag)) : flags;
+export function flagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
+  const flags = allFlagsOf(layout, instance);
+  return layout.peersIn === 'file' ? flags.filter(([flag]) => !peerFlagNames.includes(flag)) : flags;
 }
 
-function allFlagsOf(deployment: Deployment, instance: Instance): Flag[] {
+function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const { name, description } = instance;
-  const { peersIn = 'flags' } = deployment;
-  const site = siteOf(deployment, instance);
+  const { peersIn = 'flags' } = layout;
+  const site = siteOf(layout, instance);
   const flags: Flags = {
     name,
     listen: site.listen('wire'),
@@ -67,10 +67,8 @@ export const peerFlagNames: readonly string[] = [
 export const peersFileOf = (name: string): string => `${name}.peers.json`;
 
 /** Returns the content of that file, without its format version. */
-export function peerFlagsOf(deployment: Deployment, instance: Instance): Record<string, string | true> {
-  return Object.fromEntries(
-    allFlagsOf(deployment, instance).filter(([flag]) => peerFlagNames.includes(flag)),
-  );
+export function peerFlagsOf(layout: ClusterLayout, instance: Instance): Record<string, string | true> {
+  return Object.fromEntries(allFlagsOf(layout, instance).filter(([flag]) => peerFlagNames.includes(flag)));
 }
 
 /** Returns the bundled program of a kind, relative to the project's root. */
@@ -78,16 +76,16 @@ export function programOf(kind: string): string {
   return `dist/${kind}.mjs`;
 }
 
-function siteOf(deployment: Deployment, instance: Instance): Site {
-  const { topology, network, settings } = deployment;
+function siteOf(layout: ClusterLayout, instance: Instance): Site {
+  const { topology, network, settings } = layout;
   const all = instancesOf(topology);
   const peer = (other: Instance, port: string): Peer => ({
     name: other.name,
     kind: other.description.kind,
-    address: deployment.address(other, port),
-    containerIp: deployment.containerIp(other),
+    address: layout.address(other, port),
+    containerIp: layout.containerIp(other),
   });
-  const serves = ({ name, description }: Instance) =>
+  const isActivePeer = ({ name, description }: Instance) =>
     name === instance.name || description.perNode || topology.own?.[name]?.phase === undefined;
   return {
     own: topology.own?.[instance.name] ?? {},
@@ -96,16 +94,16 @@ function siteOf(deployment: Deployment, instance: Instance): Site {
     topology,
     network,
     settings,
-    containerIp: deployment.containerIp(instance),
-    dataDirectory: deployment.dataDirectory(instance),
-    listen: (port) => deployment.listen(instance, port),
-    advertised: (port) => deployment.advertised(instance, port),
-    published: (port) => deployment.published?.(port) ?? `127.0.0.1:${port}`,
+    containerIp: layout.containerIp(instance),
+    dataDirectory: layout.dataDirectory(instance),
+    listen: (port) => layout.listen(instance, port),
+    advertised: (port) => layout.advertised(instance, port),
+    published: (port) => layout.published?.(port) ?? `127.0.0.1:${port}`,
     peers: (kind, port = 'wire') =>
       all
-        .filter((other) => other.description.kind === kind && serves(other))
+        .filter((other) => other.description.kind === kind && isActivePeer(other))
         .map((other) => peer(other, port)),
     others: () => all.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
-    keyFile: (name) => `${deployment.pki}/${name}`,
+    keyFile: (name) => `${layout.pki}/${name}`,
   };
 }

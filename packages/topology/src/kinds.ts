@@ -46,13 +46,13 @@ export function descriptionOf(kind: string): Description<ComponentKind> {
 }
 
 /** Returns the other kinds that a component needs before it can be ready. */
-export function kindsBefore({ kind, calls, waitsFor = [] }: Description): string[] {
+export function dependenciesOf({ kind, calls, waitsFor = [] }: Description): string[] {
   return [...calls, ...waitsFor].filter((other) => other !== kind);
 }
 
 /** Returns the kinds that wait for this one. */
 function dependentsOf(kind: string): ComponentKind[] {
-  return descriptions.flatMap((other) => (kindsBefore(other).includes(kind) ? [other.kind] : []));
+  return descriptions.flatMap((other) => (dependenciesOf(other).includes(kind) ? [other.kind] : []));
 }
 
 /** Returns 0 for a kind without dependents, and otherwise one more than the highest stage among them. */

@@ -13,7 +13,7 @@ export function addressesInSubnet(subnet: number) {
     kubernetesService: `127.${96 + subnet}.0.1`,
     loadBalancerCidr: `127.${160 + subnet}.0.0/16`,
     dnsService: `127.${96 + subnet}.0.10`,
-    proxyMeeting: proxyMeetingAddress(subnet),
+    proxyMeeting: proxyCoordinationAddress(subnet),
   };
 }
 
@@ -26,7 +26,7 @@ export function dnsAddress(subnet: number, index: number) {
  * The kube-proxies coordinate at this address, because they share the addresses of Services
  * (services/kube-proxy/README.md).
  */
-export function proxyMeetingAddress(subnet: number) {
+export function proxyCoordinationAddress(subnet: number) {
   return { host: `127.32.${subnet}.255`, port: 29_998 };
 }
 

@@ -1,9 +1,9 @@
 import t from 'tap';
 import {
+  dependenciesOf,
   descriptions,
   instanceNamed,
   instancesOf,
-  kindsBefore,
   localPort,
   machineOf,
   portOf,
@@ -22,21 +22,21 @@ const largest: Topology = {
   nodePorts: { first: 30_080, last: 30_099 },
 };
 const instances = instancesOf(largest);
-const repeated = (all: readonly unknown[]) => all.filter((item, at) => all.indexOf(item) !== at);
+const duplicates = (all: readonly unknown[]) => all.filter((item, at) => all.indexOf(item) !== at);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const supervisor = 52;
   const numbers = instances.flatMap((instance) =>
     Object.keys(instance.description.ports).map((name) => localPort(instance, name, 0)),
   );
-  t.same(repeated([...numbers, supervisor]), []);
+  t.same(duplicates([...numbers, supervisor]), []);
 });
 
 t.test('no two containers have the same address, and those of a machine have different ports', async (t) => {
   const addresses = instances.flatMap(({ index, description: { container } }) =>
     container.address === 'machine' ? [] : [container.address + index],
   );
-  t.same(repeated(addresses), []);
+  t.same(duplicates(addresses), []);
   t.ok(
     Math.min(...addresses) >= 10 && Math.max(...addresses) <= 100,
     'the addresses outside of 10 to 100 are reserved for Docker and the machines',
@@ -44,14 +44,14 @@ t.test('no two containers have the same address, and those of a machine have dif
   const ports = instances
     .filter((instance) => machineOf(instance) === 1)
     .flatMap(({ description }) => Object.values(description.ports).map(({ container }) => container));
-  t.same(repeated(ports), []);
+  t.same(duplicates(ports), []);
 });
 
 t.test('a kind only waits for kinds that are listed before it', async (t) => {
   for (const [at, description] of descriptions.entries()) {
     const earlier: string[] = descriptions.slice(0, at).map(({ kind }) => kind);
     t.same(
-      kindsBefore(description).filter((kind) => !earlier.includes(kind)),
+      dependenciesOf(description).filter((kind) => !earlier.includes(kind)),
       [],
       description.kind,
     );

@@ -51,20 +51,20 @@ export function derived<T, U>(source: MayChange<T>, convert: (value: T) => U): M
   return result;
 }
 
-interface Ending {
+interface EntryResource {
   /** Called when the entry has been removed, or has got another value. */
   end(): void;
 }
 
 /** Keeps one object for each entry of a record that may change, such as a connection for each component. */
-export class PerEntry<V, T extends Ending> {
-  readonly #begin: (name: string, value: V) => T;
+export class PerEntry<V, T extends EntryResource> {
+  readonly #create: (name: string, value: V) => T;
   #cache = new Map<string, { readonly text: string; readonly made: T }>();
   /** Stops following the record. The objects stay, for their owner to close. */
   readonly stop: () => void;
 
-  constructor(entries: MayChange<Readonly<Record<string, V>>>, begin: (name: string, value: V) => T) {
-    this.#begin = begin;
+  constructor(entries: MayChange<Readonly<Record<string, V>>>, create: (name: string, value: V) => T) {
+    this.#create = create;
     this.#update(currentOf(entries));
     this.stop = onChange(entries, (later) => this.#update(later));
   }
@@ -85,7 +85,10 @@ export class PerEntry<V, T extends Ending> {
       made.end();
     }
     const all = Object.entries(entries).map(([name, value]) => {
-      const cached = this.#cache.get(name) ?? { text: JSON.stringify(value), made: this.#begin(name, value) };
+      const cached = this.#cache.get(name) ?? {
+        text: JSON.stringify(value),
+        made: this.#create(name, value),
+      };
       return [name, cached] as const;
     });
     this.#cache = new Map(all);

@@ -35,7 +35,7 @@ export interface ClientSessionHandlers {
   opened(): void;
   /** The server accepts no new requests, but still answers those in progress. */
   goAway(): void;
-  closed(reason: string, cut: boolean): void;
+  closed(reason: string, wasAbrupt: boolean): void;
 }
 
 /** One connection to a server, with its requests and streams in progress. */
@@ -61,9 +61,9 @@ export class ClientSession {
     this.#handlers = handlers;
     this.#session = new Session(context, connection, options.to, {
       opened: () => handlers.opened(),
-      frame: (frame) => this.#frame(frame),
-      closed: (reason, cut) => this.#closed(reason, cut),
-      sweep: (nowMs) => this.#sweep(nowMs),
+      frame: (frame) => this.#onFrame(frame),
+      closed: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
+      sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => ('method' in frame ? options.reveal?.(frame.method, frame.message) : undefined),
       silenceMaxMs: options.silenceMaxMs,
       quietMs: () => this.#quietMs(),
@@ -174,11 +174,11 @@ export class ClientSession {
     if (this.#retiring && this.running === 0) this.close(1000, 'done');
   }
 
-  #frame(frame: Frame): void {
+  #onFrame(frame: Frame): void {
     switch (frame.type) {
       case 'response':
       case 'error':
-        this.#respond(frame);
+        this.#onResponse(frame);
         break;
       case 'streamMessage': {
         const stream = this.#streams.get(frame.id);
@@ -206,7 +206,7 @@ export class ClientSession {
     }
   }
 
-  #respond(frame: Frame & { type: 'response' | 'error' }): void {
+  #onResponse(frame: Frame & { type: 'response' | 'error' }): void {
     const pending = this.#requests.get(frame.id);
     if (pending === undefined) return; // The caller gave up meanwhile.
     this.#requests.delete(frame.id);
@@ -219,7 +219,7 @@ export class ClientSession {
     this.#retireIfIdle();
   }
 
-  #sweep(nowMs: number): number {
+  #expireDeadlines(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const [id, pending] of this.#requests) {
       if (pending.deadlineAtMs > nowMs) {
@@ -238,13 +238,13 @@ export class ClientSession {
     return nextMs;
   }
 
-  #closed(reason: string, cut: boolean): void {
+  #onClosed(reason: string, wasAbrupt: boolean): void {
     const text = `the connection to ${this.peerName} closed (${reason})`;
     const error = new WireError('unavailable', text, { mayHaveExecuted: true });
     const pending = [...this.#requests.values(), ...this.#streams.values()];
     this.#requests.clear();
     this.#streams.clear();
-    this.#handlers.closed(text, cut);
+    this.#handlers.closed(text, wasAbrupt);
     for (const call of pending) failPending(call, error);
   }
 }

@@ -46,14 +46,14 @@ class Client implements WireClient {
    * All connections that are not closed, including those that are being opened and those
    * that only complete their requests.
    */
-  readonly #open = new Set<ClientSession>();
+  readonly #openSessions = new Set<ClientSession>();
   #dialing: AbortController | undefined;
   #redialTimer: Timer | undefined;
   #failures = 0;
   #dialFailures = 0;
   dialError: NetworkErrorCode | undefined;
   /** The last connection closed without a close message. */
-  #wasCut = false;
+  #closedAbruptly = false;
   #closed = false;
   readonly #waiting = new Set<PendingRequest | PendingStream>();
   #waitingSweep: Timer | undefined;
@@ -154,10 +154,10 @@ class Client implements WireClient {
     this.#redialTimer?.cancel();
     this.#waitingSweep?.cancel();
     this.#dialing?.abort();
-    const gone = new WireError('canceled', 'the client was closed');
-    for (const pending of this.#waiting) failPending(pending, gone);
+    const closedError = new WireError('canceled', 'the client was closed');
+    for (const pending of this.#waiting) failPending(pending, closedError);
     this.#waiting.clear();
-    for (const session of [...this.#open]) session.close(1000, 'done');
+    for (const session of [...this.#openSessions]) session.close(1000, 'done');
     return Promise.resolve();
   }
 
@@ -199,12 +199,12 @@ class Client implements WireClient {
         pending.reject(error);
       },
     };
-    const abort = () => this.#giveUp(abortable);
+    const abort = () => this.#cancelRequest(abortable);
     signal.addEventListener('abort', abort, { once: true });
     return abortable;
   }
 
-  #giveUp(pending: PendingRequest): void {
+  #cancelRequest(pending: PendingRequest): void {
     this.#waiting.delete(pending);
     pending.carrier?.session.cancel(pending.carrier.id);
     failPending(pending, canceled());
@@ -234,13 +234,13 @@ class Client implements WireClient {
         : { address, connection: await world.network.connect({ address, ...options }) };
       this.#address = reached.address;
       this.dialError = undefined;
-      this.#adopt(reached.connection);
+      this.#startSession(reached.connection);
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
       this.dialError = error.code;
-      this.#failed(error.message, error.code === 'refused');
+      this.#retryAfterFailure(error.message, error.code === 'refused');
       const machine = error instanceof MachineDownError ? error.machine : undefined;
-      if (error.code === 'refused' || this.#wasCut)
+      if (error.code === 'refused' || this.#closedAbruptly)
         this.#options.refused?.(machine, error.code === 'timeout');
     } finally {
       this.#dialing = undefined;
@@ -250,7 +250,7 @@ class Client implements WireClient {
   /**
    * Tries all addresses one after the other without a delay, and waits only after a whole round of failures.
    */
-  #failed(why: string, refused = false): void {
+  #retryAfterFailure(why: string, refused = false): void {
     this.#lastFailure = why;
     this.#failures += 1;
     this.#dialFailures += 1;
@@ -274,17 +274,17 @@ class Client implements WireClient {
     }, delayMs);
   }
 
-  #adopt(connection: Connection): void {
+  #startSession(connection: Connection): void {
     const openedAtMs = this.#context.world.clock.monotonicMs();
     const session: ClientSession = new ClientSession(this.#context, connection, this.#options, {
       opened: () => this.#opened(session),
-      goAway: () => this.#leave(session),
+      goAway: () => this.#onGoAway(session),
       closed: (reason, cut) => {
-        this.#wasCut = cut;
+        this.#closedAbruptly = cut;
         this.#disconnected(session, reason, openedAtMs);
       },
     });
-    this.#open.add(session);
+    this.#openSessions.add(session);
     session.start();
     if (this.#closed) session.close(1000, 'done');
   }
@@ -330,16 +330,16 @@ class Client implements WireClient {
   }
 
   /** The server is stopping. It completes its requests, and new ones go to another server. */
-  #leave(session: ClientSession): void {
+  #onGoAway(session: ClientSession): void {
     if (this.#session !== session) return;
     this.#session = undefined;
     this.#options.lost?.(session.peerName, 'leaving');
-    this.#failed(`${session.peerName} stops`);
+    this.#retryAfterFailure(`${session.peerName} stops`);
     session.retire();
   }
 
   #disconnected(session: ClientSession, reason: string, openedAtMs: number): void {
-    this.#open.delete(session);
+    this.#openSessions.delete(session);
     const wasRetired = this.#session !== session && session.retiring;
     if (this.#session === session) {
       this.#session = undefined;
@@ -350,7 +350,7 @@ class Client implements WireClient {
     if (wasRetired) return;
     const livedMs = this.#context.world.clock.monotonicMs() - openedAtMs;
     if (livedMs < limits.stableAfterMs) {
-      this.#failed(reason);
+      this.#retryAfterFailure(reason);
       return;
     }
     this.#lastFailure = reason;

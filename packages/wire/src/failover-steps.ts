@@ -13,7 +13,7 @@ export class FailoverSteps {
   readonly #telemetry: Telemetry;
   readonly #subject: Subject<'link'>;
   readonly #isUrgent: boolean;
-  #lost: string | undefined;
+  #lostServer: string | undefined;
 
   /**
    * `kind` is the servers' component kind. `isUrgent`: the client looks for another server immediately, and
@@ -26,8 +26,8 @@ export class FailoverSteps {
   }
 
   lost(server: string, how: ConnectionLoss): void {
-    if (this.#lost === server) return;
-    this.#lost = how === 'silent' && !this.#isUrgent ? undefined : server;
+    if (this.#lostServer === server) return;
+    this.#lostServer = how === 'silent' && !this.#isUrgent ? undefined : server;
     const value = secondsText(limits.quietMs + limits.silenceMaxMs);
     const kubernetes = '45 s in client-go, 40 s for connections to etcd';
     this.#telemetry.tracer.step({
@@ -46,9 +46,9 @@ export class FailoverSteps {
 
   /** Records the reconnection or failover. Does nothing if no server has been lost. */
   reached(server: string | undefined): void {
-    if (this.#lost === undefined || server === undefined) return;
-    const text = server === this.#lost ? `reconnects to ${server}` : `switches to ${server}`;
-    this.#lost = undefined;
+    if (this.#lostServer === undefined || server === undefined) return;
+    const text = server === this.#lostServer ? `reconnects to ${server}` : `switches to ${server}`;
+    this.#lostServer = undefined;
     const subject = this.#subject;
     const causes = [{ kind: 'connection.lost', subject } as const];
     this.#telemetry.tracer.step({ kind: 'connection.moved', subject, server, text, causes });

@@ -76,7 +76,7 @@ const codeOf: ReadonlyMap<Frame['type'], number> = new Map(types.map((type, code
 const repeatCode = types.length;
 
 /** Deadline of a stream without an end. Valid deadlines in milliseconds are smaller. */
-const endless = 2 ** 53 - 1;
+const noDeadline = 2 ** 53 - 1;
 const packr = new Packr({ useRecords: false, mapsAsObjects: true, int64AsType: 'number', moreTypes: false });
 const noHead = Buffer.alloc(0);
 
@@ -150,7 +150,7 @@ export class FrameBatch {
     if (frame.type === 'hello') this.#uint(frame.version);
     if (frame.type === 'window') this.#uint(frame.bytes);
     if ('deadlineMs' in frame)
-      this.#uint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : endless);
+      this.#uint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : noDeadline);
     if (texts.count > 0) this.#text(texts.first);
     if (texts.count > 1) this.#text(texts.second);
     if (carriesHead(frame)) this.#writeBytes(head);
@@ -162,7 +162,7 @@ export class FrameBatch {
     this.#block.writeUInt32LE(size - 4, from);
     this.#bytes += size;
     if (copied < payload.byteLength) {
-      this.#cut();
+      this.#finishPart();
       this.#parts.push(payload);
     }
     return size;
@@ -170,7 +170,7 @@ export class FrameBatch {
 
   /** Returns the parts of all frames, and empties the batch. */
   take(): Uint8Array[] {
-    this.#cut();
+    this.#finishPart();
     const parts = this.#parts;
     this.#parts = [];
     this.#bytes = 0;
@@ -178,14 +178,14 @@ export class FrameBatch {
     return parts;
   }
 
-  #cut(): void {
+  #finishPart(): void {
     if (this.#at > this.#start) this.#parts.push(this.#block.subarray(this.#start, this.#at));
     this.#start = this.#at;
   }
 
   #reserve(bytes: number): void {
     if (this.#at + bytes <= this.#block.byteLength) return;
-    this.#cut();
+    this.#finishPart();
     this.#block = Buffer.allocUnsafeSlow(Math.max(blockBytes, bytes));
     this.#start = 0;
     this.#at = 0;
@@ -303,7 +303,7 @@ class FrameReader extends ByteReader {
       case 'streamOpen': {
         const id = this.uint();
         const deadline = this.uint();
-        const deadlineMs = deadline === endless ? Number.POSITIVE_INFINITY : deadline;
+        const deadlineMs = deadline === noDeadline ? Number.POSITIVE_INFINITY : deadline;
         const method = this.text();
         const trace = this.#trace();
         return { type, id, method, message: this.#message(), deadlineMs, trace };
@@ -324,7 +324,7 @@ class FrameReader extends ByteReader {
         return { type, method, message: this.#message(), trace };
       }
       default:
-        return this.#requireEnd(this.#plain(type));
+        return this.#requireEnd(this.#controlFrame(type));
     }
   }
 
@@ -335,7 +335,9 @@ class FrameReader extends ByteReader {
     return this.#requireEnd({ type, id: this.uint(), message, trace });
   }
 
-  #plain(type: 'hello' | 'window' | 'cancel' | 'streamEnd' | 'ping' | 'pong' | 'goAway' | undefined): Frame {
+  #controlFrame(
+    type: 'hello' | 'window' | 'cancel' | 'streamEnd' | 'ping' | 'pong' | 'goAway' | undefined,
+  ): Frame {
     switch (type) {
       case 'hello':
         return { type, version: this.uint(), name: this.text() };

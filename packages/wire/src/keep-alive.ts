@@ -26,14 +26,14 @@ export interface KeepAliveHandlers {
 export class KeepAlive {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #handlers: KeepAliveHandlers;
-  #heardAtMs = 0;
+  #lastReceivedAtMs = 0;
   /**
    * Number of checks since an unanswered request or ping, one per
    * `pingIntervalMs`; undefined if none is pending.
    */
   #missedChecks: number | undefined;
   #timer: Timer | undefined;
-  #lookAtMs = Number.POSITIVE_INFINITY;
+  #nextCheckAtMs = Number.POSITIVE_INFINITY;
   /** When the first unanswered request was sent; undefined after any message from the other side. */
   #expectingSinceMs: number | undefined;
 
@@ -48,7 +48,7 @@ export class KeepAlive {
 
   start(): void {
     this.heard();
-    this.#lookIn(this.#aligned(this.#handlers.quietMs()));
+    this.#scheduleCheck(this.#aligned(this.#handlers.quietMs()));
   }
 
   stop(): void {
@@ -57,7 +57,7 @@ export class KeepAlive {
 
   /** Call this when any message arrives from the peer. */
   heard(): void {
-    this.#heardAtMs = this.#world.clock.monotonicMs();
+    this.#lastReceivedAtMs = this.#world.clock.monotonicMs();
     this.#missedChecks = undefined;
     this.#expectingSinceMs = undefined;
   }
@@ -67,13 +67,13 @@ export class KeepAlive {
     if (this.#expectingSinceMs !== undefined) return;
     const nowMs = this.#world.clock.monotonicMs();
     this.#expectingSinceMs = nowMs;
-    if (this.#lookAtMs > nowMs + limits.pingIntervalMs) this.#lookIn(limits.pingIntervalMs);
+    if (this.#nextCheckAtMs > nowMs + limits.pingIntervalMs) this.#scheduleCheck(limits.pingIntervalMs);
   }
 
-  #lookIn(delayMs: number): void {
+  #scheduleCheck(delayMs: number): void {
     this.#timer?.cancel();
-    this.#lookAtMs = this.#world.clock.monotonicMs() + delayMs;
-    this.#timer = this.#world.timers.setTimeout(() => this.#look(), delayMs);
+    this.#nextCheckAtMs = this.#world.clock.monotonicMs() + delayMs;
+    this.#timer = this.#world.timers.setTimeout(() => this.#check(), delayMs);
   }
 
   /** Shortens a delay of more than alignMs so that it ends at a multiple of alignMs. */
@@ -81,13 +81,13 @@ export class KeepAlive {
     return delayMs - ((this.#world.clock.nowMs() + delayMs) % alignMs);
   }
 
-  #look(): void {
+  #check(): void {
     const nowMs = this.#world.clock.monotonicMs();
     if (this.#missedChecks === undefined) {
-      const quietInMs = this.#heardAtMs + this.#handlers.quietMs() - nowMs;
+      const quietInMs = this.#lastReceivedAtMs + this.#handlers.quietMs() - nowMs;
       const responseDueMs = (this.#expectingSinceMs ?? Number.POSITIVE_INFINITY) + limits.pingIntervalMs;
       if (quietInMs > alignMs && nowMs < responseDueMs) {
-        this.#lookIn(Math.min(this.#aligned(quietInMs), Math.max(1, responseDueMs - nowMs)));
+        this.#scheduleCheck(Math.min(this.#aligned(quietInMs), Math.max(1, responseDueMs - nowMs)));
         return;
       }
       // An overdue response already counts as silence.
@@ -100,6 +100,6 @@ export class KeepAlive {
         return;
       }
     }
-    this.#lookIn(limits.pingIntervalMs);
+    this.#scheduleCheck(limits.pingIntervalMs);
   }
 }

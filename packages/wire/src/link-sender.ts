@@ -12,7 +12,7 @@ const retransmitMs = 200;
 const retransmitsMax = 6;
 
 /** Properties of a frame that determine the effect of faults. */
-export interface FrameAbout {
+export interface FrameInfo {
   readonly to: string;
   readonly kind: string;
   /**
@@ -24,7 +24,7 @@ export interface FrameAbout {
   readonly exchange: number | undefined;
 }
 
-interface Delayed {
+interface DelayedFrame {
   readonly parts: readonly Uint8Array[];
   readonly bytes: number;
   readonly atMs: number;
@@ -43,10 +43,10 @@ export class LinkSender {
   readonly #links: Links;
   readonly #connection: Connection;
   /** Sorted by the time when they are due, then by the order of arrival. */
-  #delayed: Delayed[] = [];
+  #delayed: DelayedFrame[] = [];
   #delayedBytes = 0;
   /** When a slow link has transmitted everything so far. */
-  #lineFreeAtMs = 0;
+  #linkFreeAtMs = 0;
   #timer: Timer | undefined;
   #blackHole = false;
 
@@ -69,13 +69,13 @@ export class LinkSender {
     return !this.#blackHole && this.#delayed.length === 0 && !this.#links.isFaulty(to);
   }
 
-  send(parts: readonly Uint8Array[], about: FrameAbout): void {
-    const fault = this.#links.fault(about.to, about.kind);
+  send(parts: readonly Uint8Array[], info: FrameInfo): void {
+    const fault = this.#links.fault(info.to, info.kind);
     if (this.#blackHole) return;
-    if (fault?.blocked === true) this.#block(fault, about);
-    else if (about.nature === 'datagram') this.#sendDatagram(parts, fault);
+    if (fault?.blocked === true) this.#block(fault, info);
+    else if (info.nature === 'datagram') this.#sendDatagram(parts, fault);
     else if (fault === undefined && this.#delayed.length === 0) this.#connection.send(parts);
-    else this.#enqueue(parts, fault, about.exchange);
+    else this.#enqueue(parts, fault, info.exchange);
   }
 
   /** Sends nothing more. */
@@ -90,12 +90,12 @@ export class LinkSender {
    * sides notice. If only some kinds are blocked, independent frames are lost individually; losing a frame of
    * a stream breaks the connection.
    */
-  #block(fault: LinkFault, { nature }: FrameAbout): void {
+  #block(fault: LinkFault, { nature }: FrameInfo): void {
     if (nature === 'datagram' || (nature === 'single' && fault.kinds !== undefined)) return;
     this.#blackHole = true;
     this.stop();
-    const silence = () => this.#connection.close(closeCodes.goingAway, 'the link is blocked');
-    this.#timer = this.#world.timers.setTimeout(silence, limits.silenceMaxMs);
+    const disconnect = () => this.#connection.close(closeCodes.goingAway, 'the link is blocked');
+    this.#timer = this.#world.timers.setTimeout(disconnect, limits.silenceMaxMs);
   }
 
   #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchange: number | undefined): void {
@@ -107,8 +107,9 @@ export class LinkSender {
     }
     const bytes = sizeOf(parts);
     const nowMs = this.#world.clock.monotonicMs();
-    const ownMs = nowMs + this.#lineMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
-    const atMs = Math.max(before?.atMs ?? 0, ownMs);
+    const dueMs =
+      nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
+    const atMs = Math.max(before?.atMs ?? 0, dueMs);
     // A frame that only waits for its own exchange delays no other exchange.
     const item = {
       parts,
@@ -120,10 +121,10 @@ export class LinkSender {
     const place = this.#delayed.findLastIndex((queued) => queued.atMs <= atMs) + 1;
     this.#delayed.splice(place, 0, item);
     this.#delayedBytes += bytes;
-    if (place === 0) this.#wait(atMs);
+    if (place === 0) this.#scheduleRelease(atMs);
   }
 
-  #wait(atMs: number): void {
+  #scheduleRelease(atMs: number): void {
     this.#timer?.cancel();
     const delayMs = Math.max(0, atMs - this.#world.clock.monotonicMs());
     this.#timer = this.#world.timers.setTimeout(() => this.#release(), delayMs);
@@ -140,7 +141,7 @@ export class LinkSender {
     }
     this.#delayed.splice(0, due);
     const next = this.#delayed[0];
-    if (next !== undefined) this.#wait(next.atMs);
+    if (next !== undefined) this.#scheduleRelease(next.atMs);
   }
 
   #sendDatagram(parts: readonly Uint8Array[], fault: LinkFault | undefined): void {
@@ -150,12 +151,12 @@ export class LinkSender {
     }
     const { random } = this.#world;
     if (random.next() < (fault.lossRate ?? 0)) return;
-    const lineMs = this.#lineMs(fault, sizeOf(parts), bandwidthWaitMsMax);
-    if (lineMs === undefined) return;
+    const transmitMs = this.#transmitMs(fault, sizeOf(parts), bandwidthWaitMsMax);
+    if (transmitMs === undefined) return;
     const copies = random.next() < (fault.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copies; copy += 1) {
       const late = copy > 0 || random.next() < (fault.reorderRate ?? 0) ? random.int(reorderDelayMs) : 0;
-      const delayMs = lineMs + this.#delayMs(fault) + late;
+      const delayMs = transmitMs + this.#delayMs(fault) + late;
       const deliver = () => this.#connection.send(parts, { datagram: true });
       if (delayMs === 0) deliver();
       else this.#world.timers.setTimeout(deliver, delayMs);
@@ -163,15 +164,15 @@ export class LinkSender {
   }
 
   /** Time until a slow link has transmitted this many bytes; undefined if that exceeds `mostMs`. */
-  #lineMs(fault: LinkFault | undefined, bytes: number): number;
-  #lineMs(fault: LinkFault | undefined, bytes: number, mostMs: number): number | undefined;
-  #lineMs(fault: LinkFault | undefined, bytes: number, mostMs = Infinity): number | undefined {
+  #transmitMs(fault: LinkFault | undefined, bytes: number): number;
+  #transmitMs(fault: LinkFault | undefined, bytes: number, limitMs: number): number | undefined;
+  #transmitMs(fault: LinkFault | undefined, bytes: number, limitMs = Infinity): number | undefined {
     const rate = fault?.bandwidthBytesPerSecond;
     if (rate === undefined) return 0;
     const nowMs = this.#world.clock.monotonicMs();
-    const freeAtMs = Math.max(nowMs, this.#lineFreeAtMs) + (bytes * 1_000) / rate;
-    if (freeAtMs - nowMs > mostMs) return undefined;
-    this.#lineFreeAtMs = freeAtMs;
+    const freeAtMs = Math.max(nowMs, this.#linkFreeAtMs) + (bytes * 1_000) / rate;
+    if (freeAtMs - nowMs > limitMs) return undefined;
+    this.#linkFreeAtMs = freeAtMs;
     return freeAtMs - nowMs;
   }
 
@@ -179,9 +180,9 @@ export class LinkSender {
   #retransmissionMs(fault: LinkFault | undefined): number {
     const lossRate = fault?.lossRate ?? 0;
     let lateMs = 0;
-    for (let time = 0; time < retransmitsMax && lossRate > 0; time += 1) {
+    for (let attempt = 0; attempt < retransmitsMax && lossRate > 0; attempt += 1) {
       if (this.#world.random.next() >= lossRate) break;
-      lateMs += retransmitMs * 2 ** time;
+      lateMs += retransmitMs * 2 ** attempt;
     }
     return lateMs;
   }

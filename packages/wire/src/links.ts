@@ -1,12 +1,11 @@
 import type { LinkFault, Links } from './contract.js';
 
-const everyOther = '*';
+const wildcard = '*';
 
 /** Faults of a component's outgoing links. Initially there are none. */
 export function createLinks(): Links {
   const faults = new Map<string, readonly LinkFault[]>();
-  const faultsTo = (to: string) =>
-    faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(everyOther));
+  const faultsTo = (to: string) => (faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(wildcard)));
   return {
     set: (to, fault) => {
       const all = isList(fault) ? fault : [fault];
@@ -21,7 +20,7 @@ export function createLinks(): Links {
     isFaulty: (to) => faultsTo(to) !== undefined,
     fault: (to, kind) => {
       const all = faultsTo(to);
-      return all === undefined ? undefined : combined(all, kind);
+      return all === undefined ? undefined : combineFaults(all, kind);
     },
   };
 }
@@ -40,28 +39,28 @@ function matchesKind(kind: string, words: string): boolean {
  * link: delays are added, probabilities are combined, and the smallest bandwidth counts. `kinds` is
  * kept if only some kinds are affected.
  */
-function combined(all: readonly LinkFault[], kind: string): LinkFault | undefined {
-  const concerned = all.filter(
+function combineFaults(all: readonly LinkFault[], kind: string): LinkFault | undefined {
+  const matching = all.filter(
     ({ kinds }) => kinds === undefined || kinds.some((wanted) => matchesKind(kind, wanted)),
   );
-  const [first, ...rest] = concerned;
+  const [first, ...rest] = matching;
   if (first === undefined || rest.length === 0) return first;
-  const sum = (field: 'delayMs' | 'jitterMs') => concerned.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
-  const either = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
-    1 - concerned.reduce((spared, fault) => spared * (1 - (fault[field] ?? 0)), 1);
-  const bandwidths = concerned.flatMap(({ bandwidthBytesPerSecond: rate }) =>
+  const sum = (field: 'delayMs' | 'jitterMs') => matching.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
+  const combinedRate = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
+    1 - matching.reduce((unaffected, fault) => unaffected * (1 - (fault[field] ?? 0)), 1);
+  const bandwidths = matching.flatMap(({ bandwidthBytesPerSecond: rate }) =>
     rate === undefined ? [] : [rate],
   );
-  const blocks = concerned.filter(({ blocked }) => blocked === true);
-  const whole = (blocks.length > 0 ? blocks : concerned).some(({ kinds }) => kinds === undefined);
+  const blocks = matching.filter(({ blocked }) => blocked === true);
+  const affectsAllKinds = (blocks.length > 0 ? blocks : matching).some(({ kinds }) => kinds === undefined);
   return {
     blocked: blocks.length > 0,
     delayMs: sum('delayMs'),
     jitterMs: sum('jitterMs'),
-    lossRate: either('lossRate'),
-    duplicateRate: either('duplicateRate'),
-    reorderRate: either('reorderRate'),
+    lossRate: combinedRate('lossRate'),
+    duplicateRate: combinedRate('duplicateRate'),
+    reorderRate: combinedRate('reorderRate'),
     ...(bandwidths.length === 0 ? {} : { bandwidthBytesPerSecond: Math.min(...bandwidths) }),
-    ...(whole ? {} : { kinds: [kind] }),
+    ...(affectsAllKinds ? {} : { kinds: [kind] }),
   };
 }

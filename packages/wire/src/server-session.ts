@@ -88,9 +88,9 @@ export class ServerSession {
     this.#onClosed = onClosed;
     this.#session = new Session(context, connection, connection.peer.commonName, {
       opened: () => undefined,
-      frame: (frame) => this.#frame(frame),
-      closed: () => this.#closed(),
-      sweep: (nowMs) => this.#sweep(nowMs),
+      frame: (frame) => this.#onFrame(frame),
+      closed: () => this.#handleClose(),
+      sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
       quietMs: () => (this.busy || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs),
     });
@@ -111,26 +111,26 @@ export class ServerSession {
   drain(): void {
     this.#draining = true;
     this.#session.send({ type: 'goAway' });
-    for (const stream of [...this.#streams.values()]) stream.end.fail(stopping());
+    for (const stream of [...this.#streams.values()]) stream.end.fail(shutdownError());
   }
 
   close(): void {
     this.#session.close(closeCodes.goingAway, 'the server stops');
   }
 
-  #frame(frame: Frame): void {
+  #onFrame(frame: Frame): void {
     switch (frame.type) {
       case 'request':
-        void this.#request(frame);
+        void this.#onRequest(frame);
         break;
       case 'cancel':
         this.#requests.get(frame.id)?.abort(new WireError('canceled', 'the caller gave up'));
         break;
       case 'streamOpen':
-        this.#streamOpen(frame);
+        this.#onStreamOpen(frame);
         break;
       case 'streamMessage':
-        this.#streamMessage(frame);
+        this.#onStreamMessage(frame);
         break;
       case 'streamEnd':
         this.#streams.get(frame.id)?.end.receiveEnd();
@@ -142,14 +142,14 @@ export class ServerSession {
         this.#streams.get(frame.id)?.end.receiveGrant(frame.bytes);
         break;
       case 'datagram':
-        this.#datagram(frame);
+        this.#onDatagram(frame);
         break;
       default:
         throw new ProtocolError(`a client does not send ${frame.type}`);
     }
   }
 
-  #request(frame: Frame & { type: 'request' }): void {
+  #onRequest(frame: Frame & { type: 'request' }): void {
     const { id, method, message, trace } = frame;
     if (this.#requests.has(id)) throw new ProtocolError(`request ${id} is running already`);
     const call = new Call(this.#session, frame, this.#context.world.clock.monotonicMs());
@@ -201,7 +201,7 @@ export class ServerSession {
     this.#session.sendFailure({ type: 'error', id, error }, responseLabel(label, error.code));
   }
 
-  #streamOpen(frame: Frame & { type: 'streamOpen' }): void {
+  #onStreamOpen(frame: Frame & { type: 'streamOpen' }): void {
     const { id, method, message, trace } = frame;
     if (this.#streams.has(id)) throw new ProtocolError(`stream ${id} is open already`);
     const call = new Call(this.#session, frame, this.#context.world.clock.monotonicMs());
@@ -219,14 +219,14 @@ export class ServerSession {
     }
     const { describe } = entry.service;
     const label = labelOf(describe, method, message, trace);
-    const over = () => {
+    const onFinished = () => {
       this.#streams.delete(id);
       call.abort(new WireError('canceled', 'the stream is over'));
     };
     const port = streamPort(this.#session, id, (sent, sentTrace) =>
       labelOf(describe, method, sent, sentTrace),
     );
-    const end = new StreamEnd(over, port);
+    const end = new StreamEnd(onFinished, port);
     this.#streams.set(id, { end, call, label });
     this.#session.received(frame, label);
     this.#session.sweepBy(call.deadlineAtMs);
@@ -242,7 +242,7 @@ export class ServerSession {
     }
   }
 
-  #streamMessage(frame: Frame & { type: 'streamMessage' }): void {
+  #onStreamMessage(frame: Frame & { type: 'streamMessage' }): void {
     const { id, message, trace } = frame;
     const stream = this.#streams.get(id);
     if (stream === undefined) return; // The stream has ended on this side, but the client does not know yet.
@@ -250,7 +250,7 @@ export class ServerSession {
     stream.end.receive(message, trace);
   }
 
-  #datagram(frame: Frame & { type: 'datagram' }): void {
+  #onDatagram(frame: Frame & { type: 'datagram' }): void {
     const { method, message, trace } = frame;
     const entry = this.#methods.datagram.get(method);
     if (entry === undefined) return;
@@ -276,7 +276,7 @@ export class ServerSession {
   }
 
   #checkLimit(running: number, max: number, what: string): void {
-    if (this.#draining) throw stopping();
+    if (this.#draining) throw shutdownError();
     if (running < max) return;
     throw new WireError('resourceExhausted', `more than ${max} ${what} run on this connection`, {
       retryable: true,
@@ -294,7 +294,7 @@ export class ServerSession {
     return new WireError('internal', `${call.method} failed: ${why}`, { mayHaveExecuted: true });
   }
 
-  #sweep(nowMs: number): number {
+  #expireDeadlines(nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     const isLate = ({ deadlineAtMs }: Call): boolean => {
       if (deadlineAtMs > nowMs) nextMs = Math.min(nextMs, deadlineAtMs);
@@ -306,7 +306,7 @@ export class ServerSession {
     return nextMs;
   }
 
-  #closed(): void {
+  #handleClose(): void {
     const gone = new WireError('unavailable', 'the caller is gone');
     for (const call of this.#requests.values()) call.abort(gone);
     for (const stream of [...this.#streams.values()]) stream.end.failLocally(gone);
@@ -318,7 +318,7 @@ function deadlineError(): WireError {
   return new WireError('deadlineExceeded', 'the deadline passed', { mayHaveExecuted: true });
 }
 
-function stopping(): WireError {
+function shutdownError(): WireError {
   return new WireError('unavailable', 'the server stops; ask another', { retryable: true });
 }
 

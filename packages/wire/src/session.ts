@@ -4,7 +4,7 @@ import { type Message, type WireContext, WireError, type WireService } from './c
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from './frame.js';
 import { KeepAlive } from './keep-alive.js';
 import { closeCodes, limits } from './limits.js';
-import { type FrameAbout, LinkSender } from './link-sender.js';
+import { type FrameInfo, LinkSender } from './link-sender.js';
 
 export interface SessionHandlers {
   /** The other side has introduced itself. No other frame arrives before that. */
@@ -52,15 +52,15 @@ export function labelOf(
   }
 }
 
-const singles: ReadonlySet<Frame['type']> = new Set(['request', 'response', 'error', 'cancel']);
+const unaryFrameTypes: ReadonlySet<Frame['type']> = new Set(['request', 'response', 'error', 'cancel']);
 
 /** The label of a response to the message with this label. */
 export function responseLabel({ kind, key, trace }: FrameLabel, outcome: string): FrameLabel {
   return { kind: `${kind} ${outcome}`, key, trace };
 }
 
-function natureOf(type: Frame['type']): FrameAbout['nature'] {
-  return type === 'datagram' ? 'datagram' : singles.has(type) ? 'single' : 'ordered';
+function natureOf(type: Frame['type']): FrameInfo['nature'] {
+  return type === 'datagram' ? 'datagram' : unaryFrameTypes.has(type) ? 'single' : 'ordered';
 }
 
 /**
@@ -74,16 +74,16 @@ export class Session {
   readonly #handlers: SessionHandlers;
   /** Name by which the other side introduced itself. */
   peerName: string;
-  #greeted = false;
+  #helloReceived = false;
   /** Only for connections between two components. */
-  #saved: SavedMessages | undefined;
+  #savedMessages: SavedMessages | undefined;
   readonly #keepAlive: KeepAlive;
   readonly #batch = new FrameBatch();
   #flushing = false;
   /** Size of the frame that is being handled. */
   #receivedBytes = 0;
-  #over = false;
-  #sweeping: Timer | undefined;
+  #isClosed = false;
+  #sweepTimer: Timer | undefined;
   #sweepAtMs = Number.POSITIVE_INFINITY;
 
   constructor(context: WireContext, connection: Connection, peerName: string, handlers: SessionHandlers) {
@@ -103,7 +103,7 @@ export class Session {
 
   /** Whether the session has closed. */
   get over(): boolean {
-    return this.#over;
+    return this.#isClosed;
   }
 
   /** Time for which the other side has not responded; 0 if no response is pending. */
@@ -122,7 +122,7 @@ export class Session {
     this.connection.start({
       message: (data) => this.#receive(data),
       drain: () => undefined,
-      close: (code, reason) => this.#closed(code, `${code}${reason === '' ? '' : `: ${reason}`}`),
+      close: (code, reason) => this.#onClosed(code, `${code}${reason === '' ? '' : `: ${reason}`}`),
     });
     this.#keepAlive.start();
   }
@@ -137,12 +137,12 @@ export class Session {
    * requests finish in time, as most do.
    */
   sweepBy(deadlineAtMs: number): void {
-    if (this.#over || deadlineAtMs >= this.#sweepAtMs) return;
+    if (this.#isClosed || deadlineAtMs >= this.#sweepAtMs) return;
     const { timers, clock } = this.#context.world;
-    this.#sweeping?.cancel();
+    this.#sweepTimer?.cancel();
     this.#sweepAtMs = deadlineAtMs;
     const delayMs = Math.max(limits.sweepIntervalMs, deadlineAtMs - clock.monotonicMs() + 1);
-    this.#sweeping = timers.setTimeout(() => {
+    this.#sweepTimer = timers.setTimeout(() => {
       this.#sweepAtMs = Number.POSITIVE_INFINITY;
       this.sweepBy(this.#handlers.sweep(clock.monotonicMs()));
     }, delayMs);
@@ -154,13 +154,13 @@ export class Session {
    * sent then. All frames that result from one event are sent together, before the next event is handled.
    */
   send(frame: Frame, label?: FrameLabel): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     // Read before sending, so that no reply is dated earlier if this process is preempted.
     const timeMs = this.#context.telemetry.messages.nowMs();
     const bytes =
       frame.type !== 'datagram' && this.#sender.isClear(this.peerName)
         ? this.#batchUp(frame)
-        : this.#sendAlone(frame, label);
+        : this.#sendUnbatched(frame, label);
     if (label !== undefined) this.#report('send', frame, label, bytes, timeMs);
     if (this.bufferedBytes > limits.connectionBufferBytesMax)
       this.close(closeCodes.overloaded, 'the other side does not read what it is sent');
@@ -183,7 +183,7 @@ export class Session {
    * Sends a frame as a message of its own, because it is a datagram, or because the link has faults that
    * may affect only certain kinds.
    */
-  #sendAlone(frame: Frame, label: FrameLabel | undefined): number {
+  #sendUnbatched(frame: Frame, label: FrameLabel | undefined): number {
     this.#flush();
     const bytes = this.#batch.add(frame);
     const kind = label?.kind ?? frame.type;
@@ -195,7 +195,7 @@ export class Session {
 
   #flush(): void {
     this.#flushing = false;
-    if (!this.#batch.isEmpty && !this.#over) this.connection.send(this.#batch.take());
+    if (!this.#batch.isEmpty && !this.#isClosed) this.connection.send(this.#batch.take());
   }
 
   /**
@@ -224,7 +224,7 @@ export class Session {
   close(code: number, reason: string): void {
     this.#flush();
     this.connection.close(code, reason);
-    this.#closed(code, reason);
+    this.#onClosed(code, reason);
   }
 
   #report(
@@ -234,14 +234,14 @@ export class Session {
     bytes: number,
     timeMs: number,
   ): void {
-    const { messages, instance: own } = this.#context.telemetry;
-    const [from, to] = direction === 'send' ? [own, this.peerName] : [this.peerName, own];
+    const { messages, instance: localName } = this.#context.telemetry;
+    const [from, to] = direction === 'send' ? [localName, this.peerName] : [this.peerName, localName];
     const { kind, key, trace } = label;
     const requestId = frame.type === 'request' ? frame.id : undefined;
     const answerTo = frame.type === 'response' || frame.type === 'error' ? frame.id : undefined;
     const isCaptured = messages.isCapturing() && (direction === 'send' || 'method' in frame);
     const record = { timeMs, direction, from, to, bytes, kind, key, trace, requestId, answerTo };
-    this.#saved?.add(record);
+    this.#savedMessages?.add(record);
     messages.record(record, isCaptured ? () => this.#contentOf(frame) : undefined);
   }
 
@@ -253,13 +253,13 @@ export class Session {
   }
 
   #receive(data: Uint8Array): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     this.#keepAlive.heard();
     try {
       for (const { frame, bytes } of decodeFrames(data)) {
         this.#receivedBytes = bytes;
         this.#handle(frame);
-        if (this.#over) return;
+        if (this.#isClosed) return;
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -273,7 +273,7 @@ export class Session {
 
   #handle(frame: Frame): void {
     if (frame.type === 'hello') this.#hello(frame.version, frame.name);
-    else if (!this.#greeted) throw new ProtocolError(`${frame.type} before hello`);
+    else if (!this.#helloReceived) throw new ProtocolError(`${frame.type} before hello`);
     else if (frame.type === 'ping') this.send({ type: 'pong' });
     else if (frame.type !== 'pong') this.#handlers.frame(frame);
   }
@@ -281,21 +281,21 @@ export class Session {
   #hello(version: number, name: string): void {
     if (version !== protocolVersion)
       throw new ProtocolError(`protocol version ${version}; this side speaks ${protocolVersion}`);
-    if (this.#greeted) throw new ProtocolError('hello twice');
-    this.#greeted = true;
+    if (this.#helloReceived) throw new ProtocolError('hello twice');
+    this.#helloReceived = true;
     this.peerName = name;
     const { journal } = this.#context.telemetry;
-    if (journal.isKept && /-\d+$/.test(name)) this.#saved = new SavedMessages(journal);
+    if (journal.isKept && /-\d+$/.test(name)) this.#savedMessages = new SavedMessages(journal);
     this.#handlers.opened();
   }
 
-  #closed(code: number, reason: string): void {
-    if (this.#over) return;
-    this.#over = true;
+  #onClosed(code: number, reason: string): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#keepAlive.stop();
-    this.#sweeping?.cancel();
+    this.#sweepTimer?.cancel();
     this.#sender.stop();
-    this.#saved?.connectionLost();
+    this.#savedMessages?.connectionLost();
     this.#handlers.closed(reason, code === closeCodes.broken);
   }
 }

@@ -30,7 +30,7 @@ export const costOf = (message: Message): number => message.payload.byteLength +
  * `#queue` in order. `#unreadBytes` exceeds the window by one message at most.
  */
 export class StreamEnd implements WireStream {
-  readonly #onOver: () => void;
+  readonly #onFinished: () => void;
   readonly #abort = new AbortController();
   #port: StreamPort | undefined;
   #creditBytes: number = limits.streamWindowBytes;
@@ -49,8 +49,8 @@ export class StreamEnd implements WireStream {
     reject: (error: WireError) => void;
   }[] = [];
 
-  constructor(onOver: () => void, port?: StreamPort) {
-    this.#onOver = onOver;
+  constructor(onFinished: () => void, port?: StreamPort) {
+    this.#onFinished = onFinished;
     this.#port = port;
   }
 
@@ -109,12 +109,12 @@ export class StreamEnd implements WireStream {
 
   receive(message: Message, trace: CallOptions['trace']): void {
     if (this.over || this.#inboxClosed) return;
-    this.#take({ trace, ...message });
+    this.#deliver({ trace, ...message });
     if (this.#unreadBytes > 2 * limits.streamWindowBytes + limits.messageBytesMax)
       throw new ProtocolError('more was sent on a stream than was granted');
   }
 
-  #take(message: StreamMessage): void {
+  #deliver(message: StreamMessage): void {
     const reader = this.#readers.shift();
     if (reader === undefined) {
       this.#inbox.push(message);
@@ -203,7 +203,7 @@ export class StreamEnd implements WireStream {
     if (failure !== undefined) for (const reader of this.#readers.splice(0)) reader.reject(failure);
     for (const wake of this.#writableWaiters.splice(0)) wake();
     this.#abort.abort(failure);
-    this.#onOver();
+    this.#onFinished();
   }
 }
 

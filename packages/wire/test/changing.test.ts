@@ -9,13 +9,13 @@ const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => (
 t.test('listeners are notified only of changed values, also through a derived value', async (t) => {
   const list = new Changing(['a']);
   const length = derived(list, (names) => names.length);
-  const heard: string[][] = [];
-  const stop = list.onChange((names) => heard.push(names));
+  const notifications: string[][] = [];
+  const stop = list.onChange((names) => notifications.push(names));
   list.set(['a']);
   list.set(['a', 'b']);
   stop();
   list.set([]);
-  t.same(heard, [['a', 'b']]);
+  t.same(notifications, [['a', 'b']]);
   t.equal(currentOf(length), 0);
 });
 

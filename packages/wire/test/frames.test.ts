@@ -80,9 +80,11 @@ t.test('a message for many streams is sent once, and decoded to one object', asy
   ];
   const bytes = encode(...sent);
   t.ok(bytes.byteLength < 2 * 350);
-  const came = decode(bytes);
-  t.same(came, sent);
-  const payloads = came.flatMap((frame) => (frame.type === 'streamMessage' ? [frame.message.payload] : []));
+  const decoded = decode(bytes);
+  t.same(decoded, sent);
+  const payloads = decoded.flatMap((frame) =>
+    frame.type === 'streamMessage' ? [frame.message.payload] : [],
+  );
   t.equal(new Set(payloads.slice(0, 3)).size, 1);
   t.throws(() => decode(new Uint8Array([2, 0, 0, 0, 14, 1])), ProtocolError);
 });
@@ -114,7 +116,7 @@ t.test('invalid bytes cause a ProtocolError, and no other error', async () => {
 });
 
 /** Connects a peer that sends frames which no valid client sends. */
-async function rude(t: Test, ...frames: readonly Frame[]): Promise<void> {
+async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promise<void> {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
@@ -138,16 +140,26 @@ const hello: Frame = { type: 'hello', version: protocolVersion, name: 'b' };
 const call = { id: 1, message: { head: null, payload: noBytes }, deadlineMs: 1_000, trace: undefined };
 
 t.test('a peer that violates the protocol is disconnected', async (t) => {
-  await rude(t, { type: 'request', method: 'hang', ...call });
-  await rude(t, { type: 'hello', version: 99, name: 'b' });
-  await rude(t, hello, hello);
-  await rude(
+  await expectProtocolError(t, { type: 'request', method: 'hang', ...call });
+  await expectProtocolError(t, { type: 'hello', version: 99, name: 'b' });
+  await expectProtocolError(t, hello, hello);
+  await expectProtocolError(
     t,
     hello,
     { type: 'request', method: 'hang', ...call },
     { type: 'request', method: 'hang', ...call },
   );
-  await rude(t, hello, { type: 'streamOpen', method: 'flow', ...call }, { type: 'window', id: 1, bytes: 1 });
-  await rude(t, hello, { type: 'streamOpen', method: 'flow', ...call }, { type: 'window', id: 1, bytes: -5 });
-  await rude(t, hello, { type: 'response', id: 1, message: call.message });
+  await expectProtocolError(
+    t,
+    hello,
+    { type: 'streamOpen', method: 'flow', ...call },
+    { type: 'window', id: 1, bytes: 1 },
+  );
+  await expectProtocolError(
+    t,
+    hello,
+    { type: 'streamOpen', method: 'flow', ...call },
+    { type: 'window', id: 1, bytes: -5 },
+  );
+  await expectProtocolError(t, hello, { type: 'response', id: 1, message: call.message });
 });

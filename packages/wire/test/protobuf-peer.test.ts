@@ -9,7 +9,7 @@ const { root } = protobufjs.parse(`syntax = "proto3";
   message List { repeated Item items = 1; repeated int64 numbers = 2; }`);
 // Without this call, protobufjs 7 does not pack lists of numbers.
 root.resolveAll();
-const peer = root.lookupType('List');
+const referenceType = root.lookupType('List');
 
 const item = own.message({
   name: own.text(1),
@@ -34,7 +34,7 @@ const lists = fc.record({
 });
 
 t.test('messages have the same bytes as in protobufjs, and its bytes are decoded', async (t) => {
-  const same = fc.property(lists, (value) => {
+  const encodesIdentically = fc.property(lists, (value) => {
     // protobufjs writes each field that is present, also one with the zero value.
     const items = value.items.map(({ name, data, flag, count, id }) => ({
       name: name || undefined,
@@ -43,8 +43,10 @@ t.test('messages have the same bytes as in protobufjs, and its bytes are decoded
       count: count || undefined,
       id: id === 0n ? undefined : String(id),
     }));
-    const expected = peer.encode(peer.fromObject({ items, numbers: value.numbers })).finish();
+    const expected = referenceType
+      .encode(referenceType.fromObject({ items, numbers: value.numbers }))
+      .finish();
     return list.encode(value).equals(expected) && list.encode(list.decode(expected)).equals(expected);
   });
-  t.doesNotThrow(() => fc.assert(same, { seed: 1, numRuns: 300 }));
+  t.doesNotThrow(() => fc.assert(encodesIdentically, { seed: 1, numRuns: 300 }));
 });

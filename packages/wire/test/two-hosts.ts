@@ -40,12 +40,12 @@ export class Hosts {
   }
 
   async run(body: () => Promise<void>, untilMs = 120_000): Promise<void> {
-    let over = false;
+    let isSettled = false;
     const done = body().finally(() => {
-      over = true;
+      isSettled = true;
     });
     done.catch(() => undefined);
-    const finished = await this.simulation.run({ untilMs, until: () => over });
+    const finished = await this.simulation.run({ untilMs, until: () => isSettled });
     if (!finished) throw new Error(`not done after ${untilMs} virtual ms`);
     await done;
   }

@@ -52,7 +52,7 @@ t.test('an error while describing a message of a peer has no effect on others', 
 t.test('requests of unknown clients are refused before they are parsed', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
-  let looked = 0;
+  let describeCalls = 0;
   const guarded: WireService = {
     ...echo,
     stream: { flow: () => undefined },
@@ -60,7 +60,7 @@ t.test('requests of unknown clients are refused before they are parsed', async (
       throw new WireError('permissionDenied', 'not you');
     },
     describe: (method) => {
-      looked += 1;
+      describeCalls += 1;
       return { kind: method, key: '' };
     },
   };
@@ -70,7 +70,7 @@ t.test('requests of unknown clients are refused before they are parsed', async (
     await t.rejects(client.request('echo', message('hi')), { code: 'permissionDenied' });
     const stream = client.openStream('flow', message('hi'));
     await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'permissionDenied' });
-    t.equal(looked, 0);
+    t.equal(describeCalls, 0);
   });
 });
 
@@ -217,7 +217,7 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
         },
       },
       stream: {
-        watch: (stream) => new Promise((over) => stream.signal.addEventListener('abort', () => over())),
+        watch: (stream) => new Promise((resolve) => stream.signal.addEventListener('abort', () => resolve())),
       },
     });
     const servers = new Map([
@@ -227,11 +227,11 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
     const client = hosts.dial(c, ['a', 'b']);
     const first = String((await client.request('who', message(null))).head);
     const watch = client.openStream('watch', message(null));
-    const underWay = client.request('who', message(null));
+    const inFlight = client.request('who', message(null));
     await c.world.timers.sleep(50);
     const stopped = servers.get(first)?.close();
     await t.rejects(watch[Symbol.asyncIterator]().next(), { code: 'unavailable', retryable: true });
-    t.equal((await underWay).head, first, 'the stopping server responds');
+    t.equal((await inFlight).head, first, 'the stopping server responds');
     t.not((await client.request('who', message(null))).head, first);
     await stopped;
   });
@@ -359,12 +359,12 @@ t.test('aborting a request informs the server, and removes a waiting one', async
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
-    const heard: string[] = [];
+    const serverEvents: string[] = [];
     const unary: WireService['unary'] = {
       hang: (_request, { signal }) =>
         new Promise((_resolve, reject) => {
           signal.addEventListener('abort', () => {
-            heard.push('aborted');
+            serverEvents.push('aborted');
             reject(signal.reason);
           });
         }),
@@ -383,7 +383,7 @@ t.test('aborting a request informs the server, and removes a waiting one', async
     later.abort();
     await t.rejects(running, { code: 'canceled' });
     await b.world.timers.sleep(50);
-    t.same(heard, ['aborted']);
+    t.same(serverEvents, ['aborted']);
   });
 });
 
@@ -405,7 +405,7 @@ t.test('a connection is pinged often only while a caller waits for a response', 
   const network: Network = { listen: (options) => world.network.listen(options), connect };
   const counted = { ...b, world: { host, clock, timers, random, disk, processes, network } };
   const wait = ({ signal }: WireStream) =>
-    new Promise<void>((over) => signal.addEventListener('abort', () => over()));
+    new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
   const quiet: WireService = { ...echo, stream: { wait }, datagram: { note: () => undefined } };
   await hosts.run(async () => {
     await hosts.serve(a, [quiet]);

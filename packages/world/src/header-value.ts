@@ -12,11 +12,11 @@ export function headerValue(text: string): string {
  * would arrive as another group.
  */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for.
-const unchanged = /^(?![ \t])[^\x00-\x1f\x7f]+(?<![ \t])$/;
+const headerSafePattern = /^(?![ \t])[^\x00-\x1f\x7f]+(?<![ \t])$/;
 
 /** Whether a name passes through an HTTP header unchanged. Other names must not be sent. */
 export function survivesHeader(name: string): boolean {
-  return unchanged.test(name);
+  return headerSafePattern.test(name);
 }
 
 const closeReasonBytesMax = 123;

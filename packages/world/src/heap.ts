@@ -26,7 +26,7 @@ export class Heap<T extends object> {
 
   push(item: T): void {
     this.#items.push(item);
-    this.#up(this.#items.length - 1, item);
+    this.#siftUp(this.#items.length - 1, item);
   }
 
   pop(): T | undefined {
@@ -42,7 +42,7 @@ export class Heap<T extends object> {
   }
 
   replaceAt(at: number, item: T): void {
-    this.#down(this.#up(at, item), item);
+    this.#siftDown(this.#siftUp(at, item), item);
   }
 
   clear(): void {
@@ -60,7 +60,7 @@ export class Heap<T extends object> {
   }
 
   /** Moves later parents down until `item` fits. Returns its position. */
-  #up(start: number, item: T): number {
+  #siftUp(start: number, item: T): number {
     let at = start;
     while (at > 0) {
       const parentAt = (at - 1) >> 1;
@@ -74,7 +74,7 @@ export class Heap<T extends object> {
   }
 
   /** Moves earlier children up until `item` fits. */
-  #down(start: number, item: T): void {
+  #siftDown(start: number, item: T): void {
     let at = start;
     for (;;) {
       let childAt = 2 * at + 1;

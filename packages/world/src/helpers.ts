@@ -37,7 +37,7 @@ export function listeningPort(server: { address(): unknown }): number {
 }
 
 /** Returns a function that runs tasks one after the other. A failure only reaches the task's own caller. */
-export function takingTurns(): <T>(work: () => Promise<T>) => Promise<T> {
+export function createSerialQueue(): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {
     const result = last.then(work);

@@ -8,7 +8,7 @@ import type { Disk } from './world.js';
 export const userFileBytesMax = 64 * 2 ** 20;
 
 /** The location of an error. The parser supplies the line, and the reader adds the file's name. */
-export interface FilePlace {
+export interface FileLocation {
   readonly file?: string | undefined;
   /** Counted from 1. */
   readonly line?: number | undefined;
@@ -21,7 +21,7 @@ export class UserFileError extends Error {
   readonly line: number | undefined;
   readonly reason: string;
 
-  constructor({ file, line }: FilePlace, reason: string, options?: ErrorOptions) {
+  constructor({ file, line }: FileLocation, reason: string, options?: ErrorOptions) {
     const place = [file, line === undefined ? undefined : `line ${line}`].filter(Boolean).join(', ');
     super(place === '' ? reason : `${place}: ${reason}`, options);
     this.file = file;
@@ -122,10 +122,10 @@ export function lineAt(text: string, position: number): number {
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte order mark (YAML 1.2, 5.2). `refuse` makes the error for other
+ * Decodes UTF-8, or UTF-16 with a byte order mark (YAML 1.2, 5.2). `createError` makes the error for other
  * encodings, from a text that names the cause and the line of the first wrong character.
  */
-export function decodeText(bytes: Uint8Array, refuse: (reason: string, line: number) => Error): string {
+export function decodeText(bytes: Uint8Array, createError: (reason: string, line: number) => Error): string {
   const encoding = encodingOf(bytes);
   try {
     const decoder = encoding === 'utf-8' ? utf8 : new TextDecoder(encoding, { fatal: true });
@@ -134,7 +134,7 @@ export function decodeText(bytes: Uint8Array, refuse: (reason: string, line: num
     const advice = 'it may be saved as Windows-1252 or Latin-1; save it as UTF-8';
     const replaced = new TextDecoder(encoding).decode(bytes);
     const line = lineAt(replaced, replaced.indexOf('\uFFFD'));
-    throw refuse(`the text is not valid ${encoding.toUpperCase()}: ${advice}`, line);
+    throw createError(`the text is not valid ${encoding.toUpperCase()}: ${advice}`, line);
   }
 }
 

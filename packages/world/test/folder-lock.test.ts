@@ -9,9 +9,9 @@ import t, { type Test } from 'tap';
 import { createRealWorld, createSimulation, type FolderLock } from '../src/index.js';
 
 const { disk } = createRealWorld({ host: 'folder-lock-test' });
-const now = { holder: 'the test', waitMs: 0 };
+const noWait = { holder: 'the test', waitMs: 0 };
 
-async function holderOf(directory: string): Promise<ChildProcess> {
+async function startHolder(directory: string): Promise<ChildProcess> {
   const main = fileURLToPath(new URL('folder-lock-main.js', import.meta.url));
   const child = spawn(process.execPath, [main, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
   t.teardown(() => child.kill('SIGKILL'));
@@ -19,7 +19,7 @@ async function holderOf(directory: string): Promise<ChildProcess> {
   return child;
 }
 
-async function killed(child: ChildProcess): Promise<void> {
+async function killAndWait(child: ChildProcess): Promise<void> {
   const exited = once(child, 'exit');
   child.kill('SIGKILL');
   await exited;
@@ -30,48 +30,48 @@ t.test('a folder lock has one holder, whose name is shown, and kill -9 frees it'
   const directory = `${t.testdir()}/${'long'.repeat(40)}`;
   mkdirSync(directory);
   for (const _ of [1, 2]) {
-    const holder = await holderOf(directory);
+    const holder = await startHolder(directory);
     const message = new RegExp(`is in use by the holder \\(process ${holder.pid} on `);
-    await t.rejects(disk.lock(directory, now), { code: 'inUse', message });
-    await killed(holder);
+    await t.rejects(disk.lock(directory, noWait), { code: 'inUse', message });
+    await killAndWait(holder);
   }
-  const lock = await disk.lock(directory, now);
+  const lock = await disk.lock(directory, noWait);
   t.equal(lock.unsupported, undefined);
   await t.rejects(
-    disk.lock(directory, now),
+    disk.lock(directory, noWait),
     { code: 'inUse', message: /the test/ },
     'one process cannot take the lock twice',
   );
   await lock.release();
   t.match(readdirSync(directory), ['lock.3'], 'only one file remains');
-  await (await disk.lock(directory, now)).release();
+  await (await disk.lock(directory, noWait)).release();
 });
 
 t.test('a holder that is stopped (SIGSTOP) keeps its folder lock', async (t) => {
   const directory = t.testdir();
-  const holder = await holderOf(directory);
+  const holder = await startHolder(directory);
   holder.kill('SIGSTOP');
-  await t.rejects(disk.lock(directory, now), { code: 'inUse', message: /does not answer/ });
-  await killed(holder);
+  await t.rejects(disk.lock(directory, noWait), { code: 'inUse', message: /does not answer/ });
+  await killAndWait(holder);
 });
 
 t.test('the former holder of a deleted folder does not release the lock of its successor', async (t) => {
   const directory = `${t.testdir()}/data`;
   mkdirSync(directory);
-  const first = await disk.lock(directory, now);
+  const first = await disk.lock(directory, noWait);
   await disk.remove(directory);
   mkdirSync(directory);
-  const second = await disk.lock(directory, now);
+  const second = await disk.lock(directory, noWait);
   await first.release();
-  await t.rejects(disk.lock(directory, now), { code: 'inUse' });
+  await t.rejects(disk.lock(directory, noWait), { code: 'inUse' });
   await second.release();
-  await (await disk.lock(directory, now)).release();
+  await (await disk.lock(directory, noWait)).release();
 });
 
 t.test('a waiting process gets the folder when its holder exits', async (t) => {
   const directory = t.testdir();
-  const first = await disk.lock(directory, now);
-  const second = disk.lock(directory, { ...now, waitMs: 60_000 });
+  const first = await disk.lock(directory, noWait);
+  const second = disk.lock(directory, { ...noWait, waitMs: 60_000 });
   await first.release();
   t.equal((await second).unsupported, undefined);
   await (await second).release();
@@ -80,8 +80,8 @@ t.test('a waiting process gets the folder when its holder exits', async (t) => {
 t.test('if many processes find a dead holder at the same time, one gets the folder', async (t) => {
   const directory = t.testdir();
   for (let round = 0; round < 20; round += 1) {
-    if (round % 5 === 0) await killed(await holderOf(directory));
-    const outcomes = await Promise.allSettled(Array.from({ length: 12 }, () => disk.lock(directory, now)));
+    if (round % 5 === 0) await killAndWait(await startHolder(directory));
+    const outcomes = await Promise.allSettled(Array.from({ length: 12 }, () => disk.lock(directory, noWait)));
     const locks = outcomes.flatMap((outcome): FolderLock[] =>
       outcome.status === 'fulfilled' ? [outcome.value] : [],
     );
@@ -117,14 +117,14 @@ t.test('on macOS a released folder is free, and a long path cannot be locked', a
   t.teardown(() => rm(directory, { recursive: true }));
   imitateMacos(t);
   for (const _ of [1, 2]) {
-    const lock = await disk.lock(directory, now);
+    const lock = await disk.lock(directory, noWait);
     t.equal(lock.unsupported, undefined);
-    await t.rejects(disk.lock(directory, now), { code: 'inUse' });
+    await t.rejects(disk.lock(directory, noWait), { code: 'inUse' });
     await lock.release();
   }
   const long = `${directory}/${'long'.repeat(40)}`;
   mkdirSync(long);
-  t.equal((await disk.lock(long, now)).unsupported, 'ENAMETOOLONG');
+  t.equal((await disk.lock(long, noWait)).unsupported, 'ENAMETOOLONG');
 });
 
 t.test('a process with too many open files keeps its lock', async (t) => {
@@ -140,19 +140,19 @@ t.test('a process with too many open files keeps its lock', async (t) => {
     },
   );
   const directory = t.testdir();
-  const lock = await disk.lock(directory, now);
+  const lock = await disk.lock(directory, noWait);
   // As Node.js reports a failed accept(2), each time that a client queries the holder.
   for (const _ of [1, 2])
     for (const server of servers)
       server.emit('error', Object.assign(new Error('accept EMFILE'), { code: 'EMFILE' }));
-  await t.rejects(disk.lock(directory, now), { code: 'inUse', message: /the test/ });
+  await t.rejects(disk.lock(directory, noWait), { code: 'inUse', message: /the test/ });
   await lock.release();
 });
 
 t.test('a crash on a simulated disk also frees the lock', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  await simulation.world('a').disk.lock('/data', now);
-  await t.rejects(simulation.world('a').disk.lock('/data', now), { code: 'inUse' });
+  await simulation.world('a').disk.lock('/data', noWait);
+  await t.rejects(simulation.world('a').disk.lock('/data', noWait), { code: 'inUse' });
   simulation.crash('a');
-  await (await simulation.world('a').disk.lock('/data', now)).release();
+  await (await simulation.world('a').disk.lock('/data', noWait)).release();
 });

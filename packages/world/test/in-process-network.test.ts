@@ -18,14 +18,14 @@ const tls = (commonName: string, caPem = 'ca'): TlsMaterial => ({
 const address = { host: 'server', port: 0 };
 const connectOptions = { tls: tls('client'), messageBytesMax: 100, timeoutMs: 1_000 };
 
-interface Heard {
+interface ReceivedEvents {
   readonly messages: string[];
   readonly closes: string[];
   drains: number;
 }
 
-function listenTo(connection: Connection): Heard {
-  const received: Heard = { messages: [], closes: [], drains: 0 };
+function listenTo(connection: Connection): ReceivedEvents {
+  const received: ReceivedEvents = { messages: [], closes: [], drains: 0 };
   connection.start({
     message: (data) => received.messages.push(Buffer.from(data).toString()),
     drain: () => {
@@ -36,15 +36,15 @@ function listenTo(connection: Connection): Heard {
   return received;
 }
 
-const turns = async (count = 4) => {
+const runEventLoop = async (count = 4) => {
   for (let at = 0; at < count; at += 1) await new Promise((resolve) => setImmediate(resolve));
 };
 const send = (connection: Connection, ...parts: string[]) =>
   connection.send(parts.map((part) => Buffer.from(part)));
 
-async function connected(more: Partial<ListenOptions> = {}) {
+async function connectPair(more: Partial<ListenOptions> = {}) {
   const network = createInProcessNetwork(timers);
-  const accepted: { connection: Connection; heard: Heard }[] = [];
+  const accepted: { connection: Connection; heard: ReceivedEvents }[] = [];
   const listener = await network.listen({
     address,
     tls: tls('server'),
@@ -58,20 +58,20 @@ async function connected(more: Partial<ListenOptions> = {}) {
   return { network, listener, client, heard: listenTo(client), server };
 }
 
-const refused = async (call: Promise<unknown>) =>
+const errorCodeOf = async (call: Promise<unknown>) =>
   call.then(
     () => 'none',
     (error: unknown) => (error instanceof NetworkError ? error.code : String(error)),
   );
 
 t.test("messages arrive completely, in order and asynchronously, with the sender's identity", async (t) => {
-  const { client, heard, server } = await connected();
+  const { client, heard, server } = await connectPair();
   send(client, 'a', 'b');
   send(client, 'c');
   send(server.connection, 'd');
   t.strictSame(server.heard.messages, [], 'not in the turn in which they are sent');
   t.equal(client.bufferedBytes, 3);
-  await turns();
+  await runEventLoop();
   t.strictSame(server.heard.messages, ['ab', 'c']);
   t.strictSame(heard.messages, ['d']);
   t.equal(client.bufferedBytes, 0);
@@ -80,9 +80,9 @@ t.test("messages arrive completely, in order and asynchronously, with the sender
 });
 
 t.test('another CA, another network and an aborted call are refused', async (t) => {
-  const { network, listener } = await connected();
+  const { network, listener } = await connectPair();
   const to = { ...connectOptions, address: listener.address };
-  t.equal(await refused(network.connect({ ...to, tls: tls('client', 'other') })), 'tls');
-  t.equal(await refused(createInProcessNetwork(timers).connect(to)), 'refused');
-  t.equal(await refused(network.connect({ ...to, signal: AbortSignal.abort() })), 'aborted');
+  t.equal(await errorCodeOf(network.connect({ ...to, tls: tls('client', 'other') })), 'tls');
+  t.equal(await errorCodeOf(createInProcessNetwork(timers).connect(to)), 'refused');
+  t.equal(await errorCodeOf(network.connect({ ...to, signal: AbortSignal.abort() })), 'aborted');
 });

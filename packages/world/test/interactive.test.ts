@@ -18,7 +18,7 @@ function start(script: string, terminal = false): Promise<InteractiveProcess> {
   });
 }
 
-async function all(stream: AsyncIterable<Uint8Array>): Promise<string> {
+async function readAll(stream: AsyncIterable<Uint8Array>): Promise<string> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of stream) chunks.push(chunk);
   return Buffer.concat(chunks).toString();
@@ -29,8 +29,8 @@ t.test('a command receives its input, and returns two output streams and the exi
   await child.write(encoder.encode('one '));
   await child.write(encoder.encode('two'));
   child.endInput();
-  t.equal(await all(child.stdout), 'one two');
-  t.equal(await all(child.stderr), 'wrong\n');
+  t.equal(await readAll(child.stdout), 'one two');
+  t.equal(await readAll(child.stderr), 'wrong\n');
   t.same(await child.exited, { exitCode: 7, signal: null });
   await child.write(encoder.encode('nobody reads this'));
 });
@@ -39,16 +39,16 @@ t.test('output can be read after a command exits', async (t) => {
   const child = await start('echo out; echo wrong >&2');
   await child.exited;
   await world.timers.sleep(50);
-  t.equal(await all(child.stdout), 'out\n');
-  t.equal(await all(child.stderr), 'wrong\n');
+  t.equal(await readAll(child.stdout), 'out\n');
+  t.equal(await readAll(child.stderr), 'wrong\n');
 });
 
 t.test('output streams are pipes that can be opened by name', async (t) => {
   const child = await start('cat /dev/stdin >/dev/stdout; echo wrong >/dev/stderr');
   await child.write(encoder.encode('through'));
   child.endInput();
-  t.equal(await all(child.stdout), 'through');
-  t.equal(await all(child.stderr), 'wrong\n');
+  t.equal(await readAll(child.stdout), 'through');
+  t.equal(await readAll(child.stderr), 'wrong\n');
 });
 
 for (const shell of ['/bin/dash', '/bin/bash', '/bin/busybox'].filter(existsSync))
@@ -59,7 +59,7 @@ for (const shell of ['/bin/dash', '/bin/bash', '/bin/busybox'].filter(existsSync
     spawn('/bin/sh', ['-c', script], { stdio: [...pipes.descriptors] });
     pipes.closeDescriptors();
     pipes.stdin.end('through');
-    t.same(await Promise.all([all(pipes.stdout), all(pipes.stderr)]), ['through', 'wrong\n']);
+    t.same(await Promise.all([readAll(pipes.stdout), readAll(pipes.stderr)]), ['through', 'wrong\n']);
   });
 
 t.test('a shell that creates no pipes is named in the error', async (t) => {
@@ -74,7 +74,7 @@ t.test('a command waits while nobody reads its output', async (t) => {
     world.timers.sleep(300).then(() => 'waits'),
   ]);
   t.equal(early, 'waits');
-  t.equal((await all(child.stdout)).length, 3_000_000);
+  t.equal((await readAll(child.stdout)).length, 3_000_000);
   t.equal((await child.exited).exitCode, 0);
 });
 
@@ -82,13 +82,13 @@ t.test('kill also stops child processes of the command', async (t) => {
   const child = await start('sleep 100 & wait');
   child.kill('SIGKILL');
   t.equal((await child.exited).signal, 'SIGKILL');
-  t.equal(await all(child.stdout), '', 'the pipe is closed: the sleep is gone too');
+  t.equal(await readAll(child.stdout), '', 'the pipe is closed: the sleep is gone too');
 });
 
 t.test('the output of a released process ends, even if others still have the pipe', async (t) => {
   const child = await start('setsid sleep 5 & echo $!; exit 0');
   await child.exited;
-  const text = all(child.stdout);
+  const text = readAll(child.stdout);
   await world.timers.sleep(50);
   child.release();
   const reference = await world.processes.reference(Number(await text));
@@ -108,7 +108,7 @@ t.test('a command in a terminal has echo, a size, and an exit code', async (t) =
   );
   await child.resize({ columns: 97, rows: 31 });
   await child.write(encoder.encode("it's\n"));
-  const text = await all(child.stdout);
+  const text = await readAll(child.stdout);
   t.match(text, /terminal \r\n/);
   t.match(text, /^it's\r\n.*^got it's\r\n/ms, 'what is typed is echoed');
   t.match(text, /31 97\r\n/);
@@ -118,7 +118,7 @@ t.test('a command in a terminal has echo, a size, and an exit code', async (t) =
 t.test('a terminal does not depend on the PATH of its command', async (t) => {
   const options = { command: '/bin/echo', args: ['hi'], workingDirectory: '/', terminal: true };
   const child = await world.processes.interactive({ ...options, env: { PATH: '/nowhere' } });
-  t.equal(await all(child.stdout), 'hi\r\n');
+  t.equal(await readAll(child.stdout), 'hi\r\n');
 });
 
 t.test('without the program script, the error names its package', async (t) => {
@@ -153,7 +153,7 @@ t.test('a simulated process echoes its input until the input is closed', async (
     const child = await processes.interactive({ command: 'cat', args: [], env: {}, workingDirectory: '/' });
     await child.write(encoder.encode('hello'));
     child.endInput();
-    seen = [await all(child.stdout), await child.exited];
+    seen = [await readAll(child.stdout), await child.exited];
   };
   void talk();
   t.ok(await simulation.run({ untilMs: 1_000, until: () => seen !== undefined }));

@@ -5,7 +5,7 @@ const { processes, timers, random } = createRealWorld({ host: 'processes-test' }
 
 t.test('a process group outlives its leader, and gets signals if its record is of this boot', async (t) => {
   const seconds = `${1_000 + random.int(8_000)}.25`;
-  const sleeps = async () => {
+  const isSleepRunning = async () => {
     const options = { env: {}, workingDirectory: '/', timeoutMs: 5_000, outputBytesMax: 1_000 };
     const args = ['-c', `grep -qszxFe${seconds} /proc/[0-9]*/cmdline`];
     return (await processes.run({ ...options, command: '/bin/sh', args })).exitCode === 0;
@@ -20,24 +20,27 @@ t.test('a process group outlives its leader, and gets signals if its record is o
   const reference = await processes.reference(leader.pid);
   if (reference === undefined) throw new Error('it runs for a while');
   await leader.exited;
-  t.equal(await sleeps(), true);
+  t.equal(await isSleepRunning(), true);
   // After a reboot the same pid belongs to another process.
-  const ofAnotherDay = { ...reference, startToken: reference.startToken.replace(/^[^/]+/, 'another-boot') };
-  t.equal(await processes.signal(ofAnotherDay, 'SIGKILL', { group: true }), process.platform !== 'linux');
-  t.equal(await sleeps(), process.platform === 'linux');
+  const fromEarlierBoot = {
+    ...reference,
+    startToken: reference.startToken.replace(/^[^/]+/, 'another-boot'),
+  };
+  t.equal(await processes.signal(fromEarlierBoot, 'SIGKILL', { group: true }), process.platform !== 'linux');
+  t.equal(await isSleepRunning(), process.platform === 'linux');
   await processes.signal(reference, 'SIGKILL', { group: true });
-  for (let n = 0; n < 100 && (await sleeps()); n += 1) await timers.sleep(20);
-  t.equal(await sleeps(), false);
+  for (let n = 0; n < 100 && (await isSleepRunning()); n += 1) await timers.sleep(20);
+  t.equal(await isSleepRunning(), false);
 });
 
 t.test('the `lifeline` option keeps stdin of the child open while its parent runs', async (t) => {
   const cat = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
-  const held = await processes.spawn({ ...cat, lifeline: true });
-  const free = await processes.spawn(cat);
-  t.same(await free.exited, { exitCode: 0, signal: null }, 'without a lifeline the input ends');
+  const withLifeline = await processes.spawn({ ...cat, lifeline: true });
+  const withoutLifeline = await processes.spawn(cat);
+  t.same(await withoutLifeline.exited, { exitCode: 0, signal: null }, 'without a lifeline the input ends');
   await timers.sleep(100);
-  held.kill('SIGTERM');
-  t.same(await held.exited, { exitCode: null, signal: 'SIGTERM' });
+  withLifeline.kill('SIGTERM');
+  t.same(await withLifeline.exited, { exitCode: null, signal: 'SIGTERM' });
 });
 
 t.test(

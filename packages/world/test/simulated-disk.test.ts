@@ -5,12 +5,12 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
 async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>): Promise<T> {
-  let over = false;
+  let isSettled = false;
   const done = body(simulation.world('a').disk).finally(() => {
-    over = true;
+    isSettled = true;
   });
   done.catch(() => undefined);
-  if (!(await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => over })))
+  if (!(await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => isSettled })))
     throw new Error('not done after a virtual minute');
   return done;
 }

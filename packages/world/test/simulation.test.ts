@@ -12,12 +12,12 @@ function tls(commonName: string): TlsMaterial {
 
 /** Advances virtual time until the body is done. */
 async function drive<T>(simulation: Simulation, body: () => Promise<T>): Promise<T> {
-  let over = false;
+  let isSettled = false;
   const done = body().finally(() => {
-    over = true;
+    isSettled = true;
   });
   done.catch(() => undefined);
-  const finished = await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => over });
+  const finished = await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => isSettled });
   if (!finished) throw new Error('not done after a virtual minute');
   return done;
 }
@@ -28,7 +28,7 @@ interface Pair {
   readonly closed: string[];
 }
 
-async function connected(simulation: Simulation): Promise<Pair> {
+async function connectPair(simulation: Simulation): Promise<Pair> {
   const received: string[] = [];
   const closed: string[] = [];
   const handlers = (who: string) => ({
@@ -46,14 +46,14 @@ async function connected(simulation: Simulation): Promise<Pair> {
   return { client, received, closed };
 }
 
-const soon = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+const advance = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 async function faultyRun(seed: number): Promise<{ hash: string; received: string[] }> {
   const simulation = createSimulation({ seed });
-  const { client, received } = await connected(simulation);
+  const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { lossRate: 0.3, duplicateRate: 0.3, reorderRate: 0.5 });
   for (let at = 0; at < 100; at += 1) client.send([bytes(String(at))], { datagram: true });
-  await soon(simulation, 1000);
+  await advance(simulation, 1000);
   return { hash: simulation.hash(), received };
 }
 
@@ -72,7 +72,7 @@ t.test('timers fire in the order of their time, then of their creation', async (
   timers.setTimeout(note('early'), 10);
   timers.setTimeout(note('early too'), 10);
   timers.setImmediate(note('now'));
-  await soon(simulation, 100);
+  await advance(simulation, 100);
   t.same(fired, ['now@0', 'early@10', 'early too@10', 'late@20']);
   t.equal(simulation.nowMs <= 100, true);
 });
@@ -83,10 +83,10 @@ t.test('a cancelled timer does not fire, also if a run ended before it was due',
   const fired: string[] = [];
   const timer = timers.setTimeout(() => void fired.push('cancelled'), 50);
   timers.setTimeout(() => void fired.push('kept'), 50);
-  await soon(simulation, 10);
+  await advance(simulation, 10);
   timer.cancel();
   timer.cancel();
-  await soon(simulation, 100);
+  await advance(simulation, 100);
   t.same(fired, ['kept']);
 });
 
@@ -100,17 +100,17 @@ t.test('an interval repeats until it is cancelled; after a pause, missed ones ru
   }, 10);
   simulation.schedule(15, () => simulation.pause('a'));
   simulation.schedule(45, () => simulation.resume('a'));
-  await soon(simulation, 200);
+  await advance(simulation, 200);
   t.same(fired, [10, 45, 55]);
 });
 
 t.test('datagrams get lost, duplicated and reordered', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, received } = await connected(simulation);
+  const { client, received } = await connectPair(simulation);
   const send = async () => {
     received.length = 0;
     for (let at = 0; at < 50; at += 1) client.send([bytes(String(at))], { datagram: true });
-    await soon(simulation, 1000);
+    await advance(simulation, 1000);
     return received.length;
   };
   simulation.network.setFaults('a', 'b', { lossRate: 1 });
@@ -127,13 +127,13 @@ t.test('datagrams get lost, duplicated and reordered', async (t) => {
 
 t.test('messages arrive late but in order', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, received } = await connected(simulation);
+  const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
   const sent = Array.from({ length: 50 }, (_, at) => String(at));
   for (const message of sent) client.send([bytes(message)]);
-  await soon(simulation, 99);
+  await advance(simulation, 99);
   t.same(received, []);
-  await soon(simulation, 1000);
+  await advance(simulation, 1000);
   t.same(received, sent);
 });
 
@@ -141,17 +141,17 @@ t.test(
   'a link that is blocked in one direction works in the other; waiting messages arrive later',
   async (t) => {
     const simulation = createSimulation({ seed: 3 });
-    const { client, received, closed } = await connected(simulation);
+    const { client, received, closed } = await connectPair(simulation);
     simulation.network.setFaults('b', 'a', { blocked: true });
     client.send([bytes('passes')]);
-    await soon(simulation, 10);
+    await advance(simulation, 10);
     t.same(received, ['passes']);
     simulation.network.setFaults('a', 'b', { blocked: true });
     client.send([bytes('waits')]);
     client.send([bytes('is lost')], { datagram: true });
-    await soon(simulation, 1000);
+    await advance(simulation, 1000);
     simulation.network.heal();
-    await soon(simulation, 1000);
+    await advance(simulation, 1000);
     t.same(received, ['passes', 'waits']);
     t.same(closed, []);
   },
@@ -159,10 +159,10 @@ t.test(
 
 t.test('both ends close a connection that stalls for long, and nobody connects meanwhile', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, closed } = await connected(simulation);
+  const { client, closed } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { blocked: true });
   client.send([bytes('never')]);
-  await soon(simulation, 10_000);
+  await advance(simulation, 10_000);
   t.same(closed.toSorted(), ['client 1006', 'server 1006']);
   const again = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };
   const connect = () => drive(simulation, () => simulation.world('a').network.connect(again));
@@ -174,10 +174,10 @@ t.test('both ends close a connection that stalls for long, and nobody connects m
 
 t.test('both ends are informed of a close once', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, closed } = await connected(simulation);
+  const { client, closed } = await connectPair(simulation);
   client.close(1000, 'done');
   client.close(1000, 'done');
-  await soon(simulation, 100);
+  await advance(simulation, 100);
   t.same(closed.toSorted(), ['client 1000', 'server 1000']);
 });
 
@@ -217,7 +217,7 @@ t.test('a connection that a client keeps does not keep a crashed server in memor
   const { network } = simulation.world('a');
   const client = await drive(simulation, () => network.connect({ ...listening, timeoutMs: 1000 }));
   simulation.crash('b');
-  await soon(simulation, 1000);
+  await advance(simulation, 1000);
   await new Promise(setImmediate);
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();

@@ -48,8 +48,8 @@ import {
   begin,
   failure,
   finish,
-  noteKind,
   type RequestState,
+  recordKind,
   streamedSubresources,
   takeSeats,
   trackStreams,
@@ -96,8 +96,8 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
 
       // 6. Get the response from the endpoint or the extension server.
       const timeoutMs = state.long ? 0 : requestTimeout(received.query);
-      const working = dispatch(dependencies, state, call, extension);
-      const response = await (state.long ? working : withTimeout(dependencies, working, timeoutMs));
+      const pendingReply = dispatch(dependencies, state, call, extension);
+      const response = await (state.long ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
 
       // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
       return finish(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
@@ -143,7 +143,7 @@ async function route(
   const needsNamespace =
     info.name !== '' || (kind.custom !== undefined && !['list', 'watch'].includes(info.verb));
   if (kind.namespaced && info.namespace === '' && needsNamespace) return notServed(world, call);
-  noteKind(dependencies, state, kind);
+  recordKind(dependencies, state, kind);
   const isRequest =
     reviewKinds.includes(kind) || kind === bindingKind || requestSubresources.includes(info.subresource);
   const isClaimStatus = info.subresource === 'status' && kind.group === 'resource.k8s.io';
@@ -210,13 +210,14 @@ async function route(
  */
 function checkTarget(kind: KindInfo, { verb, name, namespace }: RequestInfo & { resource: true }): void {
   const ofCollection = verb === 'create' || verb === 'deletecollection' || verb === 'list';
-  const misplaced = verb !== 'watch' && ofCollection !== (name === '');
-  const tooWide = (verb === 'deletecollection' || verb === 'create') && kind.namespaced && namespace === '';
+  const hasWrongTarget = verb !== 'watch' && ofCollection !== (name === '');
+  const lacksNamespace =
+    (verb === 'deletecollection' || verb === 'create') && kind.namespaced && namespace === '';
   if (verb === 'get' && name.includes('%'))
     throw statusErrors.badRequest(`Name parameter invalid: ${JSON.stringify(name)}: may not contain '%'`);
   if (kind.custom !== undefined && name === '' && (verb === 'update' || verb === 'patch'))
     throw statusErrors.badRequest('name must be provided');
-  if (misplaced || tooWide || !kind.verbs.includes(verb)) throw methodNotAllowed();
+  if (hasWrongTarget || lacksNamespace || !kind.verbs.includes(verb)) throw methodNotAllowed();
 }
 
 async function subresourceCall(

@@ -1,7 +1,7 @@
 import { ApiError, groupVersions } from '@kubelab/api';
 import { annotateDecision } from './auth/authorize-request.js';
 import { discovery } from './endpoints/discovery.js';
-import { turnsOf } from './endpoints/list.js';
+import { pacingContext } from './endpoints/list.js';
 import { health, isHealth } from './endpoints/monitoring/health.js';
 import { jsonForm, reply, textReply } from './endpoints/negotiate.js';
 import { notServed } from './endpoints/not-served.js';
@@ -39,7 +39,7 @@ export async function nonResource(
   const { world } = dependencies.context;
   // Pauses only when due. The OpenAPI documents have hundreds of pieces, and on a busy server a pause after
   // each would add up to a minute.
-  const pace = new Pace(turnsOf(dependencies.apiObjects.storage));
+  const pace = new Pace(pacingContext(dependencies.apiObjects.storage));
   const turn = async () => {
     if (pace.due) await pace.rest();
   };

@@ -3,7 +3,7 @@ import type { Span } from '@kubelab/telemetry';
 import { messageOf } from '@kubelab/world/helpers';
 import type { RequestAudit } from './audit/auditor.js';
 import { auditIdOf } from './audit/event-fields.js';
-import { held, heldUntilRead, heldUpgrade } from './endpoints/held-streams.js';
+import { held, holdSeatsUntilRead, releaseOnClose } from './endpoints/held-streams.js';
 import { errorForm, reply } from './endpoints/negotiate.js';
 import { warningHeader } from './endpoints/warning-header.js';
 import type { FaultyRequest } from './faults/faulty-request.js';
@@ -15,7 +15,7 @@ import type { ApiCall, ApiReply } from './request/contract.js';
 import { discard } from './request/gather.js';
 import { type RequestInfo, requestInfo } from './request/request-info.js';
 import { beginRequest, endRequest } from './request/request-span.js';
-import { within } from './request/request-timeout.js';
+import { withRequestTimeout } from './request/request-timeout.js';
 import type { AcceptedWrite } from './request/scope.js';
 import { asStatus } from './storage/storage.js';
 
@@ -71,7 +71,7 @@ export function begin({ context, auditor }: HandlerDependencies, call: ApiCall):
 }
 
 /** Records the kind of a request, and reports the use of a deprecated one. */
-export function noteKind({ apiMetrics }: HandlerDependencies, state: RequestState, kind: KindInfo): void {
+export function recordKind({ apiMetrics }: HandlerDependencies, state: RequestState, kind: KindInfo): void {
   state.kind = kind;
   if (kind.deprecation === undefined) return;
   state.warnings.push(kind.deprecation);
@@ -111,11 +111,11 @@ export function takeSeats(
 /** Rejects with Timeout (504) after `timeoutMs`. The body of a response that arrives later is discarded. */
 export function withTimeout(
   dependencies: HandlerDependencies,
-  working: Promise<ApiReply>,
+  pendingReply: Promise<ApiReply>,
   timeoutMs: number,
 ): Promise<ApiReply> {
-  return within(dependencies.context.world, timeoutMs, working).catch((error: unknown) => {
-    void working.then(({ body }) => discard(body)).catch(() => undefined);
+  return withRequestTimeout(dependencies.context.world, timeoutMs, pendingReply).catch((error: unknown) => {
+    void pendingReply.then(({ body }) => discard(body)).catch(() => undefined);
     throw error;
   });
 }
@@ -135,14 +135,14 @@ export function trackStreams(
   if (!(body instanceof Uint8Array) && response.finite === true && call.method !== 'HEAD') {
     const until = { release: state.releaseSeats, signal: call.signal, timeoutMs };
     state.releaseSeats = noSeats;
-    return { ...response, body: heldUntilRead(context.world, apiMetrics.measured(state, body), until) };
+    return { ...response, body: holdSeatsUntilRead(context.world, apiMetrics.measured(state, body), until) };
   }
   if (body instanceof Uint8Array && upgrade === undefined) return response;
   const hold = () => apiMetrics.running(state, flow.hold());
   return {
     ...response,
     ...(body instanceof Uint8Array ? {} : { body: held(body, hold) }),
-    ...(upgrade === undefined ? {} : { upgrade: heldUpgrade(upgrade, hold()) }),
+    ...(upgrade === undefined ? {} : { upgrade: releaseOnClose(upgrade, hold()) }),
   };
 }
 

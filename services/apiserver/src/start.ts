@@ -20,19 +20,19 @@ import { type ClusterDialer, clusterDialer, openTarget } from './endpoints/clust
 import { aboutPages } from './endpoints/monitoring/about.js';
 import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
 import { healthChecks } from './endpoints/monitoring/health.js';
-import { ApiMetrics, lookedUpMetrics, meteredStore } from './endpoints/monitoring/metrics.js';
+import { ApiMetrics, meteredStore, registerScrapeTimeMetrics } from './endpoints/monitoring/metrics.js';
 import { MetricsApi } from './endpoints/monitoring/metrics-api.js';
 import { ApiFaults } from './faults/api-faults.js';
 import type { ApiFaultControl } from './faults/contract.js';
-import { danglingSchemas } from './flow/dangling.js';
+import { flowSchemaStatusController } from './flow/dangling.js';
 import { FlowControl } from './flow/flow-control.js';
 import { FlowMetrics } from './flow/metrics.js';
 import { createHandler } from './handler.js';
 import { ApiObjects } from './objects/api-objects.js';
 import { Bootstrap, type ExtraObjects } from './objects/bootstrap.js';
 import { compactionIntervalMsDefault } from './objects/compactor.js';
-import { checkedPolicies } from './objects/policy-status.js';
-import { repairedAddresses } from './objects/strategies/ip-addresses.js';
+import { policyStatusController } from './objects/policy-status.js';
+import { ipAddressRepairController } from './objects/strategies/ip-addresses.js';
 import type { NodePortPolicy } from './objects/strategies/node-ports.js';
 import { ServiceAllocator } from './objects/strategies/service.js';
 import { ChangeTraces, tracedChangesPerSecondDefault } from './request/change-traces.js';
@@ -126,7 +126,7 @@ export async function startApiserver(
 }
 
 /** Creates the storage and flow control, with their metrics. */
-function measuredStorage(world: World, config: ApiserverConfig, store: Store) {
+function createStorage(world: World, config: ApiserverConfig, store: Store) {
   const { metrics } = config.telemetry;
   const storage: Storage = new Storage(
     world,
@@ -141,12 +141,12 @@ function measuredStorage(world: World, config: ApiserverConfig, store: Store) {
   const flowMetrics = new FlowMetrics(metrics);
   const flow = new FlowControl(world, storage, flowMetrics.observer);
   flowMetrics.collect(flow);
-  lookedUpMetrics(metrics, flow, storage);
+  registerScrapeTimeMetrics(metrics, flow, storage);
   return { metrics, storage, flow };
 }
 
 /** Creates ApiObjects with its admission, the custom resources, and the checks of stored objects. */
-function objectDependencies(
+function createObjectLayer(
   world: World,
   config: ApiserverConfig,
   dependencies: { storage: Storage; authorizer: Authorizer; services: ServiceAllocator; gates: GateMetrics },
@@ -166,7 +166,7 @@ function objectDependencies(
   const admission = new Admission(storage, options, gates.admission);
   const apiObjects = new ApiObjects(storage, admission, strategies({ services, storage }));
   const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: gates.timeRules });
-  const checks = [danglingSchemas, checkedPolicies, repairedAddresses].map((make) =>
+  const checks = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((make) =>
     make({ world, storage, log }, apiObjects, options),
   );
   const { telemetry, links, tls, unroutedCidrs: unrouted = [] } = config;
@@ -204,7 +204,7 @@ function createBootstrap(
 }
 
 /** Lets the first requests of components wait for their roles. After a 403 they would back off. */
-function afterRoles(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
+function waitingForRoles(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
   return (call) =>
     bootstrap.pending === undefined || call.user.groups.includes(masters)
       ? handler(call)
@@ -219,12 +219,12 @@ export async function serveApiserver(
 ): Promise<RunningApiserver> {
   const { telemetry, tls, name, secureTls = tls, frontProxy = tls } = config;
   const context: WireContext = { world, telemetry, links: config.links };
-  const { metrics, storage, flow } = measuredStorage(world, config, store);
+  const { metrics, storage, flow } = createStorage(world, config, store);
   const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
   const gates = new GateMetrics(world, metrics);
   const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { checks, ...objects } = objectDependencies(world, config, { storage, authorizer, services, gates });
+  const { checks, ...objects } = createObjectLayer(world, config, { storage, authorizer, services, gates });
   const { apiObjects, custom } = objects;
   const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objects });
   const boundAddress = () => https.address;
@@ -259,10 +259,10 @@ export async function serveApiserver(
   });
   const changesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
   const changes = new ChangeTraces(world.clock, changesMax);
-  const front = { world, auditor, tracer: telemetry.tracer, changes };
+  const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
   const identify = (credentials: Credentials) => gates.authenticated(authenticate(tokens, credentials));
   const https = await (config.serveSecure ?? serveHttps)({
-    ...front,
+    ...transportOptions,
     address: config.secureListen,
     tls: secureTls,
     name,
@@ -271,11 +271,11 @@ export async function serveApiserver(
     log: telemetry.log,
     handler,
   });
-  const api = wireService(front, afterRoles(bootstrap, handler), identify);
+  const api = wireService(transportOptions, waitingForRoles(bootstrap, handler), identify);
   const served = [api, config.debug, faults.service()];
   const wire = await serveWire(context, { address: config.listen, tls, services: served });
   storage.start();
-  void storage.loadRest();
+  void storage.loadRemainingKinds();
   if (config.isReader !== true) bootstrap.start();
   const background = [custom, apiServices, flow, ...checks];
   for (const task of background) task.start();

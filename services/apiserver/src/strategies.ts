@@ -32,9 +32,9 @@ import { volumeStrategy } from './objects/strategies/volume.js';
 import type { Strategy } from './objects/strategy.js';
 import type { Storage } from './storage/storage.js';
 
-const plain: Strategy = {};
+const defaultStrategy: Strategy = {};
 /** Loaded on demand, to keep the start short. */
-const podCertificates = () => import('./objects/strategies/pod-certificate.js');
+const loadPodCertificates = () => import('./objects/strategies/pod-certificate.js');
 
 /** Returns the strategy of a kind. */
 export function strategies(dependencies: {
@@ -55,7 +55,7 @@ export function strategies(dependencies: {
     'certificates.k8s.io/ClusterTrustBundle': trustBundleStrategy,
     'certificates.k8s.io/PodCertificateRequest': {
       validate: async (request: PodCertificateRequest, old: PodCertificateRequest | undefined) =>
-        (await podCertificates()).requestErrors(request, old, dependencies.storage.nowMs()),
+        (await loadPodCertificates()).requestErrors(request, old, dependencies.storage.nowMs()),
     },
     'apiextensions.k8s.io/CustomResourceDefinition': definitionStrategy,
     '/LimitRange': limitRangeStrategy,
@@ -83,5 +83,5 @@ export function strategies(dependencies: {
       companions: (before, after, scope) => dependencies.services.companions(before, after, scope),
     },
   };
-  return (kind) => table[`${kind.group}/${kind.kind}`] ?? plain;
+  return (kind) => table[`${kind.group}/${kind.kind}`] ?? defaultStrategy;
 }

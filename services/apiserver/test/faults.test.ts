@@ -7,7 +7,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t, { type Test } from 'tap';
 import { admin, eventually, pick, readyServer, type TestServer } from './harness.js';
-import { configMaps, watching } from './watching.js';
+import { configMaps, startWatch } from './watching.js';
 
 /** Longer than any test, so that only healing ends a wait. */
 const delayMs = 600_000;
@@ -21,20 +21,21 @@ function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
   return handle;
 }
 
-const create = (name: string, at = server) => at.call('POST', configMaps, { body: { metadata: { name } } });
+const create = (name: string, instance = server) =>
+  instance.call('POST', configMaps, { body: { metadata: { name } } });
 const exists = async (name: string) => (await server.call('GET', `${configMaps}/${name}`)).code === 200;
 /** A consistent list also waits until all watches have got the earlier changes. */
 const revision = async () => String((await server.call('GET', configMaps)).at('metadata.resourceVersion'));
 
-function wireOf({ world, identities, apiserver }: TestServer, user = 'admin') {
+function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
   const tls = identities[user];
   assert.ok(tls);
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   return [context, { addresses: [apiserver.address], tls, to: 'apiserver' }] as const;
 }
 
-async function setFaults(at: TestServer, faults: unknown, user?: string): Promise<unknown> {
-  const client = dialWire(...wireOf(at, user));
+async function setFaults(instance: TestServer, faults: unknown, user?: string): Promise<unknown> {
+  const client = dialWire(...wireArguments(instance, user));
   const request = client.request(
     apiFaultMethods.set,
     { head: { faults }, payload: noBytes },
@@ -132,7 +133,7 @@ async function testRequests(t: Test): Promise<void> {
 async function testTransports(t: Test): Promise<void> {
   await t.test('with a lost response, HTTP/2 and wire requests fail although they are applied', async (t) => {
     inject(t, { effect: 'loseAnswer', verbs: ['create'] });
-    const [context, options] = wireOf(server);
+    const [context, options] = wireArguments(server);
     const { caPem: ca, certPem: cert, keyPem: key } = options.tls;
     const session = connect(`https://127.0.0.1:${server.apiserver.secureAddress.port}`, { ca, cert, key });
     const transport = connectApiserver(context, options);
@@ -153,20 +154,20 @@ async function testTransports(t: Test): Promise<void> {
       { id: 'f1', fault: { kind: 'api', effect: 'fail', code: 500, name: 'nth-*', skip: 1, count: 2 } },
       { id: 'f2', fault: { kind: 'api', effect: 'holdWatch', resource: 'configmaps', count: 1, delayMs: 1 } },
     ];
-    for (const at of [server, second]) await setFaults(at, faults);
+    for (const instance of [server, second]) await setFaults(instance, faults);
     // Loads the second cache, so that it keeps the following events.
     await second.call('GET', configMaps);
     const query = { resourceVersion: await revision() };
     const codes: number[] = [];
-    for (const at of [server, second, server, second, server])
-      codes.push((await create(`nth-${codes.length}`, at)).code);
+    for (const instance of [server, second, server, second, server])
+      codes.push((await create(`nth-${codes.length}`, instance)).code);
     t.same(codes, [201, 500, 500, 201, 201]);
-    const held = await watching(server, query);
+    const held = await startWatch(server, query);
     await held.ended;
     t.same(held.text(), ['ERROR undefined']);
-    const spared = await watching(second, query);
-    await eventually('the events', () => spared.events.length === 3);
-    spared.stop();
+    const unaffected = await startWatch(second, query);
+    await eventually('the events', () => unaffected.events.length === 3);
+    unaffected.stop();
     t.match(await setFaults(server, faults), { faults: [{ hits: 1 }, { hits: 1 }] });
     t.same(await setFaults(server, []), { faults: [] });
   });
@@ -177,7 +178,7 @@ async function testTransports(t: Test): Promise<void> {
 
 async function testWatches(t: Test): Promise<void> {
   await t.test('an open watch is held from the named object on, and ends with 410', async (t) => {
-    const watch = await watching(server, { resourceVersion: await revision() });
+    const watch = await startWatch(server, { resourceVersion: await revision() });
     const fault = inject(t, { effect: 'holdWatch', name: 'h2' });
     for (const name of ['h1', 'h2', 'h3']) await create(name);
     await revision();
@@ -188,7 +189,7 @@ async function testWatches(t: Test): Promise<void> {
   });
 
   await t.test('a watch is held until its last hold is healed', async (t) => {
-    const watch = await watching(server, { resourceVersion: await revision() });
+    const watch = await startWatch(server, { resourceVersion: await revision() });
     const first = inject(t, { effect: 'holdWatch' });
     inject(t, { effect: 'holdWatch' }).heal();
     await create('held-twice');
@@ -205,8 +206,8 @@ async function testWatches(t: Test): Promise<void> {
     await revision();
     const lag = inject(t, { effect: 'lagWatch', delayMs, count: 1 });
     inject(t, { effect: 'holdWatch', skip: 1 });
-    const late = await watching(server, query);
-    const held = await watching(server, query);
+    const late = await startWatch(server, query);
+    const held = await startWatch(server, query);
     await held.ended;
     t.same([late.text(), held.text()], [[], []]);
     lag.heal();
@@ -217,7 +218,7 @@ async function testWatches(t: Test): Promise<void> {
   await t.test(
     'a delayed event arrives without healing, and a fault for another kind has no effect',
     async (t) => {
-      const watch = await watching(server, { resourceVersion: await revision() });
+      const watch = await startWatch(server, { resourceVersion: await revision() });
       t.teardown(watch.stop);
       inject(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
       inject(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
@@ -251,8 +252,8 @@ async function testStaleLists(t: Test): Promise<void> {
     sendInitialEvents: 'true',
     allowWatchBookmarks: 'true',
   };
-  const stale = await watching(server, { ...watchList, resourceVersion: '0' });
-  const consistent = await watching(server, watchList);
+  const stale = await startWatch(server, { ...watchList, resourceVersion: '0' });
+  const consistent = await startWatch(server, watchList);
   await eventually('the events', () => stale.events.length === 3 && consistent.events.length > 0);
   for (const watch of [stale, consistent]) watch.stop();
   t.same(stale.text(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);

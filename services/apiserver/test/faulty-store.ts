@@ -20,7 +20,7 @@ export class FaultyStore implements Store {
   /** Whether watch events contain the trace context of the write. A real etcd cannot store it. */
   readonly keepsTraces: boolean;
   readonly #store: Store;
-  readonly #closed: () => Promise<void>;
+  readonly #onClosed: () => Promise<void>;
   readonly #watches = new Set<BreakableWatch>();
   #users = 0;
   /** While true, every call fails as if no member could be reached. */
@@ -38,7 +38,7 @@ export class FaultyStore implements Store {
   ) {
     this.#store = store;
     this.keepsTraces = options.keepsTraces;
-    this.#closed = options.closed;
+    this.#onClosed = options.closed;
   }
 
   /** Registers one more user, so that the store closes one close() later. */
@@ -110,7 +110,7 @@ export class FaultyStore implements Store {
     this.#users -= 1;
     if (this.#users > 0) return;
     await this.#store.close();
-    await this.#closed();
+    await this.#onClosed();
   }
 
   async #call<T>(call: () => Promise<T>): Promise<T> {
@@ -122,13 +122,13 @@ export class FaultyStore implements Store {
 class BreakableWatch implements StoreWatch {
   readonly #watch: StoreWatch;
   readonly #delay: () => Promise<void>;
-  readonly #over: () => void;
+  readonly #onEnd: () => void;
   #error: StoreError | undefined;
 
   constructor(watch: StoreWatch, hooks: { readonly delay: () => Promise<void>; readonly over: () => void }) {
     this.#watch = watch;
     this.#delay = hooks.delay;
-    this.#over = hooks.over;
+    this.#onEnd = hooks.over;
   }
 
   requestProgress(): void {
@@ -142,7 +142,7 @@ class BreakableWatch implements StoreWatch {
 
   close(): void {
     this.#watch.close();
-    this.#over();
+    this.#onEnd();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse> {
@@ -153,7 +153,7 @@ class BreakableWatch implements StoreWatch {
       }
       if (this.#error !== undefined) throw this.#error;
     } finally {
-      this.#over();
+      this.#onEnd();
     }
   }
 }

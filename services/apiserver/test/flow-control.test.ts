@@ -1,7 +1,7 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '@kubelab/api';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { heldUntilRead } from '../src/endpoints/held-streams.js';
+import { holdSeatsUntilRead } from '../src/endpoints/held-streams.js';
 import { Classifier } from '../src/flow/classify.js';
 import { borrowedLimits, limitsOf } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
@@ -19,35 +19,47 @@ const schemas = flowControlObjects.flatMap(([, object]) =>
 const levels = flowControlObjects.flatMap(([, object]) =>
   object.kind === 'PriorityLevelConfiguration' ? [object as PriorityLevelConfiguration] : [],
 );
-const all = 'system:authenticated';
+const authenticatedGroup = 'system:authenticated';
 
 t.test('the matching FlowSchema with the lowest precedence applies', async (t) => {
   const classifier = new Classifier(schemas);
   const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x';
   const cases: readonly (readonly [string, readonly string[], 'GET' | 'PUT', string, string])[] = [
-    ['kubernetes-admin', ['system:masters', all], 'GET', '/api/v1/pods', 'exempt'],
+    ['kubernetes-admin', ['system:masters', authenticatedGroup], 'GET', '/api/v1/pods', 'exempt'],
     ['system:anonymous', ['system:unauthenticated'], 'GET', '/livez', 'probes'],
     ['system:anonymous', ['system:unauthenticated'], 'GET', '/version', 'global-default'],
-    ['system:kube-scheduler', [all], 'PUT', lease, 'system-leader-election'],
-    ['system:kube-scheduler', [all], 'GET', '/api/v1/pods', 'kube-scheduler'],
-    ['system:node:a', ['system:nodes', all], 'PUT', '/api/v1/nodes/a/status', 'system-node-high'],
-    ['system:node:a', ['system:nodes', all], 'GET', '/api/v1/pods', 'system-nodes'],
+    ['system:kube-scheduler', [authenticatedGroup], 'PUT', lease, 'system-leader-election'],
+    ['system:kube-scheduler', [authenticatedGroup], 'GET', '/api/v1/pods', 'kube-scheduler'],
+    [
+      'system:node:a',
+      ['system:nodes', authenticatedGroup],
+      'PUT',
+      '/api/v1/nodes/a/status',
+      'system-node-high',
+    ],
+    ['system:node:a', ['system:nodes', authenticatedGroup], 'GET', '/api/v1/pods', 'system-nodes'],
     [
       'kubelab:hollow-kubelet-0',
-      ['kubelab:hollow-nodes', all],
+      ['kubelab:hollow-nodes', authenticatedGroup],
       'GET',
       '/api/v1/pods',
       'kubelab-hollow-nodes',
     ],
     [
       'system:serviceaccount:kube-system:x',
-      ['system:serviceaccounts', all],
+      ['system:serviceaccounts', authenticatedGroup],
       'GET',
       '/api/v1/pods',
       'kube-system-service-accounts',
     ],
-    ['system:serviceaccount:a:x', ['system:serviceaccounts', all], 'GET', '/api/v1/pods', 'service-accounts'],
-    ['jane', [all], 'GET', '/api/v1/namespaces/a/pods', 'global-default'],
+    [
+      'system:serviceaccount:a:x',
+      ['system:serviceaccounts', authenticatedGroup],
+      'GET',
+      '/api/v1/pods',
+      'service-accounts',
+    ],
+    ['jane', [authenticatedGroup], 'GET', '/api/v1/namespaces/a/pods', 'global-default'],
   ];
   for (const [name, groups, method, path, wanted] of cases) {
     const info = requestInfo(method, path, {});
@@ -152,12 +164,12 @@ t.test('a flow with many requests does not delay others', async (t) => {
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
   const { simulation, level, refusals, ask } = levelOf('Queue', 4);
   const running = ask('a', 4);
-  const gone = new AbortController();
-  const left = Promise.resolve(ask('b', 1, gone.signal));
-  const late = Promise.resolve(ask('c', 9));
-  const rejections = [t.rejects(left, { code: 429 }), t.rejects(late, { code: 429 })];
-  gone.abort();
-  t.throws(() => ask('b', 1, gone.signal), { code: 429 }, 'a client that has already disconnected');
+  const disconnect = new AbortController();
+  const cancelled = Promise.resolve(ask('b', 1, disconnect.signal));
+  const timedOut = Promise.resolve(ask('c', 9));
+  const rejections = [t.rejects(cancelled, { code: 429 }), t.rejects(timedOut, { code: 429 })];
+  disconnect.abort();
+  t.throws(() => ask('b', 1, disconnect.signal), { code: 429 }, 'a client that has already disconnected');
   await simulation.run({ untilMs: 16_000 });
   await Promise.all(rejections);
   t.same(refusals, ['cancelled', 'cancelled', 'time-out']);
@@ -190,7 +202,7 @@ t.test(
       released += 1;
     };
     const { signal } = new AbortController();
-    const retained = heldUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
+    const retained = holdSeatsUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
     const reading = (async () => {
       for await (const _ of retained);
     })();
@@ -208,7 +220,7 @@ t.test('flow control in a running server', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const group = '/apis/flowcontrol.apiserver.k8s.io/v1';
-  const jane = { name: 'jane', groups: ['system:masters-not', all] };
+  const jane = { name: 'jane', groups: ['system:masters-not', authenticatedGroup] };
   const uid = async (path: string) => String((await call('GET', `${group}/${path}`)).at('metadata.uid'));
   await eventually('the objects exist', async () => /-/.test(await uid('flowschemas/catch-all')));
 
@@ -268,11 +280,11 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
   t.teardown(() => server.stop());
   const { call } = server;
   const group = '/apis/flowcontrol.apiserver.k8s.io/v1';
-  const missing = async (name: string) => {
+  const missingLevelCell = async (name: string) => {
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
     return (await call('GET', `${group}/flowschemas/${name}`, { headers })).at('rows.0.cells.5');
   };
-  await eventually('a level that exists', async () => (await missing('catch-all')) === 'False');
+  await eventually('a level that exists', async () => (await missingLevelCell('catch-all')) === 'False');
   const rules = [
     {
       subjects: [{ kind: 'User', user: { name: 'jane' } }],
@@ -281,7 +293,7 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
   ];
   const spec = { priorityLevelConfiguration: { name: 'own' }, matchingPrecedence: 50, rules };
   await call('POST', `${group}/flowschemas`, { body: { metadata: { name: 'jane' }, spec } });
-  await eventually('a level that is missing', async () => (await missing('jane')) === 'True');
+  await eventually('a level that is missing', async () => (await missingLevelCell('jane')) === 'True');
   t.match((await call('GET', `${group}/flowschemas/jane`)).at('status.conditions'), [
     {
       reason: 'NotFound',
@@ -292,7 +304,7 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
   const level = { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } };
   const path = `${group}/prioritylevelconfigurations`;
   t.equal((await call('POST', path, { body: { metadata: { name: 'own' }, spec: level } })).code, 201);
-  await eventually('the level is created', async () => (await missing('jane')) === 'False');
+  await eventually('the level is created', async () => (await missingLevelCell('jane')) === 'False');
   await call('DELETE', `${path}/own`);
-  await eventually('the level is deleted', async () => (await missing('jane')) === 'True');
+  await eventually('the level is deleted', async () => (await missingLevelCell('jane')) === 'True');
 });

@@ -107,12 +107,12 @@ export async function startServer(
   );
   const tls = identities[name];
   if (tls === undefined) throw new Error('no certificate');
-  const free = { host: '127.0.0.1', port: 0 };
+  const anyPort = { host: '127.0.0.1', port: 0 };
   const telemetry = silentTelemetry(world, 'apiserver', name);
   const config = {
     name,
-    listen: free,
-    secureListen: free,
+    listen: anyPort,
+    secureListen: anyPort,
     advertise: { host: '127.0.0.1', port: 6443 },
     tls,
   };
@@ -172,13 +172,13 @@ async function call(
   const isJson = response.headers['content-type']?.startsWith('application/json') === true;
   const json: unknown = isJson ? JSON.parse(text) : undefined;
   const { code, headers: shown, body: raw } = response;
-  return { code, headers: shown, text, bytes: raw, json, at: (inside) => pick(json, inside) };
+  return { code, headers: shown, text, bytes: raw, json, at: (fieldPath) => pick(json, fieldPath) };
 }
 
-/** Waits until `holds` is true. Fails after ten seconds. */
-export async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+/** Waits until `condition` is true. Fails after ten seconds. */
+export async function eventually(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   for (let attempt = 0; attempt < 400; attempt += 1) {
-    if (await holds()) return;
+    if (await condition()) return;
     await new Promise((resolve) => setTimeout(resolve, 25));
   }
   throw new Error(`never: ${what}`);
@@ -196,6 +196,9 @@ export async function readyServer(
 }
 
 /** The default is the newest version, which has all kinds. */
-export function serverOf(kubernetesVersion = newestVersion, store?: FaultyStore): Promise<TestServer> {
+export function readyServerWithVersion(
+  kubernetesVersion = newestVersion,
+  store?: FaultyStore,
+): Promise<TestServer> {
   return readyServer(store, undefined, undefined, { kubernetesVersion });
 }

@@ -124,7 +124,7 @@ const script: readonly (readonly [command: string, expected: RegExp])[] = [
 ];
 
 /** Commands to run with the versions between the oldest and the newest, in kubectl-etcd.long.test.ts. */
-const inBrief =
+const shortScriptPattern =
   /^(create -n NS deployment|create namespace|create serviceaccount|apply -n NS -f|get -n NS deploy,svc|auth can-i create)/;
 
 t.test('stock kubectl', async (t) => {
@@ -143,8 +143,10 @@ t.test('stock kubectl', async (t) => {
   for (const [index, path] of kubectls.entries()) {
     const namespace = `test-${index}`;
     const cache = join(server.directory, `cache-${index}`);
-    const whole = index === 0 || index === kubectls.length - 1;
-    for (const [command, expected] of whole ? script : script.filter(([line]) => inBrief.test(line))) {
+    const runsFullScript = index === 0 || index === kubectls.length - 1;
+    for (const [command, expected] of runsFullScript
+      ? script
+      : script.filter(([line]) => shortScriptPattern.test(line))) {
       const words = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', file));
       const { stdout, stderr } = await run(path, ['--cache-dir', cache, ...words], {
         cwd: server.directory,

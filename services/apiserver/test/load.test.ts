@@ -2,7 +2,7 @@ import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
 import { EventQueue, queueMax } from '../src/endpoints/event-queue.js';
 import { createInProcessTransport } from '../src/index.js';
-import { requestTimeout, within } from '../src/request/request-timeout.js';
+import { requestTimeout, withRequestTimeout } from '../src/request/request-timeout.js';
 import { RevisionCheck } from '../src/storage/revision-check.js';
 import { admin, eventually, readyServer } from './harness.js';
 
@@ -89,7 +89,7 @@ t.test('under load', async (t) => {
 
   t.test('requests that take too long get status 504', async (t) => {
     const never = new Promise<never>(() => {});
-    await t.rejects(within(world, 20, never), {
+    await t.rejects(withRequestTimeout(world, 20, never), {
       code: 504,
       message: 'Timeout: request did not complete within the allotted timeout',
     });

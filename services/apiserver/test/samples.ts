@@ -20,7 +20,7 @@ export interface Sample {
 const containers = [{ name: 'c', image: 'nginx:1' }];
 const labels = { app: 'web' };
 const template = { metadata: { labels }, spec: { containers } };
-const once = { spec: { containers, restartPolicy: 'Never' } };
+const jobPodTemplate = { spec: { containers, restartPolicy: 'Never' } };
 const selector = { matchLabels: labels };
 const storage = { storage: '1Gi' };
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
@@ -194,13 +194,17 @@ export const samples: Readonly<Record<string, Sample>> = {
   },
   CronJob: {
     headers: 'Name Schedule Timezone Suspend Active Last-Schedule Age | Containers Images Selector',
-    spec: { schedule: '*/5 * * * *', timeZone: 'Etc/UTC', jobTemplate: { spec: { template: once } } },
+    spec: {
+      schedule: '*/5 * * * *',
+      timeZone: 'Etc/UTC',
+      jobTemplate: { spec: { template: jobPodTemplate } },
+    },
     status: { active: [{ name: 'x' }] },
     cells: ['sample', '*/5 * * * *', 'Etc/UTC', 'False', 1, '<none>'],
   },
   Job: {
     headers: 'Name Status Completions Duration Age | Containers Images Selector',
-    spec: { completions: 3, template: once },
+    spec: { completions: 3, template: jobPodTemplate },
     status: {
       succeeded: 1,
       startTime: '2026-01-01T00:00:00Z',

@@ -58,15 +58,15 @@ export async function simulateApiserver(
   const simulation = createSimulation({ seed });
   const world = { ...simulation.world('control-plane'), kubernetesVersion };
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
-  const free = { host: '127.0.0.1', port: 0 };
+  const anyPort = { host: '127.0.0.1', port: 0 };
   // The ports are not real, because the apiserver is called directly.
-  const listen = async () => ({ address: free, close: async () => undefined });
+  const listen = async () => ({ address: anyPort, close: async () => undefined });
   const apiserver = await serveApiserver(
     { ...world, network: { ...world.network, listen } },
     {
       name: 'apiserver-0',
-      listen: free,
-      secureListen: free,
+      listen: anyPort,
+      secureListen: anyPort,
       advertise: { host: '127.0.0.1', port: 6443 },
       tls,
       telemetry,
@@ -102,12 +102,12 @@ export class SimulatedCluster {
   /** Returns a logger that keeps what is logged as an error. */
   failureLog(component: string): Logger {
     const { log } = silentTelemetry(this.world, component, `${component}-0`);
-    return { ...log, error: (fields: object, message: string) => this.#fail(fields, message) };
+    return { ...log, error: (fields: object, message: string) => this.#recordError(fields, message) };
   }
 
   /** Errors that controllers logged: missing permissions, rejected objects, bugs. */
   readonly errors: string[] = [];
-  #fail(fields: object, message: string): void {
+  #recordError(fields: object, message: string): void {
     const { error } = propertiesOf(fields);
     const text = `${message}: ${messageOf(error)}`;
     if (!this.errors.includes(text)) this.errors.push(text);
@@ -134,10 +134,10 @@ export class SimulatedCluster {
   async act<T>(call: () => Promise<T>): Promise<T> {
     let settled = false;
     const promise = call();
-    const mark = () => {
+    const markSettled = () => {
       settled = true;
     };
-    promise.then(mark, mark);
+    promise.then(markSettled, markSettled);
     const until = () => settled;
     for (let second = 0; second < 50 && !settled; second += 1) {
       await this.simulation.run({ untilMs: this.simulation.nowMs + 1_000, until });
@@ -198,20 +198,20 @@ export class SimulatedCluster {
    */
   async advance(ms: number): Promise<void> {
     const before = this.simulation.events;
-    const most = before + eventsPerSecondMax * Math.ceil(ms / 1_000);
+    const eventsMax = before + eventsPerSecondMax * Math.ceil(ms / 1_000);
     await this.simulation.run({
       untilMs: this.simulation.nowMs + ms,
-      until: () => this.simulation.events > most,
+      until: () => this.simulation.events > eventsMax,
     });
-    if (this.simulation.events > most)
+    if (this.simulation.events > eventsMax)
       throw new Error(`more than ${eventsPerSecondMax} events a second\n${this.errors.join('\n')}`);
   }
 
   /** Advances virtual time until the condition holds. The condition may query the apiserver. */
-  async until(what: string, holds: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
+  async until(what: string, condition: () => boolean | Promise<boolean>, withinMs = 600_000): Promise<void> {
     const endMs = this.simulation.nowMs + withinMs;
     while (this.simulation.nowMs <= endMs) {
-      if (await holds()) return;
+      if (await condition()) return;
       await this.advance(200);
     }
     throw new Error(`never within ${withinMs} ms: ${what}\n${this.errors.join('\n')}`);

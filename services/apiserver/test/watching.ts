@@ -3,14 +3,14 @@ import { admin, pick, type TestServer } from './harness.js';
 
 export const configMaps = '/api/v1/namespaces/default/configmaps';
 
-interface Seen {
+interface ReceivedEvent {
   readonly type: string;
   readonly name: string;
   readonly object: unknown;
 }
 
 /** Starts a watch and collects its events in `events` until it ends or is stopped. */
-export async function watching(
+export async function startWatch(
   server: TestServer,
   query: Record<string, string>,
   accept = 'application/json',
@@ -24,7 +24,7 @@ export async function watching(
     headers: { accept },
     signal: stop.signal,
   });
-  const events: Seen[] = [];
+  const events: ReceivedEvent[] = [];
   const traces: (string | undefined)[] = [];
   const ended = (async () => {
     for await (const { bytes, trace } of stream) {

@@ -9,7 +9,7 @@ const origins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'
  * Limit of changes that wait for a follower. A follower that reads too slowly is
  * disconnected and has to start again.
  */
-const heldMax = 10_000;
+const pendingMax = 10_000;
 const flagsMax = 64;
 
 /** Serves chaosMethods (packages/chaos), only to members of kubelab:operators. */
@@ -41,21 +41,21 @@ export function chaosService(engine: ChaosEngine): WireService {
 
 /** Sends all current records, then each record that changes, in order. */
 async function follow(engine: ChaosEngine, stream: WireStream): Promise<void> {
-  let held: FaultRecord[] = [];
+  let pending: FaultRecord[] = [];
   let wake: () => void = () => undefined;
   const stop = engine.follow((record) => {
-    held.push(record);
-    if (held.length > heldMax)
+    pending.push(record);
+    if (pending.length > pendingMax)
       stream.fail(new WireError('resourceExhausted', 'the client reads the stream too slowly'));
     wake();
   });
   stream.signal.addEventListener('abort', () => wake(), { once: true });
-  held = [...engine.list(), ...held];
+  pending = [...engine.list(), ...pending];
   try {
     while (!stream.signal.aborted) {
-      for (const record of held.splice(0)) stream.send({ head: record, payload: noBytes });
+      for (const record of pending.splice(0)) stream.send({ head: record, payload: noBytes });
       await stream.writable();
-      if (held.length > 0 || stream.signal.aborted) continue;
+      if (pending.length > 0 || stream.signal.aborted) continue;
       await new Promise<void>((resolve) => {
         wake = resolve;
       });

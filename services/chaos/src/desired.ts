@@ -1,10 +1,10 @@
 import { type Effect, type ProcessHold, processHoldOf } from '@kubelab/chaos';
 import type { ComponentFaults, DiskFault, DnsFault } from '@kubelab/component';
 import type { LinkFault as WireFault } from '@kubelab/wire';
-import type { Owned } from './state-file.js';
+import type { AppliedFaults } from './state-file.js';
 
 /** The faults that one component should have at the moment. */
-export interface Desired extends ProcessHold {
+export interface DesiredFaults extends ProcessHold {
   readonly isExpired: boolean;
   readonly links: ReadonlyMap<string, readonly WireFault[]>;
   readonly disk: DiskFault | undefined;
@@ -15,7 +15,7 @@ export interface Desired extends ProcessHold {
 }
 
 /** Combines all active effects on one component, by the rules in composition.ts of packages/chaos. Pure. */
-export function desiredOf(name: string, effects: readonly Effect[]): Desired {
+export function desiredFaultsOf(name: string, effects: readonly Effect[]): DesiredFaults {
   const links = new Map<string, WireFault[]>();
   let disk: DiskFault | undefined;
   let skewMs = 0;
@@ -28,7 +28,7 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
         links.set(effect.to, [...(links.get(effect.to) ?? []), effect.fault]);
         break;
       case 'disk':
-        disk = worse(disk, effect.fault);
+        disk = mergeDiskFaults(disk, effect.fault);
         break;
       case 'clock':
         skewMs += effect.skewMs;
@@ -58,7 +58,7 @@ export function desiredOf(name: string, effects: readonly Effect[]): Desired {
   return { ...processHoldOf(local), isExpired, links, disk, skewMs, dns, traffic };
 }
 
-function worse(fault: DiskFault | undefined, other: DiskFault): DiskFault {
+function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFault {
   const fsyncDelayMs = Math.max(fault?.fsyncDelayMs ?? 0, other.fsyncDelayMs ?? 0);
   const full = fault?.full === true || other.full === true;
   return { ...(fsyncDelayMs > 0 ? { fsyncDelayMs } : {}), ...(full ? { full: true } : {}) };
@@ -74,7 +74,11 @@ export interface DebugCall {
  * Returns the calls that change a component's faults from the actual to the desired ones, or an empty list if
  * they match. Ignores links that are not in `owned`, because somebody else set their faults. Pure.
  */
-export function callsTowards(desired: Desired, actual: ComponentFaults, owned: Owned): DebugCall[] {
+export function reconcileCalls(
+  desired: DesiredFaults,
+  actual: ComponentFaults,
+  owned: AppliedFaults,
+): DebugCall[] {
   const calls: DebugCall[] = [];
   for (const to of new Set([...desired.links.keys(), ...owned.links])) {
     const wanted = desired.links.get(to);
@@ -95,7 +99,7 @@ export function callsTowards(desired: Desired, actual: ComponentFaults, owned: O
 }
 
 /** Whether a fault concerns the component's own World, not a link or the process. */
-export function hasWorldFault({ disk, skewMs, dns }: Desired): boolean {
+export function hasWorldFault({ disk, skewMs, dns }: DesiredFaults): boolean {
   return disk !== undefined || skewMs !== 0 || dns.length > 0;
 }
 

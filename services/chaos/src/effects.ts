@@ -8,9 +8,9 @@ import {
   isTrafficFault,
   kindOf,
   type Link,
+  type LookupResults,
   type Resolver,
   roleOf,
-  type Site,
   type TrafficFault,
   trafficCarriers,
 } from '@kubelab/chaos';
@@ -18,7 +18,7 @@ import { WireError } from '@kubelab/wire';
 import { areLinked, whyNotLinked } from './wire-links.js';
 
 /** The cluster's components, to which the names in a fault refer. */
-export interface Surroundings {
+export interface ClusterView {
   /** All instances, including the engine. */
   readonly names: readonly string[];
   /**
@@ -27,15 +27,15 @@ export interface Surroundings {
    */
   readonly leader?: string | undefined;
   readonly active: ReadonlyMap<string, string>;
-  readonly site?: Site | undefined;
+  readonly site?: LookupResults | undefined;
 }
 
 /**
  * Resolves a fault to its effects. Throws FaultError for unknown names and impossible faults, and WireError
  * `unavailable` if there is no leader at the moment. Pure.
  */
-export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Effect[] {
-  const effects = faultTypeOf(fault.kind).effects(fault, resolverOf(surroundings));
+export function effectsOf(fault: Fault, cluster: ClusterView): readonly Effect[] {
+  const effects = faultTypeOf(fault.kind).effects(fault, resolverOf(cluster));
   if (!isTrafficFault(fault)) return effects;
   requireSelectors(fault);
   if (effects.length > 0) return effects;
@@ -46,16 +46,16 @@ export function effectsOf(fault: Fault, surroundings: Surroundings): readonly Ef
 }
 
 /** Says where a fault does less than its name suggests. Call it after effectsOf(). Pure. */
-export function warningsOf(fault: Fault, surroundings: Surroundings): readonly string[] {
-  return faultTypeOf(fault.kind).warnings?.(fault, resolverOf(surroundings)) ?? [];
+export function warningsOf(fault: Fault, cluster: ClusterView): readonly string[] {
+  return faultTypeOf(fault.kind).warnings?.(fault, resolverOf(cluster)) ?? [];
 }
 
-function resolverOf(surroundings: Surroundings): Resolver {
+function resolverOf(cluster: ClusterView): Resolver {
   return {
-    names: surroundings.names,
-    site: surroundings.site,
-    instances: (target, field) => targets(target, field, surroundings),
-    healable: (target) => targetsExceptEngine(target, surroundings),
+    names: cluster.names,
+    site: cluster.site,
+    instances: (target, field) => resolveTargets(target, field, cluster),
+    healable: (target) => targetsExceptEngine(target, cluster),
     links: requireLinks,
   };
 }
@@ -85,14 +85,18 @@ function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = fals
 }
 
 /** Rejects the engine itself as a target, because it has to heal the fault. */
-function targetsExceptEngine(target: string, surroundings: Surroundings): readonly string[] {
-  const names = targets(target, 'target', surroundings);
+function targetsExceptEngine(target: string, cluster: ClusterView): readonly string[] {
+  const names = resolveTargets(target, 'target', cluster);
   const self = names.find((name) => kindOf(name) === 'chaos');
   if (self === undefined) return names;
   throw new FaultError('fault.target', `${self} heals the faults, so it can only be killed or restarted`);
 }
 
-function targets(target: string, field: string, { names, leader, active }: Surroundings): readonly string[] {
+function resolveTargets(
+  target: string,
+  field: string,
+  { names, leader, active }: ClusterView,
+): readonly string[] {
   const wanted = roleOf(target);
   if (wanted !== undefined) {
     const { kind, role } = wanted;

@@ -14,13 +14,13 @@ import { messageOf } from '@kubelab/world/helpers';
 import { ignoreWireError } from './component-calls.js';
 import { FaultStore } from './fault-store.js';
 import { applyFault, type InjectionDependencies } from './injection.js';
-import { currentWarnings, holderOf } from './overlaps.js';
+import { blockingFaultOf, currentWarnings } from './overlaps.js';
 import type { ProcessControl } from './process-control.js';
 import { isLasting, Reconciler } from './reconciler.js';
 import { reconfigured } from './reconfigure.js';
 import { instancesOf, isHelper, type ResolveDependencies, readFault, resolveFault } from './resolve.js';
-import { type EngineState, type Entry, isActive, type StateStorage } from './state-file.js';
-import { sweep } from './sweep.js';
+import { type EngineState, type FaultEntry, isActive, type StateStorage } from './state-file.js';
+import { healUntrackedFaults } from './sweep.js';
 import { withActivity } from './traffic.js';
 
 /** The interval of checks of components that have faults or still have to be healed. */
@@ -73,7 +73,7 @@ export class ChaosEngine {
       calls,
       processes,
       store: this.#store,
-      count: this.#count.bind(this),
+      count: this.#recordActivities.bind(this),
     });
     this.#reconfigure();
     this.#stopFollowing = onChange(calls.addresses, () => {
@@ -112,13 +112,13 @@ export class ChaosEngine {
   }
 
   /** Registers a hook that is awaited before each fault, so that it can observe the undisturbed cluster. */
-  beforeFaults(look: () => Promise<void>): void {
-    this.#beforeFault = look;
+  beforeFaults(hook: () => Promise<void>): void {
+    this.#beforeFault = hook;
   }
 
   /** Adds the report of a fault's measured effects. */
   async annotate(id: string, report: FaultRecord['report']): Promise<void> {
-    if (report !== undefined) await this.#change(id, { report });
+    if (report !== undefined) await this.#updateRecord(id, { report });
   }
 
   /**
@@ -132,7 +132,7 @@ export class ChaosEngine {
     const ignored = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
     const warnings = [...ignored, ...resolved.warnings];
     await this.#beforeFault();
-    const draft: Omit<FaultRecord, 'id'> = {
+    const newRecord: Omit<FaultRecord, 'id'> = {
       fault,
       text: describeFault(fault),
       origin,
@@ -143,17 +143,17 @@ export class ChaosEngine {
       ...(warnings.length === 0 ? {} : { warnings }),
       injectedAtMs: this.#dependencies.world.clock.nowMs(),
     };
-    const entry = await this.#store.add(draft, { effects, warnings }).catch(async (error: unknown) => {
+    const entry = await this.#store.add(newRecord, { effects, warnings }).catch(async (error: unknown) => {
       // The write may have failed after it replaced the file.
       await this.#store.trySave();
       this.#checkSoon();
       throw error;
     });
     const { record } = entry;
-    this.#announce(record);
+    this.#notifyListeners(record);
     this.#dependencies.log.info({ id: record.id, fault: record.text, origin, reason }, 'fault');
     try {
-      await this.#carryOut(entry);
+      await this.#applyFault(entry);
     } catch (error) {
       // Until the failure is on disk, a restarted engine would repeat the injection.
       while (this.#store.needsSave && !this.#stopped)
@@ -172,7 +172,7 @@ export class ChaosEngine {
       if (this.#store.needsSave) await this.#store.save();
       return { healed: [], notHealed: [] };
     }
-    for (const { record } of chosen) this.#end(record.id);
+    for (const { record } of chosen) this.#beginHealing(record.id);
     // If this fails, the faults are still healed, but a restart before the next save would bring them back.
     if (chosen.length > 0 || this.#store.needsSave) await this.#store.save();
     const { world } = this.#dependencies;
@@ -182,24 +182,24 @@ export class ChaosEngine {
       this.#store.active.some(({ effects }) => instancesOf(effects).includes(name));
     const healed = new Set<string>();
     for (;;) {
-      await this.#look();
-      const left = chosen.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
-      const swept =
-        id === undefined && left.length === 0
-          ? await sweep({ ...this.#dependencies, resetList, hasFault }, healed)
+      await this.#reconcileAll();
+      const unhealed = chosen.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
+      const sweepFailures =
+        id === undefined && unhealed.length === 0
+          ? await healUntrackedFaults({ ...this.#dependencies, resetList, hasFault }, healed)
           : [];
-      if ((left.length === 0 && swept.length === 0) || world.clock.monotonicMs() > untilMs)
+      if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > untilMs)
         return {
           healed: [
-            ...chosen.filter((entry) => !left.includes(entry)).map(({ record }) => record.id),
+            ...chosen.filter((entry) => !unhealed.includes(entry)).map(({ record }) => record.id),
             ...healed,
           ],
           notHealed: [
-            ...left.map(({ record }) => ({
+            ...unhealed.map(({ record }) => ({
               id: record.id,
               why: this.find(record.id)?.error ?? 'its components have not recovered yet',
             })),
-            ...swept,
+            ...sweepFailures,
           ],
         };
       await world.timers.sleep(checkIntervalMs);
@@ -208,7 +208,7 @@ export class ChaosEngine {
 
   /* ------------------------------------------------------------ injecting */
 
-  async #carryOut(entry: Entry): Promise<void> {
+  async #applyFault(entry: FaultEntry): Promise<void> {
     const { id } = entry.record;
     const { clock, timers } = this.#dependencies.world;
     try {
@@ -224,13 +224,13 @@ export class ChaosEngine {
         this.#store.update(id, { effects, warnings });
       }
       const isOver = effects.every(({ kind }) => kind === 'pods' || kind === 'crash');
-      await this.#change(id, {
+      await this.#updateRecord(id, {
         ...(isOver ? { state: 'healed', targets, healedAtMs: clock.nowMs() } : { state: 'active' }),
         ...(problems.length === 0 ? {} : { error: problems.join('; ') }),
       });
       this.#healLater(id);
     } catch (error) {
-      await this.#change(id, { state: 'failed', error: messageOf(error), healedAtMs: clock.nowMs() });
+      await this.#updateRecord(id, { state: 'failed', error: messageOf(error), healedAtMs: clock.nowMs() });
       const undone = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.keep(name));
       await Promise.race([Promise.all(undone), timers.sleep(undoTimeoutMs)]);
       throw error;
@@ -256,7 +256,7 @@ export class ChaosEngine {
 
   /* ------------------------------------------------------------ healing */
 
-  #end(id: string): void {
+  #beginHealing(id: string): void {
     this.#timers.get(id)?.cancel();
     this.#timers.delete(id);
     this.#store.update(id, { ending: true });
@@ -283,9 +283,9 @@ export class ChaosEngine {
       );
       if (record.state === 'active') this.#healLater(record.id);
       else if (effects.some(({ at }) => at === this.#dependencies.name))
-        await this.#change(record.id, { state: 'active' });
+        await this.#updateRecord(record.id, { state: 'active' });
       else
-        await this.#carryOut(entry).catch((error: unknown) =>
+        await this.#applyFault(entry).catch((error: unknown) =>
           this.#dependencies.log.warn({ id: record.id, error }, 'fault could not be injected'),
         );
     }
@@ -306,10 +306,10 @@ export class ChaosEngine {
     return changed.length > 0;
   }
 
-  async #count(name: string, activities: readonly FaultActivity[]): Promise<void> {
+  async #recordActivities(name: string, activities: readonly FaultActivity[]): Promise<void> {
     const counted = this.#store.unfinished.flatMap((entry) => withActivity(entry, name, activities) ?? []);
     for (const entry of counted) this.#store.update(entry.record.id, entry);
-    for (const { record } of counted) await this.#change(record.id, {});
+    for (const { record } of counted) await this.#updateRecord(record.id, {});
   }
 
   #checkSoon(): void {
@@ -323,7 +323,7 @@ export class ChaosEngine {
         () => void this.#reconciler.updateIdle().catch(logError),
         checkIntervalMs,
       );
-      this.#look()
+      this.#reconcileAll()
         .catch(logError)
         .finally(() => {
           this.#checkTimer?.cancel();
@@ -334,47 +334,47 @@ export class ChaosEngine {
     }, checkIntervalMs);
   }
 
-  async #look(): Promise<void> {
+  async #reconcileAll(): Promise<void> {
     if (this.#store.needsSave) await this.#store.trySave();
     // Read first: the updates below do not undo a fault whose healing begins later.
     const entries = this.#store.unfinished.filter(({ record }) => record.state === 'active');
     const problems = new Map<string, string>();
-    const keep = async (name: string) => {
+    const reconcile = async (name: string) => {
       const problem = await this.#reconciler.keep(name);
       if (problem !== undefined) problems.set(name, problem);
     };
-    await Promise.all([...this.#reconciler.concerned].map(keep));
-    await Promise.all(entries.map((entry) => this.#judge(entry, problems)));
+    await Promise.all([...this.#reconciler.concerned].map(reconcile));
+    await Promise.all(entries.map((entry) => this.#checkHealed(entry, problems)));
   }
 
   /**
    * Checks whether a fault is over: a killed component is back, or all of the
    * fault's effects have been undone.
    */
-  async #judge(entry: Entry, problems: ReadonlyMap<string, string>): Promise<void> {
+  async #checkHealed(entry: FaultEntry, problems: ReadonlyMap<string, string>): Promise<void> {
     const { record, ending } = entry;
     const effects = entry.effects.filter((effect) => !isHelper(record.fault, effect));
-    const waits = effects.filter((effect) => !isLasting(effect) || ending);
-    const lasts = !ending && effects.some(isLasting);
-    const back = await Promise.all(waits.map((effect) => this.#isBack(effect, entry)));
+    const awaitedEffects = effects.filter((effect) => !isLasting(effect) || ending);
+    const isOngoing = !ending && effects.some(isLasting);
+    const recovered = await Promise.all(awaitedEffects.map((effect) => this.#hasRecovered(effect, entry)));
     const latest = this.#store.get(record.id);
     // A concurrent check has already changed the record.
     if (latest?.record.state !== record.state || latest.ending !== ending) return;
     const obstacles = [
       ...instancesOf(effects).flatMap((name) => problems.get(name) ?? []),
-      ...instancesOf(waits.filter((_, index) => ending && !back[index])).flatMap((name) => {
-        const holder = holderOf(name, this.#store.active);
+      ...instancesOf(awaitedEffects.filter((_, index) => ending && !recovered[index])).flatMap((name) => {
+        const holder = blockingFaultOf(name, this.#store.active);
         return holder === undefined ? [] : `${name} cannot undo this fault until ${holder} is healed`;
       }),
     ];
     const error = obstacles.length === 0 ? undefined : obstacles.join('; ');
-    if (error === undefined && !lasts && back.every((is) => is)) {
+    if (error === undefined && !isOngoing && recovered.every((hasRecovered) => hasRecovered)) {
       const healedAtMs = this.#dependencies.world.clock.nowMs();
-      await this.#change(record.id, { state: 'healed', healedAtMs, error: undefined });
+      await this.#updateRecord(record.id, { state: 'healed', healedAtMs, error: undefined });
       return;
     }
     const hasNewWarnings = String(this.#warningsOf(latest)) !== String(latest.record.warnings ?? []);
-    if (error !== latest.record.error || hasNewWarnings) await this.#change(record.id, { error });
+    if (error !== latest.record.error || hasNewWarnings) await this.#updateRecord(record.id, { error });
   }
 
   /**
@@ -382,7 +382,10 @@ export class ChaosEngine {
    * whether it has started since then. A fault does not wait for a component that another fault holds, unless
    * its effect continues without that process, as firewall rules do.
    */
-  async #isBack(effect: Effect, { record: { id, injectedAtMs }, ending }: Entry): Promise<boolean> {
+  async #hasRecovered(
+    effect: Effect,
+    { record: { id, injectedAtMs }, ending }: FaultEntry,
+  ): Promise<boolean> {
     if (effect.kind === 'pods') return true;
     const { calls, world, processes } = this.#dependencies;
     // A traffic fault applies to all instances, so its end must not wait for an instance that another fault
@@ -391,7 +394,7 @@ export class ChaosEngine {
       return true;
     if (effect.kind === 'certificate' && (await this.#awaitsRenewal(effect.at, ending))) return false;
     const others = this.#store.active.filter(({ record }) => record.id !== id);
-    if (holderOf(effect.at, others) !== undefined) {
+    if (blockingFaultOf(effect.at, others) !== undefined) {
       const isInKernel =
         effect.kind === 'node' || (effect.kind === 'traffic' && kindOf(effect.at) === 'kube-proxy');
       if (isInKernel) return this.#store.get(id)?.activities?.[effect.at] === undefined;
@@ -399,10 +402,10 @@ export class ChaosEngine {
     }
     const state = await calls.state(effect.at).catch(ignoreWireError);
     if (state === undefined) return false;
-    const once = effect.kind === 'kill' || effect.kind === 'restart';
+    const isOneTime = effect.kind === 'kill' || effect.kind === 'restart';
     // A kubelet keeps its faults over a restart, so it must have reported that this one is gone.
     if (effect.kind === 'node') return this.#store.get(id)?.activities?.[effect.at] === undefined;
-    return !once || (state.ready && world.clock.nowMs() - state.uptimeMs >= injectedAtMs);
+    return !isOneTime || (state.ready && world.clock.nowMs() - state.uptimeMs >= injectedAtMs);
   }
 
   /** If the fault is being healed, also renews the certificate, unless another fault keeps it expired. */
@@ -421,11 +424,11 @@ export class ChaosEngine {
   }
 
   /** A fault that is over retains its last warnings. */
-  #warningsOf(entry: Entry): readonly string[] {
+  #warningsOf(entry: FaultEntry): readonly string[] {
     return isActive(entry) ? currentWarnings(entry, this.#store.active) : (entry.record.warnings ?? []);
   }
 
-  async #change(id: string, change: Partial<FaultRecord>): Promise<void> {
+  async #updateRecord(id: string, change: Partial<FaultRecord>): Promise<void> {
     const entry = this.#store.get(id);
     if (entry === undefined) return;
     const warnings = this.#warningsOf(entry);
@@ -434,10 +437,10 @@ export class ChaosEngine {
     const record = error === undefined ? rest : { ...rest, error };
     this.#store.update(id, { record });
     if (!(await this.#store.trySave())) this.#checkSoon();
-    this.#announce(record);
+    this.#notifyListeners(record);
   }
 
-  #announce(record: FaultRecord): void {
+  #notifyListeners(record: FaultRecord): void {
     for (const listener of this.#listeners) listener(record);
   }
 }

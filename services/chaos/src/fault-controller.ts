@@ -1,8 +1,8 @@
 import {
   ApiError,
   type CustomResourceDefinition,
+  crdKind,
   deepEqual,
-  definitionKind,
   isKubeObject,
   type KindInfo,
   type KubeObject,
@@ -10,7 +10,6 @@ import {
 } from '@kubelab/api';
 import {
   FaultError,
-  type FaultIntent,
   type FaultObjectStatus,
   type FaultRecord,
   faultDefinition,
@@ -19,6 +18,7 @@ import {
   faultVersion,
   isStrict,
   isTrafficFault,
+  type ParsedFaultSpec,
   parseFaultSpec,
   podKey,
   targetText,
@@ -109,8 +109,8 @@ export class FaultController {
   start(): void {
     const { telemetry, engine } = this.#dependencies;
     this.#informer.handle({ changed: ({ metadata }) => this.#queue.add(metadata.name) });
-    this.#unfollow = engine.follow((record) => this.#changed(record));
-    void this.#define().then((defined) => {
+    this.#unfollow = engine.follow((record) => this.#onRecordChanged(record));
+    void this.#ensureCrd().then((defined) => {
       if (!defined) return undefined;
       this.#informer.start();
       return runWorkers(this.#queue, (name) => this.#reconcile(name), {
@@ -131,11 +131,11 @@ export class FaultController {
   }
 
   /** Creates the Fault CRD or updates an older one. Retries until it succeeds or the engine stops. */
-  async #define(): Promise<boolean> {
+  async #ensureCrd(): Promise<boolean> {
     const { world, telemetry, client } = this.#dependencies;
-    const definitions = client.for<CustomResourceDefinition>(definitionKind);
+    const definitions = client.for<CustomResourceDefinition>(crdKind);
     const wanted: unknown = structuredClone(faultDefinition);
-    if (!isDefinition(wanted)) throw new Error('the definition of faults is not a CustomResourceDefinition');
+    if (!isCrd(wanted)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopping.signal.aborted) {
       try {
         const found = await definitions.get(undefined, wanted.metadata.name).catch(ignoreNotFound);
@@ -154,7 +154,7 @@ export class FaultController {
     return false;
   }
 
-  #changed({ object }: FaultRecord): void {
+  #onRecordChanged({ object }: FaultRecord): void {
     if (object === undefined) return;
     const uid = object.slice(0, object.lastIndexOf('/'));
     const found = this.#informer.list().find(({ metadata }) => metadata.uid === uid);
@@ -164,8 +164,8 @@ export class FaultController {
   async #reconcile(name: string): Promise<ReconcileResult | undefined> {
     const object = this.#informer.get(name);
     if (object === undefined) return undefined;
-    if (object.metadata.deletionTimestamp !== undefined) return this.#end(object);
-    let intent: FaultIntent;
+    if (object.metadata.deletionTimestamp !== undefined) return this.#finalize(object);
+    let intent: ParsedFaultSpec;
     try {
       intent = parseFaultSpec(object.spec);
     } catch (error) {
@@ -175,13 +175,13 @@ export class FaultController {
     }
     // The watch delivers the changed object, which triggers another reconciliation.
     if (await this.#addFinalizer(object)) return undefined;
-    return this.#carryOut(object, intent);
+    return this.#injectIfDue(object, intent);
   }
 
-  async #carryOut(object: FaultObject, intent: FaultIntent): Promise<ReconcileResult | undefined> {
+  async #injectIfDue(object: FaultObject, intent: ParsedFaultSpec): Promise<ReconcileResult | undefined> {
     const { world, engine } = this.#dependencies;
     const uid = object.metadata.uid ?? '';
-    const situation = () => ({
+    const planInput = () => ({
       uid,
       createdAtMs: Date.parse(object.metadata.creationTimestamp ?? ''),
       schedule: intent.schedule,
@@ -198,7 +198,7 @@ export class FaultController {
       intent.schedule.everyMs === undefined
     )
       return undefined;
-    const { inject } = planObject(situation());
+    const { inject } = planObject(planInput());
     let refusal: WireError | undefined;
     if (inject !== undefined) {
       try {
@@ -209,7 +209,7 @@ export class FaultController {
         refusal = error;
       }
     }
-    const { status, afterMs, inject: stillDue } = planObject(situation());
+    const { status, afterMs, inject: stillDue } = planObject(planInput());
     if (refusal !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const isTemporary = refusal.code === 'unavailable';
@@ -265,15 +265,15 @@ export class FaultController {
     return true;
   }
 
-  async #end(object: FaultObject): Promise<ReconcileResult | undefined> {
+  async #finalize(object: FaultObject): Promise<ReconcileResult | undefined> {
     const { name, resourceVersion, finalizers = [] } = object.metadata;
     if (!finalizers.includes(faultFinalizer)) return undefined;
     const active = this.#recordsOf(object).filter(({ state }) => state === 'active' || state === 'injecting');
     for (const { id } of active) {
       const { notHealed } = await this.#dependencies.engine.heal(id);
-      const [left] = notHealed;
-      if (left === undefined) continue;
-      await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${left.why}` });
+      const [unhealed] = notHealed;
+      if (unhealed === undefined) continue;
+      await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${unhealed.why}` });
       return { requeueAfterMs: retryMs };
     }
     const rest = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
@@ -286,19 +286,19 @@ export class FaultController {
   /** Writes the status if it changed, and an Event if the phase changed. */
   async #writeStatus(object: FaultObject, status: FaultObjectStatus): Promise<void> {
     const before = object.status ?? {};
-    const now = { ...before, ...status };
+    const merged = { ...before, ...status };
     // Remove the end time of the previous injection.
-    if (status.phase === 'Injected' || status.phase === 'Pending') now.healedAt = undefined;
-    if ((now.phase === 'Injected' || now.phase === 'Healed') && now.injectedAt !== undefined)
-      now.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: now.injectedAt }];
-    if (deepEqual(JSON.parse(JSON.stringify(now)), before)) return;
+    if (status.phase === 'Injected' || status.phase === 'Pending') merged.healedAt = undefined;
+    if ((merged.phase === 'Injected' || merged.phase === 'Healed') && merged.injectedAt !== undefined)
+      merged.conditions ??= [{ type: 'Injected', status: 'True', lastTransitionTime: merged.injectedAt }];
+    if (deepEqual(JSON.parse(JSON.stringify(merged)), before)) return;
     const { name } = object.metadata;
     await this.#faults.patch({ name, subresource: 'status' }, 'merge', {
-      status: { ...now, healedAt: now.healedAt ?? null },
+      status: { ...merged, healedAt: merged.healedAt ?? null },
     });
-    if (now.phase === before.phase && now.id === before.id) return;
-    const type = now.phase === 'Failed' ? 'Warning' : 'Normal';
-    this.#events.record(object, { type, reason: now.phase ?? 'Pending', message: now.message ?? '' });
+    if (merged.phase === before.phase && merged.id === before.id) return;
+    const type = merged.phase === 'Failed' ? 'Warning' : 'Normal';
+    this.#events.record(object, { type, reason: merged.phase ?? 'Pending', message: merged.message ?? '' });
   }
 }
 
@@ -307,8 +307,8 @@ function ignoreNotFound(error: unknown): undefined {
   return undefined;
 }
 
-function isDefinition(value: unknown): value is CustomResourceDefinition {
-  return isKubeObject(value) && value.kind === definitionKind.kind && 'spec' in value;
+function isCrd(value: unknown): value is CustomResourceDefinition {
+  return isKubeObject(value) && value.kind === crdKind.kind && 'spec' in value;
 }
 
 /**

@@ -2,17 +2,17 @@ import { describeHits, type FaultRecord, isTrafficFault, podKey } from '@kubelab
 import type { Tracer } from '@kubelab/telemetry';
 
 /** Returns a listener of the engine that records faults for incident reports. */
-export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
+export function faultStepRecorder(tracer: Tracer): (record: FaultRecord) => void {
   /**
    * The injection time of each unfinished fault. The engine announces a record at each change, but the
    * injection must be recorded only once.
    */
-  const begun = new Map<string, number>();
+  const injectionTimes = new Map<string, number>();
   return ({ id, fault, text, state, targets, error, report, hits, pods, nodes }) => {
     const subject = `fault/${id}` as const;
     const causes = [{ kind: 'fault.injected', subject } as const];
-    if (state === 'injecting' && !begun.has(id)) {
-      begun.set(id, tracer.nowMs());
+    if (state === 'injecting' && !injectionTimes.has(id)) {
+      injectionTimes.set(id, tracer.nowMs());
       const sendsSignals = ['powerOff', 'kill', 'stop', 'pause', 'restart', 'certificate'].includes(
         fault.kind,
       );
@@ -36,12 +36,12 @@ export function faultSteps(tracer: Tracer): (record: FaultRecord) => void {
         text: `deletes pod ${pod} without a grace period`,
         causes,
       } as const;
-      tracer.step({ kind: 'pod.deleted', ...step, timeMs: begun.get(id) });
+      tracer.step({ kind: 'pod.deleted', ...step, timeMs: injectionTimes.get(id) });
     }
-    begun.delete(id);
-    const counted = hits === undefined ? '' : `, after ${describeHits({ hits })}`;
+    injectionTimes.delete(id);
+    const hitsText = hits === undefined ? '' : `, after ${describeHits({ hits })}`;
     const outcome =
-      state === 'healed' ? `finds that fault ${id} is over${counted}` : `could not inject ${id}: ${error}`;
+      state === 'healed' ? `finds that fault ${id} is over${hitsText}` : `could not inject ${id}: ${error}`;
     tracer.step({ kind: 'fault.healed', subject, text: outcome, causes });
   };
 }

@@ -1,13 +1,13 @@
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import {
+  type AppliedFaults,
   type EngineState,
-  type Entry,
+  type FaultEntry,
   isActive,
   isUnfinished,
-  type Owned,
   type StateStorage,
 } from './state-file.js';
 
@@ -22,32 +22,32 @@ const activeMax = 100;
  */
 export class FaultStore {
   /** The faults that are set on each component, by its name. Call save() after a change. */
-  readonly owned: Map<string, Owned>;
-  readonly #entries: Map<string, Entry>;
+  readonly owned: Map<string, AppliedFaults>;
+  readonly #entries: Map<string, FaultEntry>;
   readonly #file: StateStorage;
   readonly #log: Logger;
-  readonly #inTurn = takingTurns();
-  #next: number;
+  readonly #runSerially = createSerialQueue();
+  #nextId: number;
   #needsSave = false;
 
   constructor(file: StateStorage, log: Logger, state: EngineState) {
     this.#file = file;
     this.#log = log;
-    this.#next = state.next;
+    this.#nextId = state.next;
     this.#entries = new Map(state.entries.map((entry) => [entry.record.id, entry]));
     this.owned = new Map(Object.entries(state.owned));
   }
 
   /** Oldest first. */
-  get all(): Entry[] {
+  get all(): FaultEntry[] {
     return [...this.#entries.values()];
   }
 
-  get active(): Entry[] {
+  get active(): FaultEntry[] {
     return this.all.filter(isActive);
   }
 
-  get unfinished(): Entry[] {
+  get unfinished(): FaultEntry[] {
     return this.all.filter(isUnfinished);
   }
 
@@ -56,19 +56,19 @@ export class FaultStore {
     return this.#needsSave;
   }
 
-  get(id: string): Entry | undefined {
+  get(id: string): FaultEntry | undefined {
     return this.#entries.get(id);
   }
 
   /** Changes an entry in memory. */
-  update(id: string, change: Partial<Entry>): void {
+  update(id: string, change: Partial<FaultEntry>): void {
     const entry = this.#entries.get(id);
     if (entry !== undefined) this.#entries.set(id, { ...entry, ...change });
   }
 
   /** Assigns an ID and stores the fault. If this rejects, the fault does not exist. */
-  add(record: Omit<FaultRecord, 'id'>, rest: Pick<Entry, 'effects' | 'warnings'>): Promise<Entry> {
-    return this.#inTurn(async () => {
+  add(record: Omit<FaultRecord, 'id'>, rest: Pick<FaultEntry, 'effects' | 'warnings'>): Promise<FaultEntry> {
+    return this.#runSerially(async () => {
       if (this.active.length >= activeMax)
         throw new WireError(
           'resourceExhausted',
@@ -76,9 +76,9 @@ export class FaultStore {
         );
       const finished = this.all.filter((entry) => !isUnfinished(entry));
       for (const old of finished.slice(0, -finishedMax)) this.#entries.delete(old.record.id);
-      const entry: Entry = { record: { id: `f${this.#next}`, ...record }, ending: false, ...rest };
+      const entry: FaultEntry = { record: { id: `f${this.#nextId}`, ...record }, ending: false, ...rest };
       await this.#write([entry]);
-      this.#next += 1;
+      this.#nextId += 1;
       this.#entries.set(entry.record.id, entry);
       return entry;
     });
@@ -86,7 +86,7 @@ export class FaultStore {
 
   /** Rejects with DiskError. */
   save(): Promise<void> {
-    return this.#inTurn(() => this.#write([]));
+    return this.#runSerially(() => this.#write([]));
   }
 
   /** Returns whether the state was saved. A failure is logged, and sets `needsSave`. */
@@ -97,10 +97,10 @@ export class FaultStore {
     );
   }
 
-  async #write(added: readonly Entry[]): Promise<void> {
+  async #write(added: readonly FaultEntry[]): Promise<void> {
     const owned = Object.fromEntries(this.owned);
     try {
-      await this.#file.write({ next: this.#next + added.length, entries: [...this.all, ...added], owned });
+      await this.#file.write({ next: this.#nextId + added.length, entries: [...this.all, ...added], owned });
       this.#needsSave = false;
     } catch (error) {
       if (!this.#needsSave) this.#log.error({ error }, 'the faults could not be saved; retrying');

@@ -4,7 +4,7 @@ import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
 import { isLasting, type Reconciler } from './reconciler.js';
 import { instancesOf, isHelper } from './resolve.js';
-import type { Entry } from './state-file.js';
+import type { FaultEntry } from './state-file.js';
 
 const crashDeadlineMs = 20_000;
 
@@ -12,7 +12,10 @@ export interface InjectionDependencies {
   readonly calls: ComponentCalls;
   readonly reconciler: Reconciler;
   /** Deletes pods and returns their names. Rejects only if it has deleted none. */
-  readonly killPods: (fault: PodSelection, missed: (problem: string) => void) => Promise<readonly string[]>;
+  readonly killPods: (
+    fault: PodSelection,
+    onPartialFailure: (problem: string) => void,
+  ) => Promise<readonly string[]>;
 }
 
 export interface Injection {
@@ -24,18 +27,18 @@ export interface Injection {
 }
 
 /** Rejects if the fault has failed. The caller then has to undo its lasting effects. */
-export function applyFault(dependencies: InjectionDependencies, entry: Entry): Promise<Injection> {
+export function applyFault(dependencies: InjectionDependencies, entry: FaultEntry): Promise<Injection> {
   return entry.effects.some(isLasting)
     ? applyLasting(dependencies.reconciler, entry)
     : applyOnce(dependencies, entry);
 }
 
-async function applyLasting(reconciler: Reconciler, { record, effects }: Entry): Promise<Injection> {
-  const keep = (names: readonly string[]) => Promise.all(names.map((name) => reconciler.keep(name)));
+async function applyLasting(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
+  const reconcileAll = (names: readonly string[]) => Promise.all(names.map((name) => reconciler.keep(name)));
   const names = instancesOf(effects.filter((effect) => !isHelper(record.fault, effect)));
   // Helpers come first, so that no kube-proxy acknowledges data for a pod that is already cut off.
-  await keep(instancesOf(effects).filter((name) => !names.includes(name)));
-  const results = await keep(names);
+  await reconcileAll(instancesOf(effects).filter((name) => !names.includes(name)));
+  const results = await reconcileAll(names);
   const problems = results.filter((problem) => problem !== undefined);
   const isRequired = (name: string | undefined) =>
     isStrict(record.fault) &&
@@ -51,7 +54,7 @@ async function applyLasting(reconciler: Reconciler, { record, effects }: Entry):
 
 async function applyOnce(
   { calls, reconciler, killPods }: InjectionDependencies,
-  { record, effects }: Entry,
+  { record, effects }: FaultEntry,
 ): Promise<Injection> {
   let { targets } = record;
   const problems: string[] = [];

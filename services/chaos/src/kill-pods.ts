@@ -6,13 +6,13 @@ import type { World } from '@kubelab/world';
 
 /**
  * Deletes the named pod, or random ones that match the selector, without a grace period. Rejects
- * with WireError if it deletes none. An error after the first deletion goes to `missed` instead.
+ * with WireError if it deletes none. An error after the first deletion goes to `onPartialFailure` instead.
  */
 export async function killPods(
   world: World,
   client: Client,
   fault: PodSelection,
-  missed: (problem: string) => void,
+  onPartialFailure: (problem: string) => void,
 ): Promise<readonly string[]> {
   const { namespace, name, selector, count = 1 } = fault;
   const pods = client.for<Pod>(podKind);
@@ -23,7 +23,7 @@ export async function killPods(
         : (await pods.list({ namespace, labelSelector: selector ?? '' })).items
             .filter((pod) => pod.metadata.deletionTimestamp === undefined)
             .map((pod) => pod.metadata.name ?? '');
-    const chosen = draw(world, names, count);
+    const chosen = pickRandom(world, names, count);
     if (chosen.length === 0)
       throw new WireError('notFound', `no pod in namespace ${namespace} has the labels ${selector}`);
     const killed: string[] = [];
@@ -35,7 +35,7 @@ export async function killPods(
         // Somebody else deleted the pod first. This is an error only if the pod was chosen by name.
         if (isNotFound(error) && name === undefined) continue;
         if (killed.length === 0 || !(error instanceof ApiError)) throw error;
-        missed(`${namespace}/${pod}: ${error.message}`);
+        onPartialFailure(`${namespace}/${pod}: ${error.message}`);
         break;
       }
     }
@@ -46,7 +46,7 @@ export async function killPods(
   }
 }
 
-function draw(world: World, names: readonly string[], count: number): string[] {
+function pickRandom(world: World, names: readonly string[], count: number): string[] {
   const left = [...names];
   const chosen: string[] = [];
   while (chosen.length < count && left.length > 0)

@@ -11,7 +11,7 @@ import type { ChaosEngine } from './engine.js';
 import { exerciseService } from './exercise/service.js';
 import type { ProcessControl } from './process-control.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
-import { observationsIn } from './scenario/observations.js';
+import { parseObservations } from './scenario/observations.js';
 import { Scenarios } from './scenario/service.js';
 import type { httpFailure } from './verdict/http.adapter.js';
 import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
@@ -49,17 +49,17 @@ export function startLive(dependencies: LiveDependencies): {
   const shared = {
     ...dependencies,
     world: context.world,
-    surroundings: () => openSurroundings(dependencies, verdict),
+    surroundings: () => openScenarioDependencies(dependencies, verdict),
   };
   const scenarios = new Scenarios({ ...shared, log: context.telemetry.log });
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const service: WireService = {
     authorize: requireOperator,
     unary: {
-      [liveMethods.start]: ({ head }) => toResponse(verdict.start(clientsOf(head))),
+      [liveMethods.start]: ({ head }) => toResponse(verdict.start(clientCountOf(head))),
       [liveMethods.stop]: async () => toResponse(await verdict.stop()),
       [liveMethods.observe]: ({ head }) => {
-        for (const observation of observationsIn(head))
+        for (const observation of parseObservations(head))
           recordObservation(context.telemetry.journal, observation);
         return toResponse({});
       },
@@ -101,7 +101,7 @@ function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdic
 }
 
 /** Gives a scenario access to the cluster. */
-function openSurroundings(
+function openScenarioDependencies(
   { context, tls, client, engine, calls, httpFailure, certify }: LiveDependencies,
   verdict: LiveVerdict,
 ): { readonly dependencies: ScenarioDependencies; close(): Promise<void> } {
@@ -113,7 +113,7 @@ function openSurroundings(
     if (address === undefined) return Promise.resolve(`there is no etcd member ${member}`);
     const store = stores.get(member) ?? connectStore(context, { addresses: [address], tls });
     stores.set(member, store);
-    return probe(store, `${world.clock.nowMs()}`);
+    return probeWrite(store, `${world.clock.nowMs()}`);
   };
   const notReady = async () => {
     const states = await Promise.all(
@@ -121,7 +121,7 @@ function openSurroundings(
     );
     return states.filter(({ ready }) => !ready).map(({ name }) => name);
   };
-  const silence = (name: string) => calls.state(name).then(() => undefined, whyNot);
+  const silence = (name: string) => calls.state(name).then(() => undefined, wireErrorMessage);
   const get: ScenarioDependencies['get'] = (target) => httpFailure(target, requestDeadlineMs);
   return {
     dependencies: {
@@ -141,7 +141,7 @@ function openSurroundings(
   };
 }
 
-function whyNot(error: unknown): string {
+function wireErrorMessage(error: unknown): string {
   if (!(error instanceof WireError)) throw error;
   return error.message;
 }
@@ -155,7 +155,7 @@ async function isComponentReady(calls: ComponentCalls, name: string): Promise<bo
   }
 }
 
-async function probe(store: Store, value: string): Promise<string | undefined> {
+async function probeWrite(store: Store, value: string): Promise<string | undefined> {
   const put = { type: 'put' as const, key: encoder.encode(probeKey), value: encoder.encode(value) };
   try {
     await store.txn({ compare: [], success: [put], failure: [] }, { deadlineMs: probeDeadlineMs });
@@ -166,7 +166,7 @@ async function probe(store: Store, value: string): Promise<string | undefined> {
   }
 }
 
-function clientsOf(head: unknown): number | undefined {
+function clientCountOf(head: unknown): number | undefined {
   const clients = isRecord(head) ? (head.clients ?? undefined) : undefined;
   if (clients === undefined) return undefined;
   if (typeof clients === 'number' && Number.isInteger(clients) && clients >= 1 && clients <= clientsMax)

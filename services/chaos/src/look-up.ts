@@ -15,13 +15,13 @@ import {
   describePodSet,
   type FaultPod,
   kindOf,
+  type LookupResults,
   type Lookups,
   type NodeFacts,
   nodeFaultMethods,
   type Peer,
   type PodSet,
-  placeOf,
-  type Site,
+  parsePlacementTarget,
 } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { WireError } from '@kubelab/wire';
@@ -37,12 +37,18 @@ const services = {
  * Resolves a fault's pods, zones and nodes at this moment. Rejects with WireError if a target matches
  * nothing.
  */
-export async function lookUp(client: Client, calls: ComponentCalls, lookups: Lookups): Promise<Site> {
+export async function lookUp(
+  client: Client,
+  calls: ComponentCalls,
+  lookups: Lookups,
+): Promise<LookupResults> {
   const kubelets = calls.names.filter((name) => kindOf(name) === 'kubelet');
   const pods = new Map<string, readonly FaultPod[]>();
   const nodes = new Map<string, readonly string[]>();
   for (const target of lookups.targets) {
-    const found = await find(client, target, kubelets).catch((error: unknown) => refuse(target, error));
+    const found = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
+      throwLookupError(target, error),
+    );
     const foreign = found.nodes.find((node) => !kubelets.includes(node));
     if (foreign !== undefined) {
       const problem = `${target} includes ${foreign}, a hollow or joined node that chaos-0 does not control`;
@@ -69,12 +75,12 @@ export async function lookUp(client: Client, calls: ComponentCalls, lookups: Loo
 }
 
 /** A node's name needs no API, so nodes can fail during an outage of the control plane. */
-async function find(
+async function resolveTarget(
   client: Client,
   target: string,
   kubelets: readonly string[],
 ): Promise<{ pods: FaultPod[]; nodes: string[] }> {
-  const place = placeOf(target);
+  const place = parsePlacementTarget(target);
   if (place === undefined) {
     return { pods: [], nodes: kubelets.filter((name) => [name, 'kubelet', '*'].includes(target)) };
   }
@@ -93,11 +99,11 @@ async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
   const filter =
     name === undefined ? { labelSelector: selector } : { fieldSelector: `metadata.name=${name}` };
   const { items } = await client.for<Pod>(podKind).list({ namespace, ...filter });
-  const placed = items.filter(
+  const scheduled = items.filter(
     ({ spec, status }) => spec?.nodeName && !['Succeeded', 'Failed'].includes(status?.phase ?? ''),
   );
   // A former primary on a lost node keeps its labels while it is terminating.
-  const current = placed.filter(
+  const current = scheduled.filter(
     ({ metadata }) => name !== undefined || metadata.deletionTimestamp === undefined,
   );
   if (current.length === 0) {
@@ -154,7 +160,7 @@ async function peersOf(client: Client, service: ClusterService): Promise<Peer[]>
   }
 }
 
-function refuse(target: string, error: unknown): never {
+function throwLookupError(target: string, error: unknown): never {
   if (!(error instanceof ApiError)) throw error;
   const code = error.code === 400 ? 'invalidArgument' : 'unavailable';
   throw new WireError(code, `${target} could not be looked up: ${error.message}`, { cause: error });

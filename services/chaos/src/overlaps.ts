@@ -1,21 +1,21 @@
 // How other active faults affect a fault (composition.ts of packages/chaos). Pure.
 import { type Effect, kindOf } from '@kubelab/chaos';
-import type { Entry } from './state-file.js';
+import type { FaultEntry } from './state-file.js';
 
 /** Returns the ID of a fault that keeps the engine from reaching the component. */
-export function holderOf(name: string, active: readonly Entry[]): string | undefined {
+export function blockingFaultOf(name: string, active: readonly FaultEntry[]): string | undefined {
   const holds = ({ kind, at }: Effect) => at === name && ['down', 'asleep', 'certificate'].includes(kind);
   return active.find(({ effects }) => effects.some(holds))?.record.id;
 }
 
 /** Returns the warnings from the injection, from the components, and about contradicting faults. */
-export function currentWarnings(entry: Entry, active: readonly Entry[]): string[] {
+export function currentWarnings(entry: FaultEntry, active: readonly FaultEntry[]): string[] {
   const reported = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
   const conflicts = active.flatMap((other) => conflictOf(entry, other) ?? conflictOf(other, entry) ?? []);
   return [...new Set([...(entry.warnings ?? []), ...reported, ...conflicts])];
 }
 
-function conflictOf(affected: Entry, cause: Entry): string | undefined {
+function conflictOf(affected: FaultEntry, cause: FaultEntry): string | undefined {
   const { id } = affected.record;
   for (const effect of affected.effects) {
     const { kind, at } = effect;
@@ -27,7 +27,7 @@ function conflictOf(affected: Entry, cause: Entry): string | undefined {
     }
     // A node that is down or frozen as a whole has no traffic that could escape a fault.
     if (kind !== 'traffic' || kindOf(at) !== 'kube-proxy' || cause.record.nodes !== undefined) continue;
-    if (holderOf(at, [cause]) !== undefined)
+    if (blockingFaultOf(at, [cause]) !== undefined)
       return `${id} may not affect pods on the node of ${at} until ${cause.record.id} is healed, because ${at} applies it`;
   }
   return undefined;

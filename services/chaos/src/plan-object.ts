@@ -6,7 +6,7 @@ import {
   formatDuration,
 } from '@kubelab/chaos';
 
-export interface ObjectSituation {
+export interface PlanInput {
   readonly uid: string;
   readonly createdAtMs: number;
   readonly schedule: FaultSchedule;
@@ -36,19 +36,12 @@ export function injectionKey(uid: string, number: number): string {
 }
 
 /** Decides what to do for a fault object at this moment. Pure. */
-export function planObject({
-  uid,
-  createdAtMs,
-  schedule,
-  status,
-  records,
-  nowMs,
-}: ObjectSituation): ObjectPlan {
+export function planObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
   const numbers = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine forgets old injections, but the status keeps their number.
   const injections = Math.max(status.injections ?? 0, ...numbers.map((number) => number + 1));
   const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
-  const current = situationOf(record, status);
+  const current = phaseOf(record, status);
   const active = record?.state === 'active' || record?.state === 'injecting';
   const wait = { inject: undefined, afterMs: undefined, status: { ...current, record } };
   if (active || injections >= schedule.times) return wait;
@@ -64,7 +57,7 @@ export function planObject({
   return { inject: undefined, afterMs: leftMs, status: { phase: 'Pending', message, record } };
 }
 
-function situationOf(
+function phaseOf(
   record: FaultRecord | undefined,
   status: FaultObjectStatus,
 ): { readonly phase: FaultPhase; readonly message: string } {

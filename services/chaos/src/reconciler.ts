@@ -2,20 +2,20 @@ import { type Effect, type FaultActivity, type PodsState, processHoldOf } from '
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
-import { callsTowards, type Desired, desiredOf, hasWorldFault } from './desired.js';
+import { type DesiredFaults, desiredFaultsOf, hasWorldFault, reconcileCalls } from './desired.js';
 import type { FaultStore } from './fault-store.js';
 import type { ProcessControl, ProcessState } from './process-control.js';
-import type { Owned } from './state-file.js';
-import { keepTraffic, trafficAt } from './traffic.js';
+import type { AppliedFaults } from './state-file.js';
+import { syncTrafficFaults, trafficFaultsFor } from './traffic.js';
 
-const nothing: Owned = { links: [], world: false, process: null };
+const noFaults: AppliedFaults = { links: [], world: false, process: null };
 
 /** Interrupts an update if one of its faults was rejected or healed while the component did not respond. */
 class OutdatedUpdate extends Error {}
 
 interface Update {
   readonly name: string;
-  readonly desired: Desired;
+  readonly desired: DesiredFaults;
   /** Throws OutdatedUpdate. Call it between reading a component's state and changing it. */
   requireCurrent(): void;
   setTraffic(): Promise<void>;
@@ -37,7 +37,7 @@ export interface ReconcilerDependencies {
  */
 export class Reconciler {
   readonly #dependencies: ReconcilerDependencies;
-  readonly #owned: Map<string, Owned>;
+  readonly #owned: Map<string, AppliedFaults>;
   readonly #running = new Map<string, Promise<unknown>>();
 
   constructor(dependencies: ReconcilerDependencies) {
@@ -46,7 +46,7 @@ export class Reconciler {
     // The previous engine may have applied or undone any unfinished fault without saving that.
     const effects = dependencies.store.unfinished.flatMap((entry) => entry.effects);
     for (const effect of effects) {
-      this.#own(effect.at, desiredOf(effect.at, [effect]));
+      this.#recordApplied(effect.at, desiredFaultsOf(effect.at, [effect]));
       const { process, pods } = processHoldOf([effect]);
       if (process !== 'running' && pods !== this.#podsOf(effect.at)) this.#recordPods(effect.at, undefined);
     }
@@ -63,7 +63,7 @@ export class Reconciler {
    * for the same component run one after the other.
    */
   keep(name: string): Promise<string | undefined> {
-    return this.#inTurn(name, () => this.#keep(name));
+    return this.#runSerially(name, () => this.#reconcile(name));
   }
 
   /** Updates the components that have no call in progress. */
@@ -75,7 +75,7 @@ export class Reconciler {
   /** Replaces a process. The replacement of a stopped or paused one is held too. Rejects with WireError. */
   replaceProcess(name: string, action: 'kill' | 'restart' | 'expire' | 'renew'): Promise<void> {
     const { processes } = this.#dependencies;
-    return this.#inTurn(name, async () => {
+    return this.#runSerially(name, async () => {
       const isCertificate = action === 'expire' || action === 'renew';
       if (isCertificate && (await processes.isExpired(name)) === (action === 'expire')) return;
       const { process, pods } = this.#desiredOf(name);
@@ -92,8 +92,11 @@ export class Reconciler {
   }
 
   /** Replaces the component's list of faults (traffic.ts). Rejects with WireError. */
-  setList(name: string, faults = () => trafficAt(name, this.#dependencies.store.active)): Promise<void> {
-    return keepTraffic(this.#dependencies.calls, name, faults, (activities) =>
+  setList(
+    name: string,
+    faults = () => trafficFaultsFor(name, this.#dependencies.store.active),
+  ): Promise<void> {
+    return syncTrafficFaults(this.#dependencies.calls, name, faults, (activities) =>
       this.#dependencies.count(name, activities),
     );
   }
@@ -102,11 +105,11 @@ export class Reconciler {
     return this.#dependencies.store.active.flatMap(({ effects }) => effects);
   }
 
-  #desiredOf(name: string): Desired {
-    return desiredOf(name, this.#effects());
+  #desiredOf(name: string): DesiredFaults {
+    return desiredFaultsOf(name, this.#effects());
   }
 
-  #inTurn<T>(name: string, work: () => Promise<T>): Promise<T> {
+  #runSerially<T>(name: string, work: () => Promise<T>): Promise<T> {
     const result = (this.#running.get(name) ?? Promise.resolve()).then(work);
     // The caller receives the error; the next call must run nevertheless.
     const release = (): void => void (this.#running.get(name) === turn && this.#running.delete(name));
@@ -125,12 +128,12 @@ export class Reconciler {
     const setTraffic = (): Promise<void> =>
       this.setList(name, () => {
         requireCurrent();
-        return trafficAt(name, entries);
+        return trafficFaultsFor(name, entries);
       });
     return { name, desired: this.#desiredOf(name), requireCurrent, setTraffic };
   }
 
-  async #keep(name: string): Promise<string | undefined> {
+  async #reconcile(name: string): Promise<string | undefined> {
     if (this.#dependencies.calls.address(name) === undefined) {
       // A removed component has no faults left to heal.
       if (this.#owned.delete(name)) await this.#dependencies.store.trySave();
@@ -139,16 +142,16 @@ export class Reconciler {
     try {
       const update = this.#planUpdate(name);
       const { desired, setTraffic } = update;
-      this.#own(name, desired);
-      await this.#keepProcess(update);
+      this.#recordApplied(name, desired);
+      await this.#reconcileProcess(update);
       // The component gets its other faults when it can be reached again.
       if (desired.process !== 'running' || desired.isExpired) return undefined;
-      await this.#keepFaults(update);
+      await this.#reconcileFaults(update);
       if (this.#owned.get(name)?.traffic === true) await setTraffic();
-      await this.#disown(name, desired);
+      await this.#forgetHealed(name, desired);
       return undefined;
     } catch (error) {
-      if (error instanceof OutdatedUpdate) return this.#keep(name);
+      if (error instanceof OutdatedUpdate) return this.#reconcile(name);
       if (!(error instanceof WireError)) throw error;
       return `${name}: ${error.message}`;
     }
@@ -158,8 +161,8 @@ export class Reconciler {
    * Records what has to be undone later. That needs no write: the stored fault implies it, and the write that
    * finishes the fault includes it.
    */
-  #own(name: string, desired: Desired): void {
-    const before = this.#owned.get(name) ?? nothing;
+  #recordApplied(name: string, desired: DesiredFaults): void {
+    const before = this.#owned.get(name) ?? noFaults;
     const links = [...new Set([...before.links, ...desired.links.keys()])];
     const world = before.world || hasWorldFault(desired);
     const traffic = before.traffic === true || desired.traffic;
@@ -176,11 +179,11 @@ export class Reconciler {
 
   #recordPods(name: string, pods: PodsState | undefined): void {
     const process = { wholeNode: pods !== 'running', pods };
-    this.#owned.set(name, { ...(this.#owned.get(name) ?? nothing), process });
+    this.#owned.set(name, { ...(this.#owned.get(name) ?? noFaults), process });
   }
 
   /** Puts the process and its pods into the desired state. */
-  async #keepProcess({ name, desired, requireCurrent, setTraffic }: Update): Promise<void> {
+  async #reconcileProcess({ name, desired, requireCurrent, setTraffic }: Update): Promise<void> {
     const { processes, log } = this.#dependencies;
     if (!this.#owned.get(name)?.process) return;
     const state = await processes.state(name);
@@ -191,10 +194,10 @@ export class Reconciler {
       log.info({ name, state, wanted: desired.process }, 'a component is stopped or paused');
       const { silencedBy } = desired;
       if (silencedBy !== undefined && state !== 'down') {
-        await (silencedBy === name ? setTraffic() : this.#requireKept(silencedBy));
+        await (silencedBy === name ? setTraffic() : this.#reconcileOrThrow(silencedBy));
       }
       requireCurrent();
-      await this.#hold(name, desired, state);
+      await this.#stopOrPause(name, desired, state);
       if (affectsPods && desired.pods === 'running') await processes.setPods(name, 'running');
     } else if (state !== 'running') {
       // This includes a kubelet's pods, but not its kube-proxy, which may have other faults.
@@ -203,9 +206,9 @@ export class Reconciler {
     this.#recordPods(name, desired.pods);
   }
 
-  async #hold(
+  async #stopOrPause(
     name: string,
-    { process, pods, killed, silencedBy }: Desired,
+    { process, pods, killed, silencedBy }: DesiredFaults,
     from: ProcessState,
   ): Promise<void> {
     const { processes } = this.#dependencies;
@@ -219,16 +222,16 @@ export class Reconciler {
     if (pods === 'frozen') await processes.setPods(name, 'frozen');
   }
 
-  async #requireKept(name: string): Promise<void> {
+  async #reconcileOrThrow(name: string): Promise<void> {
     const problem = await this.keep(name);
     if (problem !== undefined) throw new WireError('unavailable', `waiting for ${problem}`);
   }
 
-  async #keepFaults({ name, desired, requireCurrent }: Update): Promise<void> {
+  async #reconcileFaults({ name, desired, requireCurrent }: Update): Promise<void> {
     const { calls, log } = this.#dependencies;
     const owned = this.#owned.get(name);
     if (owned === undefined) return;
-    const neededCalls = async () => callsTowards(desired, await calls.faults(name), owned);
+    const neededCalls = async () => reconcileCalls(desired, await calls.faults(name), owned);
     const steps = await neededCalls();
     if (steps.length === 0) return;
     requireCurrent();
@@ -241,14 +244,14 @@ export class Reconciler {
     } catch (error) {
       // A component that writes constantly may exit because of its full disk before it can confirm the fault.
       // It gets the fault again after its restart.
-      const ended = error instanceof WireError && error.code === 'unavailable';
-      if (!ended || desired.disk?.full !== true) throw error;
+      const hasExited = error instanceof WireError && error.code === 'unavailable';
+      if (!hasExited || desired.disk?.full !== true) throw error;
       log.info({ name }, 'the member exited because its disk is full');
     }
   }
 
   /** Removes the records of faults that are confirmed to be gone. */
-  async #disown(name: string, desired: Desired): Promise<void> {
+  async #forgetHealed(name: string, desired: DesiredFaults): Promise<void> {
     const owned = this.#owned.get(name);
     if (owned === undefined) return;
     const links = owned.links.filter((to) => desired.links.has(to));

@@ -7,18 +7,18 @@ import {
   faultTypeOf,
   isTrafficFault,
   kindOf,
+  type LookupResults,
   type Lookups,
   parseFault,
   podKey,
-  type Site,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { type ComponentCalls, ignoreWireError } from './component-calls.js';
-import { effectsOf, type Surroundings, warningsOf } from './effects.js';
+import { type ClusterView, effectsOf, warningsOf } from './effects.js';
 
 export interface ResolveDependencies {
   readonly calls: ComponentCalls;
-  readonly lookUp: (lookups: Lookups) => Promise<Site>;
+  readonly lookUp: (lookups: Lookups) => Promise<LookupResults>;
 }
 
 interface Resolved {
@@ -29,7 +29,7 @@ interface Resolved {
 
 /** Throws WireError. */
 export function readFault(value: unknown): Fault {
-  return refusedAsWireError(() => parseFault(value));
+  return withWireErrors(() => parseFault(value));
 }
 
 /** Binds a fault to the components, nodes and pods that its targets mean at this moment. */
@@ -37,8 +37,8 @@ export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault
   const lookups = faultTypeOf(fault.kind).lookups?.(fault);
   const site = lookups && (await lookUp(lookups));
   const roles = await rolesFor(calls, fault);
-  const surroundings: Surroundings = { names: calls.names, site, ...roles };
-  const effects = refusedAsWireError(() => effectsOf(fault, surroundings));
+  const cluster: ClusterView = { names: calls.names, site, ...roles };
+  const effects = withWireErrors(() => effectsOf(fault, cluster));
   const matched = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matched.map((pod) => [pod.uid, pod])).values()];
   const nodes = instancesOf(effects.filter(hitsWholeNode));
@@ -50,7 +50,7 @@ export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault
       ...(pods.length > 0 ? { pods } : {}),
       ...(nodes.length > 0 ? { nodes } : {}),
     },
-    warnings: warningsOf(fault, surroundings),
+    warnings: warningsOf(fault, cluster),
   };
 }
 
@@ -74,7 +74,7 @@ function hitsWholeNode(effect: Effect): boolean {
 async function rolesFor(
   calls: ComponentCalls,
   fault: Fault,
-): Promise<Pick<Surroundings, 'leader' | 'active'>> {
+): Promise<Pick<ClusterView, 'leader' | 'active'>> {
   const requested = JSON.stringify(fault);
   const active = new Map<string, string>();
   const leader = requested.includes('"leader"')
@@ -98,7 +98,7 @@ async function instanceWithRole(
   return names.find((_, index) => states[index]?.role === role);
 }
 
-function refusedAsWireError<T>(work: () => T): T {
+function withWireErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {

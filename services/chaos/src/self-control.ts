@@ -18,7 +18,7 @@ const resumePollMs = 20;
  * Calls a held component, whose own wire port is at `address`. Returns undefined if nothing listens on its
  * second port.
  */
-export async function callHeld(
+export async function callHeldComponent(
   context: WireContext,
   { name, address, tls }: { readonly name: string; readonly address: Address; readonly tls: TlsMaterial },
   method: string,
@@ -58,7 +58,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
   ): Promise<unknown> => {
     const address = calls.address(name);
     if (address === undefined) throw new WireError('notFound', `there is no component ${name}`);
-    return callHeld(context, { name, address, tls }, method, head, deadlineMs);
+    return callHeldComponent(context, { name, address, tls }, method, head, deadlineMs);
   };
   const heldState = async (name: string): Promise<unknown> => {
     const response = await queryHeld(name, 'debug.status', {});

@@ -11,7 +11,7 @@ import { chaosService } from './chaos-service.js';
 import { type Addresses, ComponentCalls } from './component-calls.js';
 import { ChaosEngine } from './engine.js';
 import { FaultController } from './fault-controller.js';
-import { faultSteps } from './fault-steps.js';
+import { faultStepRecorder } from './fault-steps.js';
 import { killPods } from './kill-pods.js';
 import { startLive } from './live.js';
 import { lookUp } from './look-up.js';
@@ -69,7 +69,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     lookUp: (lookups) => lookUp(client, calls, lookups),
     killPods: (fault, missed) => killPods(world, client, fault, missed),
   });
-  engine.follow(faultSteps(telemetry.tracer));
+  engine.follow(faultStepRecorder(telemetry.tracer));
   const { labsDirectory, apiservers } = config;
   const live = startLive({
     context,

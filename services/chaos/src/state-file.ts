@@ -4,7 +4,7 @@ import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type W
 import { isRecord } from '@kubelab/world/helpers';
 
 /** A fault with its effects. `ending`: it is being healed. */
-export interface Entry {
+export interface FaultEntry {
   readonly record: FaultRecord;
   readonly effects: readonly Effect[];
   readonly ending: boolean;
@@ -15,16 +15,16 @@ export interface Entry {
 }
 
 /** Whether the fault should be in effect. Healing waits for the end of the injection. */
-export function isActive({ record, ending }: Entry): boolean {
+export function isActive({ record, ending }: FaultEntry): boolean {
   return record.state === 'injecting' || (record.state === 'active' && !ending);
 }
 
-export function isUnfinished({ record }: Entry): boolean {
+export function isUnfinished({ record }: FaultEntry): boolean {
   return record.state === 'injecting' || record.state === 'active';
 }
 
 /** The faults that the engine set on one component and that are not confirmed to be gone yet. */
-export interface Owned {
+export interface AppliedFaults {
   /** The other ends of disturbed links. */
   readonly links: readonly string[];
   /** Whether the disk, the clock or DNS has a fault. */
@@ -45,8 +45,8 @@ export interface Owned {
 export interface EngineState {
   /** The number of the next fault's id. */
   readonly next: number;
-  readonly entries: readonly Entry[];
-  readonly owned: Readonly<Record<string, Owned>>;
+  readonly entries: readonly FaultEntry[];
+  readonly owned: Readonly<Record<string, AppliedFaults>>;
 }
 
 export const emptyState: EngineState = { next: 1, entries: [], owned: {} };
@@ -88,7 +88,7 @@ function isState(value: unknown): value is EngineState {
   return Array.isArray(value.entries) && value.entries.every(isEntry);
 }
 
-function isEntry(value: unknown): value is Entry {
+function isEntry(value: unknown): value is FaultEntry {
   if (!isRecord(value) || !isRecord(value.record) || !Array.isArray(value.effects)) return false;
   parseFault(value.record.fault);
   return typeof value.record.id === 'string' && typeof value.record.state === 'string';

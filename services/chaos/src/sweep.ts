@@ -18,7 +18,7 @@ interface SweepDependencies {
  * Heals faults that were set without the engine, for example with debug.links or `kubelab pause`. Adds the
  * healed components to `healed`, and returns those that could not be healed.
  */
-export async function sweep(
+export async function healUntrackedFaults(
   dependencies: SweepDependencies,
   healed: Set<string>,
 ): Promise<{ id: string; why: string }[]> {

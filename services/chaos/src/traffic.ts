@@ -12,7 +12,7 @@ import {
 import { WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentCalls } from './component-calls.js';
-import type { Entry } from './state-file.js';
+import type { FaultEntry } from './state-file.js';
 
 /**
  * The timeout is long: for its first fault, a kube-proxy has to list the pods and to write rules for the
@@ -24,10 +24,10 @@ type ListedFault = DesiredFault<Fault | NodeDisturbance>;
 
 const carriers = [...Object.values(trafficCarriers), { component: 'kubelet', methods: nodeFaultMethods }];
 /** A placeholder in faults whose `ends` replace both sets of pods. */
-const pinned = { namespace: 'default' };
+const placeholderPods = { namespace: 'default' };
 
 /** Returns the faults of these entries that the component should have. Pure. */
-export function trafficAt(name: string, entries: readonly Entry[]): ListedFault[] {
+export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): ListedFault[] {
   return entries.flatMap(({ record: { id, fault }, effects }) =>
     effects
       .filter(({ at }) => at === name)
@@ -40,7 +40,7 @@ export function trafficAt(name: string, entries: readonly Entry[]): ListedFault[
           {
             id: `${id}_${index}`,
             ends,
-            fault: { kind: 'podLink', from: pinned, to: pinned, lossRate: 1, oneWay },
+            fault: { kind: 'podLink', from: placeholderPods, to: placeholderPods, lossRate: 1, oneWay },
           },
         ];
       }),
@@ -52,7 +52,7 @@ export function trafficAt(name: string, entries: readonly Entry[]): ListedFault[
  * those of a fault that is removed, and because a missing fault shows that it has restarted. Rejects with
  * WireError.
  */
-export async function keepTraffic(
+export async function syncTrafficFaults(
   calls: ComponentCalls,
   name: string,
   faults: () => readonly ListedFault[],
@@ -71,10 +71,10 @@ export async function keepTraffic(
 
 /** Adds a component's report to an entry and its hits. Returns undefined if nothing changes. Pure. */
 export function withActivity(
-  entry: Entry,
+  entry: FaultEntry,
   name: string,
   reported: readonly FaultActivity[],
-): Entry | undefined {
+): FaultEntry | undefined {
   const { record } = entry;
   const { [name]: before, ...others } = entry.activities ?? {};
   const current = activityOf(record.id, reported);

@@ -51,8 +51,8 @@ interface Component {
 
 /** Stands in for the list of faults of an apiserver, a kubelet or a kube-proxy. */
 function trafficService(name: string, hits: Map<string, number>): WireService {
-  const ofNodes = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
-  const methods = name.startsWith('apiserver') ? apiFaultMethods : ofNodes;
+  const nodeMethods = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
+  const methods = name.startsWith('apiserver') ? apiFaultMethods : nodeMethods;
   const warnings = methods === podFaultMethods ? ['no pod matches'] : [];
   const list = () => ({
     head: { faults: [...hits].map(([id, count]) => ({ id, hits: count, warnings })) },
@@ -203,13 +203,14 @@ export class SimulatedCluster {
 
   /** Runs virtual time until `work` has finished. */
   async run<T>(work: () => Promise<T>, withinMs = 600_000): Promise<T> {
-    let over = false;
+    let isDone = false;
     const done = work().finally(() => {
-      over = true;
+      isDone = true;
     });
     done.catch(() => undefined);
     const untilMs = this.simulation.nowMs + withinMs;
-    if (!(await this.simulation.run({ untilMs, until: () => over }))) throw new Error('the work did not end');
+    if (!(await this.simulation.run({ untilMs, until: () => isDone })))
+      throw new Error('the work did not end');
     return done;
   }
 

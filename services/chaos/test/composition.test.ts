@@ -20,7 +20,7 @@ const stepsPerSeed = 20;
 const settleMsMax = 15_000;
 /** A process that is paused within this time of its start has done no work. */
 const startupMs = 100;
-const byPerson = { origin: 'command' } as const;
+const fromCommand = { origin: 'command' } as const;
 
 /** Drives the engine, and tracks the faults that a user would believe to be active. */
 class Run {
@@ -37,7 +37,7 @@ class Run {
   async inject(sample: Sample, more: object = {}): Promise<string | undefined> {
     const fault = { ...sample.fault, ...more };
     try {
-      const { id } = await this.#withoutWeakening(this.cluster.engine.inject(fault, byPerson));
+      const { id } = await this.#assertFaultsPersist(this.cluster.engine.inject(fault, fromCommand));
       this.accepted.set(id, sample);
       this.#werePodsKilled ||= sample.facts['node-1 pods'] === 2;
       this.steps.push(`${id}: ${JSON.stringify(fault)}`);
@@ -53,7 +53,7 @@ class Run {
     this.steps.push(`heal ${id}`);
     const usesKernel = /powerOff|pod/.test(JSON.stringify(this.accepted.get(id)?.fault));
     this.accepted.delete(id);
-    const { notHealed } = await this.#withoutWeakening(this.cluster.engine.heal(id));
+    const { notHealed } = await this.#assertFaultsPersist(this.cluster.engine.heal(id));
     const mayWait = (why: string): boolean =>
       usesKernel && this.accepted.has(/until (f\d+)/.exec(why)?.[1] ?? '');
     assert.deepEqual(
@@ -65,7 +65,7 @@ class Run {
   async restartEngine(): Promise<void> {
     this.steps.push('restart chaos-0');
     this.cluster.crashEngine();
-    await this.#withoutWeakening(this.cluster.startEngine());
+    await this.#assertFaultsPersist(this.cluster.startEngine());
   }
 
   /** Waits until the cluster has exactly the effects of the accepted faults. */
@@ -87,7 +87,7 @@ class Run {
   }
 
   /** Fails if a held process or its pods run during `work`, or right after it. */
-  async #withoutWeakening<T>(work: Promise<T>): Promise<T> {
+  async #assertFaultsPersist<T>(work: Promise<T>): Promise<T> {
     const held = Object.keys(expectedFacts(this.accepted)).filter(isExternal);
     let isOver = false;
     void Promise.allSettled([work]).then(async () => {
@@ -170,10 +170,10 @@ t.test('after any sequence of steps, the effect equals that of the accepted faul
 });
 
 t.test('every pair of process faults combines, and healing the first leaves the second', async (t) => {
-  const ofProcesses = samples.filter(({ facts }) => Object.keys(facts).every(isExternal));
-  for (const first of ofProcesses) {
+  const processSamples = samples.filter(({ facts }) => Object.keys(facts).every(isExternal));
+  for (const first of processSamples) {
     const violation = await violationOf(1, async (run) => {
-      for (const second of ofProcesses) {
+      for (const second of processSamples) {
         for (const sample of [first, second]) {
           await run.inject(sample);
           await run.check();
@@ -191,7 +191,9 @@ t.test('every pair of process faults combines, and healing the first leaves the 
 const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<void>>> = {
   'a fault that cannot be saved is neither listed nor applied': async (cluster) => {
     cluster.savesLeft = 0;
-    await assert.rejects(cluster.engine.inject({ kind: 'stop', target: 'dns-0', duration: '5s' }, byPerson));
+    await assert.rejects(
+      cluster.engine.inject({ kind: 'stop', target: 'dns-0', duration: '5s' }, fromCommand),
+    );
     cluster.savesLeft = Number.POSITIVE_INFINITY;
     assert.deepEqual(cluster.engine.list(), []);
   },
@@ -201,7 +203,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     cluster.simulation.schedule(30_000, () => {
       cluster.savesLeft = Number.POSITIVE_INFINITY;
     });
-    await assert.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson));
+    await assert.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand));
     cluster.crashEngine();
     await cluster.start('node-1');
     await cluster.startEngine();
@@ -210,9 +212,9 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   'a target that responds again after the rejection never gets the fault': async (cluster) => {
     const { engine, simulation } = cluster;
     // This fault keeps the periodic checks running.
-    const { id } = await engine.inject({ kind: 'clock', target: 'dns-0', skew: '1s' }, byPerson);
+    const { id } = await engine.inject({ kind: 'clock', target: 'dns-0', skew: '1s' }, fromCommand);
     simulation.pause('node-1');
-    await assert.rejects(engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson));
+    await assert.rejects(engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand));
     const skews: number[] = [];
     Object.defineProperty(cluster.of('node-1').faults, 'skewMs', {
       get: () => 0,
@@ -228,13 +230,13 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     };
     const record = await cluster.engine.inject(
       { kind: 'restart', target: 'node-1', wholeNode: true },
-      byPerson,
+      fromCommand,
     );
     assert.equal(record.warnings?.at(-1), 'the fault missed kube-proxy-1: busy');
   },
   'an unresponsive component does not delay the faults of a restarted one': async (cluster) => {
     for (const target of ['node-1', 'dns-0'])
-      await cluster.engine.inject({ kind: 'clock', target, skewMs: 5 }, byPerson);
+      await cluster.engine.inject({ kind: 'clock', target, skewMs: 5 }, fromCommand);
     cluster.simulation.pause('dns-0');
     await cluster.wait(1_000);
     cluster.crash('node-1');
@@ -255,8 +257,8 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
         /may not affect/,
       ],
     ] as const) {
-      const { id } = await engine.inject(first, byPerson);
-      const later = await engine.inject(second, byPerson);
+      const { id } = await engine.inject(first, fromCommand);
+      const later = await engine.inject(second, fromCommand);
       assert.match(String(later.warnings), text);
       await cluster.until(() => text.test(String(engine.find(id)?.warnings)));
       await engine.heal(later.id);
@@ -265,7 +267,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     }
   },
   'the hits of an isolation include the connections that kube-proxy blocks': async (cluster) => {
-    const { id } = await cluster.engine.inject({ kind: 'isolate', target: 'pod/db-0' }, byPerson);
+    const { id } = await cluster.engine.inject({ kind: 'isolate', target: 'pod/db-0' }, fromCommand);
     const { hits } = cluster.of('kube-proxy-1');
     for (const cut of hits.keys()) hits.set(cut, 16);
     cluster.of('node-1').hits.set(id, 2);

@@ -2,18 +2,18 @@ import type { Deployment, Pod, ReplicaSet } from '@kubelab/api';
 import t from 'tap';
 import { type ClusterObjects, waitingFor } from '../src/verdict/convergence.js';
 
-const at = { namespace: 'default', generation: 2 };
+const commonMetadata = { namespace: 'default', generation: 2 };
 const deployment = (status: Deployment['status']): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
-  metadata: { name: 'web', ...at },
+  metadata: { name: 'web', ...commonMetadata },
   spec: { replicas: 1, selector: {}, template: {} },
   ...(status === undefined ? {} : { status }),
 });
-const set = (available: number): ReplicaSet => ({
+const replicaSet = (available: number): ReplicaSet => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
-  metadata: { name: 'web-1', uid: 'rs', ...at },
+  metadata: { name: 'web-1', uid: 'rs', ...commonMetadata },
   spec: { replicas: 1, selector: {} },
   status: { replicas: 1, availableReplicas: available, observedGeneration: 2 },
 });
@@ -54,11 +54,11 @@ const service = {
   spec: { selector: { app: 'web' } },
 };
 const withFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
-const ofBoth = { ...pod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
-const whole = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
-const well: ClusterObjects = {
-  deployments: [deployment(whole)],
-  replicaSets: [set(1)],
+const dualStackStatus = { ...pod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
+const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
+const converged: ClusterObjects = {
+  deployments: [deployment(settledStatus)],
+  replicaSets: [replicaSet(1)],
   statefulSets: [],
   daemonSets: [],
   pods: [pod(true)],
@@ -71,7 +71,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ['everything matches its spec', {}, []],
   [
     'a Deployment whose latest generation was not observed',
-    { deployments: [deployment({ ...whole, observedGeneration: 1 })] },
+    { deployments: [deployment({ ...settledStatus, observedGeneration: 1 })] },
     [/^Deployment default\/web is not reconciled yet$/],
   ],
   [
@@ -79,7 +79,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     {
       deployments: [
         deployment({
-          ...whole,
+          ...settledStatus,
           replicas: 2,
           conditions: [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }],
         }),
@@ -100,7 +100,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   [
     'a Service with an IPv6 address only',
     {
-      pods: [{ ...pod(true), status: ofBoth }],
+      pods: [{ ...pod(true), status: dualStackStatus }],
       services: [withFamilies('IPv6')],
       endpointSlices: [slice(['fd00:244::9'], 'IPv6')],
       endpoints: [endpoints(['fd00:244::9'])],
@@ -109,14 +109,14 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ],
   [
     'a Service with addresses of both families, whose second has no endpoints yet',
-    { pods: [{ ...pod(true), status: ofBoth }], services: [withFamilies('IPv4', 'IPv6')] },
+    { pods: [{ ...pod(true), status: dualStackStatus }], services: [withFamilies('IPv4', 'IPv6')] },
     [/^EndpointSlices of default\/web list nothing, but the ready pods have fd00:244::9$/],
   ],
 ];
 
 for (const [name, change, wanted] of cases)
   t.test(`convergence: ${name}`, (t) => {
-    const found = waitingFor({ ...well, ...change });
+    const found = waitingFor({ ...converged, ...change });
     t.equal(found.length, wanted.length, found.join('; '));
     for (const [index, pattern] of wanted.entries()) t.match(found[index], pattern);
     t.end();

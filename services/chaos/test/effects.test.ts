@@ -1,9 +1,9 @@
 import { type Fault, parseFault } from '@kubelab/chaos';
 import t from 'tap';
-import { callsTowards, desiredOf } from '../src/desired.js';
+import { desiredFaultsOf, reconcileCalls } from '../src/desired.js';
 import { effectsOf } from '../src/effects.js';
 
-const surroundings = {
+const cluster = {
   names: [
     'etcd-raft-0',
     'etcd-raft-1',
@@ -26,9 +26,9 @@ const surroundings = {
   leader: 'etcd-raft-2',
   active: new Map([['scheduler', 'scheduler-1']]),
 };
-const of = (fault: object) => effectsOf(parseFault(fault), surroundings);
+const effectsFor = (fault: object) => effectsOf(parseFault(fault), cluster);
 const linksOf = (fault: object) =>
-  of(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
+  effectsFor(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
 
 t.test('targets are resolved to instances at the moment of the injection', async (t) => {
   const rows: readonly (readonly [object, readonly string[]])[] = [
@@ -48,7 +48,7 @@ t.test('targets are resolved to instances at the moment of the injection', async
   ];
   for (const [fault, wanted] of rows)
     t.same(
-      of(fault).map(({ kind, at }) => `${kind} ${at}`),
+      effectsFor(fault).map(({ kind, at }) => `${kind} ${at}`),
       wanted,
       JSON.stringify(fault),
     );
@@ -93,7 +93,7 @@ t.test('a link fault with * affects all linked components except those that heal
   ]);
   const every = linksOf({ kind: 'link', from: '*', to: '*', delay: '1s' });
   t.notOk(every.some((link) => /chaos|dashboard|endpoint/.test(link)));
-  const [effect] = of({
+  const [effect] = effectsFor({
     kind: 'link',
     from: 'etcd-raft-0',
     to: 'etcd-raft-1',
@@ -116,42 +116,42 @@ t.test('impossible faults are refused with an alternative', async (t) => {
     [{ kind: 'link', from: 'scheduler-0', to: 'node-1', delay: '1s' }, /do not talk to each other/],
     [{ kind: 'partition', groups: [['chaos-0'], ['apiserver-0']] }, /needed to heal/],
   ];
-  for (const [fault, why] of rows) t.throws(() => of(fault), { message: why }, JSON.stringify(fault));
+  for (const [fault, why] of rows) t.throws(() => effectsFor(fault), { message: why }, JSON.stringify(fault));
   const fault: Fault = { kind: 'kill', target: 'leader' };
-  t.throws(() => effectsOf(fault, { ...surroundings, leader: undefined }), { code: 'unavailable' });
+  t.throws(() => effectsOf(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });
 
 t.test(
   'several faults of a component are combined, and each ends without affecting the others',
   async (t) => {
     const effects = [
-      ...of({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
-      ...of({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
-      ...of({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
-      ...of({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
-      ...of({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
-      ...of({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
-      ...of({ kind: 'pause', target: 'etcd-raft-0' }),
-      ...of({ kind: 'stop', target: 'etcd-raft-0' }),
+      ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
+      ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
+      ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
+      ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
+      ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
+      ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
+      ...effectsFor({ kind: 'pause', target: 'etcd-raft-0' }),
+      ...effectsFor({ kind: 'stop', target: 'etcd-raft-0' }),
     ];
-    const desired = desiredOf('etcd-raft-0', effects);
+    const desired = desiredFaultsOf('etcd-raft-0', effects);
     t.match(desired, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
     t.same([...desired.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
-    t.match(desiredOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
+    t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
   },
 );
 
 t.test('the planned calls change exactly the faults that differ', async (t) => {
   const fault = { blocked: true, delayMs: 1 };
   const owned = { links: ['a', 'b'], world: true, process: null };
-  const desired = { ...desiredOf('x', []), links: new Map([['a', [fault]]]) };
+  const desired = { ...desiredFaultsOf('x', []), links: new Map([['a', [fault]]]) };
   const foreign = { c: [{ blocked: true }] };
   t.same(
-    callsTowards(desired, { links: { a: [{ delayMs: 1, blocked: true }], ...foreign }, skewMs: 0 }, owned),
+    reconcileCalls(desired, { links: { a: [{ delayMs: 1, blocked: true }], ...foreign }, skewMs: 0 }, owned),
     [],
   );
   t.same(
-    callsTowards(desired, { links: { b: [fault], ...foreign }, skewMs: 7, disk: { full: true } }, owned),
+    reconcileCalls(desired, { links: { b: [fault], ...foreign }, skewMs: 7, disk: { full: true } }, owned),
     [
       { method: 'debug.links.set', head: { to: 'a', faults: [fault] } },
       { method: 'debug.links.clear', head: { to: 'b' } },
@@ -161,7 +161,7 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   );
   const untouched = { links: [], world: false, process: null };
   t.same(
-    callsTowards(desiredOf('x', []), { links: foreign, skewMs: 7 }, untouched),
+    reconcileCalls(desiredFaultsOf('x', []), { links: foreign, skewMs: 7 }, untouched),
     [],
     'foreign faults are kept',
   );

@@ -4,7 +4,7 @@ import { SimulatedCluster } from './cluster.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const names = [...members, 'apiserver-0', 'node-1', 'kube-proxy-1'];
-const byPerson = { origin: 'command' } as const;
+const fromCommand = { origin: 'command' } as const;
 
 async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, seed = 1): Promise<void> {
   const cluster = new SimulatedCluster(seed, names);
@@ -19,7 +19,7 @@ async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, see
 }
 
 /** Whether all components run without any fault. */
-function whole(cluster: SimulatedCluster): boolean {
+function isHealthy(cluster: SimulatedCluster): boolean {
   return names.every((name) => {
     const found = cluster.components.get(name);
     if (found === undefined || cluster.states.get(name) !== 'running') return false;
@@ -32,38 +32,38 @@ const stateOf = (cluster: SimulatedCluster, { id }: FaultRecord) => cluster.engi
 
 t.test('a fault of any kind works when inject() returns, and has ended when heal() returns', async (t) => {
   await inCluster(async (cluster) => {
-    const at = (name: string) => cluster.of(name);
-    at('etcd-raft-1').role = 'leader';
+    const component = (name: string) => cluster.of(name);
+    component('etcd-raft-1').role = 'leader';
     const rows: readonly (readonly [object, () => boolean])[] = [
       [
         { kind: 'partition', groups: [['leader'], ['etcd-raft']] },
-        () => at('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true,
+        () => component('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true,
       ],
       [
         { kind: 'partition', groups: [['leader'], ['etcd-raft']], oneWay: true },
         () =>
-          at('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true &&
-          !at('etcd-raft-0').links.isFaulty('etcd-raft-1'),
+          component('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true &&
+          !component('etcd-raft-0').links.isFaulty('etcd-raft-1'),
       ],
       [
         { kind: 'link', from: 'apiserver', to: 'node-1', messages: ['watch pods'], delay: '2s' },
-        () => at('apiserver-0').links.fault('node-1', 'watch pods ADDED')?.delayMs === 2_000,
+        () => component('apiserver-0').links.fault('node-1', 'watch pods ADDED')?.delayMs === 2_000,
       ],
       [
         { kind: 'link', from: 'etcd-raft-0', to: '*', bandwidth: '1KB/s', lossRate: 0.5 },
-        () => at('etcd-raft-0').links.fault('apiserver-0', 'x')?.bandwidthBytesPerSecond === 1_000,
+        () => component('etcd-raft-0').links.fault('apiserver-0', 'x')?.bandwidthBytesPerSecond === 1_000,
       ],
       [
         { kind: 'disk', target: 'leader', fsyncDelay: '1s' },
-        () => at('etcd-raft-1').faults.disk?.fsyncDelayMs === 1_000,
+        () => component('etcd-raft-1').faults.disk?.fsyncDelayMs === 1_000,
       ],
       [
         { kind: 'disk', target: 'etcd-raft-0', full: true },
-        () => at('etcd-raft-0').faults.disk?.full === true,
+        () => component('etcd-raft-0').faults.disk?.full === true,
       ],
       [
         { kind: 'clock', target: 'etcd-raft', skew: '-10s' },
-        () => members.every((name) => at(name).faults.skewMs === -10_000),
+        () => members.every((name) => component(name).faults.skewMs === -10_000),
       ],
       [{ kind: 'pause', target: 'node-1' }, () => cluster.states.get('node-1') === 'asleep'],
       [
@@ -73,11 +73,11 @@ t.test('a fault of any kind works when inject() returns, and has ended when heal
       [{ kind: 'kill', target: 'node-1', wholeNode: true }, () => cluster.states.get('node-1') === 'down'],
     ];
     for (const [fault, holds] of rows) {
-      const record = await cluster.engine.inject(fault, byPerson);
+      const record = await cluster.engine.inject(fault, fromCommand);
       t.equal(record.state, 'active', record.text);
       t.ok(holds(), `${record.text}: in force`);
       t.same(await cluster.engine.heal(record.id), { healed: [record.id], notHealed: [] });
-      t.ok(whole(cluster), `${record.text}: gone`);
+      t.ok(isHealthy(cluster), `${record.text}: gone`);
       t.equal(stateOf(cluster, record), 'healed');
     }
   });
@@ -85,14 +85,14 @@ t.test('a fault of any kind works when inject() returns, and has ended when heal
 
 t.test('a kill fault ends when its target has restarted; for pods it ends immediately', async (t) => {
   await inCluster(async (cluster) => {
-    const kill = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, byPerson);
+    const kill = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, fromCommand);
     t.equal(stateOf(cluster, kill), 'active');
     await cluster.until(() => stateOf(cluster, kill) === 'healed');
-    t.ok(whole(cluster));
-    const pods = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, byPerson);
+    t.ok(isHealthy(cluster));
+    const pods = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, fromCommand);
     t.match(pods, { state: 'healed', targets: ['default/web-0'] });
     t.same(cluster.killedPods, ['default/web-0']);
-    await t.rejects(cluster.engine.inject({ kind: 'podKill', name: 'absent' }, byPerson), {
+    await t.rejects(cluster.engine.inject({ kind: 'podKill', name: 'absent' }, fromCommand), {
       code: 'notFound',
     });
     t.match(cluster.engine.list().at(-1), { state: 'failed', error: 'there is no such pod' });
@@ -103,15 +103,15 @@ t.test('a fault ends after its duration, and leaves another fault of the same li
   await inCluster(async (cluster) => {
     const { links } = cluster.of('etcd-raft-0');
     const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
-    const short = await cluster.engine.inject({ ...link, delay: '1s', duration: '5s' }, byPerson);
-    const long = await cluster.engine.inject({ ...link, lossRate: 0.5 }, byPerson);
+    const short = await cluster.engine.inject({ ...link, delay: '1s', duration: '5s' }, fromCommand);
+    const long = await cluster.engine.inject({ ...link, lossRate: 0.5 }, fromCommand);
     t.match(links.fault('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
     await cluster.until(() => stateOf(cluster, short) === 'healed');
     const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(short.id) ?? short;
     t.ok(healedAtMs - injectedAtMs >= 5_000 && healedAtMs - injectedAtMs < 6_000);
     t.same(links.list(), { 'etcd-raft-1': [{ blocked: false, lossRate: 0.5 }] });
     await cluster.engine.heal(long.id);
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
   });
 });
 
@@ -121,7 +121,7 @@ t.test('a restarted component gets its faults again', async (t) => {
       { kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1']] },
       { kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' },
     ];
-    for (const fault of faults) await cluster.engine.inject(fault, byPerson);
+    for (const fault of faults) await cluster.engine.inject(fault, fromCommand);
     cluster.crash('etcd-raft-0');
     await cluster.wait(8_000);
     t.match(
@@ -134,28 +134,28 @@ t.test('a restarted component gets its faults again', async (t) => {
     await cluster.until(() => cluster.of('etcd-raft-0').faults.disk !== undefined);
     await cluster.until(() => cluster.engine.list().every(({ error }) => error === undefined));
     t.strictSame(await cluster.engine.heal(), { healed: ['f1', 'f2'], notHealed: [] });
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
   });
 });
 
 t.test('a disk fault is active even if the component crashes before confirming it', async (t) => {
   await inCluster(async (cluster) => {
     const isFull = () => cluster.of('etcd-raft-0').faults.disk?.full === true;
-    const ending = (async () => {
+    const crashed = (async () => {
       while (!isFull()) await cluster.wait(0.1);
       cluster.crash('etcd-raft-0');
     })();
     const { state } = await cluster.engine.inject(
       { kind: 'disk', target: 'etcd-raft-0', full: true },
-      byPerson,
+      fromCommand,
     );
-    await ending;
+    await crashed;
     t.equal(state, 'active');
     t.notOk(cluster.components.has('etcd-raft-0'));
     await cluster.start('etcd-raft-0');
     await cluster.until(isFull);
     t.strictSame(await cluster.engine.heal(), { healed: ['f1'], notHealed: [] });
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
   });
 });
 
@@ -163,8 +163,8 @@ t.test('a restarted engine continues active faults, and ends those that expired 
   for (const seed of [1, 2, 3]) {
     await inCluster(async (cluster) => {
       const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', blocked: true };
-      await cluster.engine.inject(link, byPerson);
-      await cluster.engine.inject({ kind: 'pause', target: 'node-1', duration: '10s' }, byPerson);
+      await cluster.engine.inject(link, fromCommand);
+      await cluster.engine.inject({ kind: 'pause', target: 'node-1', duration: '10s' }, fromCommand);
       cluster.crashEngine();
       cluster.crash('etcd-raft-0');
       await cluster.start('etcd-raft-0');
@@ -173,10 +173,10 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.startEngine();
       await cluster.until(() => cluster.states.get('node-1') === 'running');
       await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
-      const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
+      const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
       t.equal(next.id, 'f3', 'ids continue');
       t.strictSame((await cluster.engine.heal()).notHealed, []);
-      t.ok(whole(cluster));
+      t.ok(isHealthy(cluster));
     }, seed);
   }
 });
@@ -187,13 +187,13 @@ t.test(
     for (let afterMs = 0; afterMs <= 60; afterMs += 3) {
       await inCluster(async (cluster) => {
         const groups = [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']];
-        cluster.engine.inject({ kind: 'partition', groups }, byPerson).catch(() => undefined);
+        cluster.engine.inject({ kind: 'partition', groups }, fromCommand).catch(() => undefined);
         await cluster.wait(afterMs);
         cluster.crashEngine();
         await cluster.startEngine();
         await cluster.wait(5_000);
         await cluster.engine.heal();
-        if (!whole(cluster)) t.fail(`killed after ${afterMs} ms: something stays broken`);
+        if (!isHealthy(cluster)) t.fail(`killed after ${afterMs} ms: something stays broken`);
       }, afterMs + 1);
     }
     t.pass('nothing stays broken, whenever the engine is killed');
@@ -213,9 +213,9 @@ t.test('heal without an id also heals faults of others, and names unreachable co
       'the result names the healed components',
     );
     t.same(notHealed, []);
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
     t.same(await cluster.engine.heal(), { healed: [], notHealed: [] });
-    const { id } = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, byPerson);
+    const { id } = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
     cluster.crash('node-1');
     const attempt = await cluster.engine.heal(id);
     t.strictSame(attempt.healed, []);
@@ -229,14 +229,14 @@ t.test('heal without an id also heals faults of others, and names unreachable co
 t.test('the chaos engine continues when it can save its state again', async (t) => {
   await inCluster(async (cluster) => {
     const clock = { kind: 'clock', target: 'node-1', skew: '1s' };
-    await cluster.engine.inject(clock, byPerson);
+    await cluster.engine.inject(clock, fromCommand);
     cluster.engineFaults.disk = { full: true };
     await t.rejects(cluster.engine.heal(), { code: 'noSpace' });
     await cluster.wait(2_000);
     cluster.engineFaults.disk = undefined;
     t.strictSame((await cluster.engine.heal()).notHealed, []);
-    t.ok(whole(cluster));
-    const again = await cluster.engine.inject(clock, byPerson);
+    t.ok(isHealthy(cluster));
+    const again = await cluster.engine.inject(clock, fromCommand);
     t.equal(stateOf(cluster, again), 'active');
     t.equal(cluster.of('node-1').faults.skewMs, 1_000);
   });
@@ -244,61 +244,61 @@ t.test('the chaos engine continues when it can save its state again', async (t) 
 
 t.test('a fault that cannot be injected fails, and leaves nothing behind', async (t) => {
   await inCluster(async (cluster) => {
-    await t.rejects(cluster.engine.inject({ kind: 'dance' }, byPerson), { code: 'invalidArgument' });
-    await t.rejects(cluster.engine.inject({ kind: 'kill', target: 'leader' }, byPerson), {
+    await t.rejects(cluster.engine.inject({ kind: 'dance' }, fromCommand), { code: 'invalidArgument' });
+    await t.rejects(cluster.engine.inject({ kind: 'kill', target: 'leader' }, fromCommand), {
       code: 'unavailable',
     });
     t.same(cluster.engine.list(), [], 'a refused fault is not recorded');
     cluster.crash('node-1');
-    await t.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1h' }, byPerson), {
+    await t.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1h' }, fromCommand), {
       code: 'unavailable',
       message: /node-1/,
     });
     t.match(cluster.engine.list(), [{ state: 'failed', error: /node-1/ }]);
     await cluster.start('node-1');
     await cluster.wait(5_000);
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
   });
 });
 
 t.test('an expired certificate is renewed when its fault ends, also by a restarted engine', async (t) => {
   await inCluster(async (cluster) => {
     const fault = { kind: 'certificate', target: 'node-1' };
-    const healed = await cluster.engine.inject(fault, byPerson);
+    const healed = await cluster.engine.inject(fault, fromCommand);
     t.equal(healed.state, 'active');
     t.ok(cluster.expired.has('node-1'));
     await cluster.wait(3_000);
     t.equal(stateOf(cluster, healed), 'active', 'the fault stays active');
     t.same(await cluster.engine.heal(healed.id), { healed: [healed.id], notHealed: [] });
     t.notOk(cluster.expired.has('node-1'));
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
 
-    const lasting = await cluster.engine.inject({ ...fault, duration: '2s' }, byPerson);
+    const lasting = await cluster.engine.inject({ ...fault, duration: '2s' }, fromCommand);
     cluster.crashEngine();
     await cluster.wait(3_000);
     t.ok(cluster.expired.has('node-1'), 'the certificate is not renewed');
     await cluster.startEngine();
     await cluster.until(() => stateOf(cluster, lasting) === 'healed');
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
   });
 });
 
 t.test('a certificate fault ends when somebody else renews the certificate', async (t) => {
   await inCluster(async (cluster) => {
-    const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, byPerson);
+    const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, fromCommand);
     cluster.expired.delete('node-1');
     await cluster.start('node-1');
     await cluster.until(() => stateOf(cluster, record) === 'healed');
-    t.ok(whole(cluster));
+    t.ok(isHealthy(cluster));
   });
 });
 
 const conflicts = { kind: 'api', effect: 'fail', code: 409, user: 'ann' };
-const separation = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
+const podPartition = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
 
 t.test('a fault of the API survives restarts, reaches a new apiserver, and adds up its hits', async (t) => {
   await inCluster(async (cluster) => {
-    const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, byPerson);
+    const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
     const totalAfter = async (name: string, hits: number) => {
       await cluster.until(() => cluster.of(name).hits.has(record.id));
@@ -326,15 +326,17 @@ t.test('a fault between pods ends with its last hits, also while a kube-proxy is
     const { engine } = cluster;
     await cluster.start('kube-proxy-2');
     cluster.setNames([...names, 'kube-proxy-2']);
-    await t.rejects(engine.inject({ ...separation, to: 'app in db' }, byPerson), { message: /^fault\.to: / });
-    const { id, warnings } = await engine.inject(separation, byPerson);
+    await t.rejects(engine.inject({ ...podPartition, to: 'app in db' }, fromCommand), {
+      message: /^fault\.to: /,
+    });
+    const { id, warnings } = await engine.inject(podPartition, fromCommand);
     t.same(warnings, ['no pod matches']);
-    await engine.inject({ kind: 'stop', target: 'kube-proxy-2' }, byPerson);
+    await engine.inject({ kind: 'stop', target: 'kube-proxy-2' }, fromCommand);
     cluster.of('kube-proxy-1').hits.set(id, 9);
     t.same(await engine.heal(id), { healed: [id], notHealed: [] });
     t.equal(engine.find(id)?.hits, 9);
     t.equal(cluster.of('kube-proxy-1').hits.size, 0);
     cluster.setNames(members);
-    await t.rejects(engine.inject(separation, byPerson), { message: /needs a kube-proxy/ });
+    await t.rejects(engine.inject(podPartition, fromCommand), { message: /needs a kube-proxy/ });
   });
 });

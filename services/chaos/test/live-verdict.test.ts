@@ -46,7 +46,7 @@ async function startMember(simulation: Simulation): Promise<void> {
 }
 
 /** Runs the verdict with one real etcd member, in virtual time, without a working apiserver. */
-async function besideStore(
+async function withEtcdMember(
   body: (verdict: LiveVerdict, simulation: Simulation, telemetry: Telemetry) => Promise<void>,
 ) {
   const simulation = createSimulation({ seed: 1 });
@@ -63,12 +63,12 @@ async function besideStore(
     });
     await body(verdict, simulation, telemetry);
   };
-  let over = false;
+  let isDone = false;
   const done = work().finally(() => {
-    over = true;
+    isDone = true;
   });
   done.catch(() => undefined);
-  await simulation.run({ untilMs: 120_000, until: () => over });
+  await simulation.run({ untilMs: 120_000, until: () => isDone });
   return done;
 }
 
@@ -80,7 +80,7 @@ const faultFrom = (injectedAtMs: number, healedAtMs: number) => ({
 });
 
 t.test('a write counts as retained only once the store is checked past the end of the fault', async (t) => {
-  await besideStore(async (verdict, simulation) => {
+  await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
     while (!verdict.wroteAfter(0)) await timers.sleep(100);
@@ -92,7 +92,7 @@ t.test('a write counts as retained only once the store is checked past the end o
 });
 
 t.test('if the store does not recover, the report counts the outage until its end', async (t) => {
-  await besideStore(async (verdict, simulation) => {
+  await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
     while (!verdict.wroteAfter(0)) await timers.sleep(100);
@@ -104,24 +104,24 @@ t.test('if the store does not recover, the report counts the outage until its en
 });
 
 t.test('etcd members are polled for their state only while somebody needs it', async (t) => {
-  await besideStore(async (verdict, simulation, { messages }) => {
+  await withEtcdMember(async (verdict, simulation, { messages }) => {
     const { clock, timers } = simulation.world('chaos-0');
-    const asked = () => messages.recent().filter(({ kind }) => kind === 'debug.raft').length;
+    const pollCount = () => messages.recent().filter(({ kind }) => kind === 'debug.raft').length;
     await timers.sleep(10_000);
-    t.equal(asked(), 0);
+    t.equal(pollCount(), 0);
 
     await verdict.beforeFault();
     t.equal(verdict.raft.leader, name, 'the leader before a fault is known');
     verdict.faultChanged({ id: 'f1', state: 'active' });
     await timers.sleep(1_000);
-    t.ok(asked() > 10, `asked ${asked()} times in a second`);
+    t.ok(pollCount() > 10, `asked ${pollCount()} times in a second`);
     verdict.faultChanged({ id: 'f1', state: 'healed' });
     const report = await verdict.report(faultFrom(clock.nowMs() - 1_000, clock.nowMs()));
     t.equal(report.leaderlessMs, 0);
 
     await timers.sleep(20_000);
-    const before = asked();
+    const before = pollCount();
     await timers.sleep(10_000);
-    t.equal(asked(), before);
+    t.equal(pollCount(), before);
   });
 });

@@ -6,12 +6,12 @@ import { testSite } from './site.js';
 
 const names = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const powerOff = { kind: 'powerOff', target: 'node-1' };
-const byPerson = { origin: 'command' } as const;
+const fromCommand = { origin: 'command' } as const;
 
 function resolve(given: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(given);
-  const surroundings = { names, active: new Map(), site: testSite(facts) };
-  return { effects: effectsOf(fault, surroundings), warnings: warningsOf(fault, surroundings) };
+  const cluster = { names, active: new Map(), site: testSite(facts) };
+  return { effects: effectsOf(fault, cluster), warnings: warningsOf(fault, cluster) };
 }
 
 t.test('a power-off spares a kube-proxy that serves other nodes', async (t) => {
@@ -41,7 +41,7 @@ t.test('a one-way partition drops what the first group sends, at both ends', asy
 t.test(
   'where the runtime cannot apply a fault, it is rejected, but the older `wholeNode` forms only warn',
   async (t) => {
-    const unable = { cutProblem: 'no means', freezeProblem: 'no means' };
+    const unsupported = { cutProblem: 'no means', freezeProblem: 'no means' };
     for (const fault of [
       powerOff,
       { kind: 'isolate', target: 'node-1' },
@@ -51,13 +51,13 @@ t.test(
       { kind: 'partition', groups: [['zone=a'], ['apiserver']] },
       { kind: 'podLink', from: 'db-0', to: '*', reset: true },
     ]) {
-      t.throws(() => resolve(fault, unable), /no means/, JSON.stringify(fault));
+      t.throws(() => resolve(fault, unsupported), /no means/, JSON.stringify(fault));
     }
     for (const fault of [
       { kind: 'pause', target: 'node-1' },
       { kind: 'partition', groups: [['node-1'], ['apiserver']] },
     ]) {
-      t.match(resolve({ ...fault, wholeNode: true }, unable).warnings.join(), 'no means', fault.kind);
+      t.match(resolve({ ...fault, wholeNode: true }, unsupported).warnings.join(), 'no means', fault.kind);
     }
   },
 );
@@ -70,12 +70,12 @@ t.test('no process dies before the network is cut, whenever the engine is killed
       const { hits: onNode } = cluster.of('node-1');
       const deaths: string[] = [];
       cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
-      void cluster.engine.inject(powerOff, byPerson);
+      void cluster.engine.inject(powerOff, fromCommand);
       await cluster.until(() => cluster.engine.list().length > 0, 1);
       await cluster.wait(crashAtMs);
       cluster.crashEngine();
       await cluster.startEngine();
-      if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOff, byPerson);
+      if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOff, fromCommand);
       t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAtMs} ms`);
       t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
       t.strictSame(
@@ -95,7 +95,7 @@ t.test("another node's dead kube-proxy blocks neither the injection nor the heal
     cluster.crash('kube-proxy-2');
     const { id, targets, hits, error } = await cluster.engine.inject(
       { kind: 'isolate', target: 'pod/db-0' },
-      byPerson,
+      fromCommand,
     );
     t.strictSame([targets, hits, error], [['default/db-0'], 0, undefined]);
     t.strictSame(await cluster.engine.heal(id), { healed: [id], notHealed: [] });

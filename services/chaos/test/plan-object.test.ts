@@ -1,6 +1,6 @@
 import type { FaultRecord } from '@kubelab/chaos';
 import t from 'tap';
-import { type ObjectSituation, planObject } from '../src/plan-object.js';
+import { type PlanInput, planObject } from '../src/plan-object.js';
 
 const once = { startAfterMs: 0, everyMs: undefined, times: 1 };
 const record = (number: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
@@ -13,18 +13,13 @@ const record = (number: number, state: FaultRecord['state'], injectedAtMs = 1_00
   fault: { kind: 'kill', target: 'leader' },
   object: `u/${number}`,
 });
-const plan = (situation: Partial<ObjectSituation>) =>
+const plan = (situation: Partial<PlanInput>) =>
   planObject({ uid: 'u', createdAtMs: 0, schedule: once, status: {}, records: [], nowMs: 0, ...situation });
 
 t.test('scheduled faults are injected when they are due, once each time', async (t) => {
   const later = { ...once, startAfterMs: 5_000 };
   const every = { startAfterMs: 5_000, everyMs: 60_000, times: 3 };
-  const rows: readonly (readonly [
-    string,
-    Partial<ObjectSituation>,
-    number | undefined,
-    number | undefined,
-  ])[] = [
+  const rows: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
     ['at once', {}, 0, undefined],
     ['not yet', { schedule: later, nowMs: 2_000 }, undefined, 3_000],
     ['now', { schedule: later, nowMs: 5_000 }, 0, undefined],

@@ -7,13 +7,13 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { ComponentCalls } from '../src/component-calls.js';
 import { leaderOf } from '../src/report/raft-log.js';
-import { missingFor } from '../src/scenario/needs.js';
+import { componentsMissingFor } from '../src/scenario/needs.js';
 import { parseScenario } from '../src/scenario/parse.js';
 import { LiveVerdict } from '../src/verdict/live-verdict.js';
 import { WatchLedger } from '../src/verdict/watch-ledger.js';
 import { SimulatedCluster } from './cluster.js';
 
-const byPerson = { origin: 'command' } as const;
+const fromCommand = { origin: 'command' } as const;
 const addressesOf = (names: readonly string[]): Record<string, Address> =>
   Object.fromEntries(names.map((host) => [host, { host, port: 2_380 }]));
 const tlsOf = (commonName: string, group: string): TlsMaterial => ({
@@ -33,7 +33,7 @@ t.test('faults end with their targets, and do not reach a new component with the
       { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-2', delayMs: 10 },
       { kind: 'clock', target: 'etcd-raft', skewMs: 500 },
     ];
-    for (const fault of faults) await cluster.engine.inject(fault, byPerson);
+    for (const fault of faults) await cluster.engine.inject(fault, fromCommand);
     cluster.setNames(names.slice(0, 2));
     await cluster.wait(2_000);
     t.same(
@@ -49,7 +49,7 @@ t.test('faults end with their targets, and do not reach a new component with the
       names.map((name) => cluster.of(name).faults.skewMs),
       [500, 500, 0],
     );
-    await cluster.engine.inject({ kind: 'pause', target: 'etcd-raft-2' }, byPerson);
+    await cluster.engine.inject({ kind: 'pause', target: 'etcd-raft-2' }, fromCommand);
     cluster.crashEngine();
     cluster.setNames(names.slice(0, 2));
     await cluster.startEngine();
@@ -159,6 +159,6 @@ t.test('a scenario names the components that it needs and the cluster lacks', as
     'expect: component apiserver-1 answers',
   ];
   const scenario = parseScenario(`title: x\nsteps:\n${steps.map((step) => `  - ${step}\n`).join('')}`, {});
-  t.same(missingFor(scenario, ['etcd-raft-4', 'apiserver-0']), ['scheduler', 'apiserver-1']);
-  t.same(missingFor(scenario, ['etcd-raft-4', 'apiserver-1', 'scheduler-3']), []);
+  t.same(componentsMissingFor(scenario, ['etcd-raft-4', 'apiserver-0']), ['scheduler', 'apiserver-1']);
+  t.same(componentsMissingFor(scenario, ['etcd-raft-4', 'apiserver-1', 'scheduler-3']), []);
 });

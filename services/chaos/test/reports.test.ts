@@ -5,10 +5,10 @@ import t from 'tap';
 import { failoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
-import { fatesOfWrites, OperationLog } from '../src/report/operation-log.js';
+import { OperationLog, writeOutcomes } from '../src/report/operation-log.js';
 import { leaderOf, RaftLog } from '../src/report/raft-log.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
-import { reportMeets } from '../src/scenario/evaluate.js';
+import { checkReport } from '../src/scenario/evaluate.js';
 
 const healed: FaultRecord = {
   id: 'f1',
@@ -81,13 +81,13 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   operations.take(recorder);
   t.ok(operations.wroteAfter(1_050));
 
-  const follows = (leader: string, term: number) =>
+  const viewsWithLeader = (leader: string, term: number) =>
     ['a', 'b', 'c'].map((name) => member(name, name === leader ? 'leader' : 'follower', term, leader));
-  raft.add(950, follows('a', 1), 3);
-  raft.add(1_050, follows('', 1), 3);
-  raft.add(1_150, follows('', 2), 3);
-  raft.add(1_400, follows('b', 2), 3);
-  raft.add(2_000, follows('b', 2), 3);
+  raft.add(950, viewsWithLeader('a', 1), 3);
+  raft.add(1_050, viewsWithLeader('', 1), 3);
+  raft.add(1_150, viewsWithLeader('', 2), 3);
+  raft.add(1_400, viewsWithLeader('b', 2), 3);
+  raft.add(2_000, viewsWithLeader('b', 2), 3);
   watches.begin('watch of apiserver-0', 1_080);
   watches.begin('watch of apiserver-0', 1_300);
   watches.end('watch of apiserver-0', 1_580);
@@ -124,9 +124,9 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.match(recorded, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
   t.match(recorded.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
   const paused = { ...record, fault: { kind: 'pause', target: 'leader' } } as const;
-  const withoutEnd = { ...killOfLeader, steps: killOfLeader.steps.filter(({ number }) => number !== 2) };
-  t.match(failoverReport(paused, measured, span, withoutEnd), { leaderlessMs: 320 }, 'from the injection');
-  t.match(failoverReport(record, measured, span, withoutEnd), { leaderlessMs: 350 }, 'from the polls');
+  const withoutExit = { ...killOfLeader, steps: killOfLeader.steps.filter(({ number }) => number !== 2) };
+  t.match(failoverReport(paused, measured, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
+  t.match(failoverReport(record, measured, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
   const off = failoverReport(
     record,
     { ...measured, raft: new RaftLog() },
@@ -154,7 +154,7 @@ t.test('a metric is 0 if nothing happened; an unfinished one meets no expectatio
   const span = { fromMs: 10, toMs: 100, healedMs: 50, judgedToMs: 100, wanted };
   const report = () => failoverReport(healed, none, span);
   const meets = (metric: 'reschedule' | 'watchResumeGap') =>
-    reportMeets({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healed, report: report() })
+    checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healed, report: report() })
       .holds;
   t.match(report(), { rescheduleMs: 0, watchResumeGapMs: 0 });
   t.ok(meets('reschedule'));
@@ -207,10 +207,10 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
       changed: true,
     });
   }
-  const fates = fatesOfWrites(recorder);
-  t.same(fates, { lost: [60], unseen: [80] });
+  const outcomes = writeOutcomes(recorder);
+  t.same(outcomes, { lost: [60], unseen: [80] });
   const log = new OperationLog();
-  log.judged(fates);
+  log.judged(outcomes);
   t.equal(log.lostWrites(0, 100), 1);
   t.equal(log.lostWrites(70, 100), undefined, 'the outcome of the last write is unknown');
   t.equal(log.lostWrites(90, 100), 0);

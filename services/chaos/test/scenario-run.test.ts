@@ -41,12 +41,16 @@ function report(state: VerdictState): VerdictReport {
  * and `atEnd` after it was stopped.
  */
 async function outcome(expected: string, during: VerdictState, atEnd: VerdictState) {
-  const { events } = await play(`title: a test\nsteps:\n  - expect: verdict ${expected}\n`, during, atEnd);
+  const { events } = await runScenario(
+    `title: a test\nsteps:\n  - expect: verdict ${expected}\n`,
+    during,
+    atEnd,
+  );
   return events.at(-1);
 }
 
 /** Runs a scenario. Calls proceed() ten seconds after a step begins to wait for the user. */
-async function play(text: string, during: VerdictState, atEnd: VerdictState, stepwise = false) {
+async function runScenario(text: string, during: VerdictState, atEnd: VerdictState, stepwise = false) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let running = false;
@@ -105,7 +109,7 @@ t.test('the final verdict decides, whatever the steps reported', async (t) => {
 t.test('step by step: a scenario explains and waits before each lesson', async (t) => {
   const text =
     'steps:\n  - sleep: 1s\n  - sleep: 2s\n    lesson: { explain: next we sleep, ask: how long, answer: 2 s }\n';
-  const { events, proceeds } = await play(text, 'clean', 'clean', true);
+  const { events, proceeds } = await runScenario(text, 'clean', 'clean', true);
   const waiting = events.find((event) => 'state' in event && event.state === 'waiting');
   t.match(waiting, { step: 2, lesson: { explain: 'next we sleep', ask: 'how long', answer: '2 s' } });
   const passed = events.filter((event) => 'state' in event && event.state === 'passed');
@@ -113,24 +117,24 @@ t.test('step by step: a scenario explains and waits before each lesson', async (
   const [first, second] = passed.map((event) => ('atMs' in event ? event.atMs : 0));
   t.ok((second ?? 0) - (first ?? 0) >= 12_000, 'the second step waited for the learner');
   t.equal(proceeds, false, 'no step waits for the learner');
-  const through = await play(text, 'clean', 'clean');
-  t.notOk(through.events.some((event) => 'state' in event && event.state === 'waiting'));
+  const withoutPauses = await runScenario(text, 'clean', 'clean');
+  t.notOk(withoutPauses.events.some((event) => 'state' in event && event.state === 'waiting'));
 });
 
 t.test('a `component` condition reports why the component does not respond', async (t) => {
-  const seen = async (expected: string) => {
-    const { events } = await play(`steps:\n  - expect: ${expected}\n`, 'clean', 'clean');
+  const stepResultOf = async (expected: string) => {
+    const { events } = await runScenario(`steps:\n  - expect: ${expected}\n`, 'clean', 'clean');
     return events.find((event) => 'state' in event && event.state !== 'running');
   };
-  t.match(await seen('component node-1 answers'), { state: 'passed' });
-  t.match(await seen('component node-2 fails'), { state: 'passed', text: /node-2 is silent/ });
-  t.match(await seen('component node-2 answers'), { state: 'failed', text: /node-2 is silent/ });
+  t.match(await stepResultOf('component node-1 answers'), { state: 'passed' });
+  t.match(await stepResultOf('component node-2 fails'), { state: 'passed', text: /node-2 is silent/ });
+  t.match(await stepResultOf('component node-2 answers'), { state: 'failed', text: /node-2 is silent/ });
 });
 
 t.test('a condition compares the hits of the last fault', async (t) => {
   const text =
     'steps: [{ fault: { kind: api, effect: loseAnswer } }, { expect: hits == 2 }, { expect: hits > 2 }]';
-  const { events } = await play(text, 'clean', 'clean');
+  const { events } = await runScenario(text, 'clean', 'clean');
   t.match(events.slice(-2), [
     { step: 3, state: 'failed', text: /hits of f1: 2/ },
     { passed: 2, failed: 1 },

@@ -12,7 +12,7 @@ const service: Service = {
   spec: { ports: [{ port: 80, nodePort: 30_080 }] },
 };
 
-function begin(more: Partial<ServiceVerdictDependencies> = {}) {
+function createVerdict(more: Partial<ServiceVerdictDependencies> = {}) {
   const simulation = createSimulation({ seed: 1 });
   const nodes = new Set<string>();
   const failures = new FailureLog();
@@ -38,18 +38,18 @@ function begin(more: Partial<ServiceVerdictDependencies> = {}) {
 t.test(
   'after the first response of a Service, a request without a Ready node counts as failed',
   async (t) => {
-    const { simulation, nodes, failures, verdict } = begin();
-    const after = async (ms: number) => {
+    const { simulation, nodes, failures, verdict } = createVerdict();
+    const statusAfter = async (ms: number) => {
       await simulation.run({ untilMs: simulation.nowMs + ms });
       const { requests, failed, isWell } = verdict.status();
       return { asked: requests > 0, failed: failed > 0, isWell };
     };
     await verdict.start();
-    t.same(await after(1_000), { asked: false, failed: false, isWell: false }, 'it is not up yet');
+    t.same(await statusAfter(1_000), { asked: false, failed: false, isWell: false }, 'it is not up yet');
     nodes.add('10.0.0.1');
-    t.same(await after(1_000), { asked: true, failed: false, isWell: true });
+    t.same(await statusAfter(1_000), { asked: true, failed: false, isWell: true });
     nodes.clear();
-    t.same(await after(1_000), { asked: true, failed: true, isWell: false });
+    t.same(await statusAfter(1_000), { asked: true, failed: true, isWell: false });
     t.ok(failures.count(2_000, 3_000) > 0);
     t.equal(verdict.status().lastFailure, 'no node is Ready');
     await verdict.stop();
@@ -59,7 +59,7 @@ t.test(
 t.test('ten seconds without a response are a violation if the Service has ready endpoints', async (t) => {
   const down = new Set<string>();
   let readyEndpoints = 2;
-  const { simulation, nodes, verdict } = begin({
+  const { simulation, nodes, verdict } = createVerdict({
     request: async ({ host }) => (down.has(host) ? 'connection refused' : undefined),
     readyEndpoints: () => readyEndpoints,
   });

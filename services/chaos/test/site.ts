@@ -1,7 +1,7 @@
-import type { NodeFacts, Site } from '@kubelab/chaos';
+import type { LookupResults, NodeFacts } from '@kubelab/chaos';
 
 /** Every target selects the pod db-0 or its node, node-1. */
-export function testSite(facts: Partial<NodeFacts>): Site {
+export function testSite(facts: Partial<NodeFacts>): LookupResults {
   return {
     pods: (target) =>
       target.startsWith('pod/') ? [{ namespace: 'default', name: 'db-0', uid: 'u0', node: 'node-1' }] : [],

@@ -14,9 +14,9 @@ const bookmark = encode({
 });
 
 /** A fake apiserver. While it is up, it sends ten bookmarks a second. Its watches end when it goes down. */
-function apiserver(simulation: Simulation, isUp: () => boolean): ApiTransport {
+function fakeApiserver(simulation: Simulation, isUp: () => boolean): ApiTransport {
   const { timers } = simulation.world('chaos-0');
-  const away = () => statusErrors.serviceUnavailable('it is away');
+  const unavailableError = () => statusErrors.serviceUnavailable('it is away');
   async function* bookmarks(signal: AbortSignal | undefined) {
     while (isUp() && signal?.aborted !== true) {
       yield { bytes: bookmark, trace: undefined };
@@ -25,11 +25,11 @@ function apiserver(simulation: Simulation, isUp: () => boolean): ApiTransport {
   }
   return {
     request: async ({ method }) => {
-      if (!isUp() || method !== 'GET') throw away();
+      if (!isUp() || method !== 'GET') throw unavailableError();
       return { code: 200, headers: {}, body: list };
     },
     stream: async ({ signal }) => {
-      if (!isUp()) throw away();
+      if (!isUp()) throw unavailableError();
       const events = bookmarks(signal);
       return { code: 200, headers: {}, cancel: () => undefined, [Symbol.asyncIterator]: () => events };
     },
@@ -48,9 +48,9 @@ t.test(
       namespace: 'verdict',
       gaps,
       // The other apiserver responds half a second later.
-      transport: apiserver(simulation, () => !between(2_000, 2_500)),
+      transport: fakeApiserver(simulation, () => !between(2_000, 2_500)),
       apiservers: { 'apiserver-0': { host: 'apiserver-0', port: 1 } },
-      connect: () => apiserver(simulation, () => !between(2_000, 9_000)),
+      connect: () => fakeApiserver(simulation, () => !between(2_000, 9_000)),
     });
     verdict.start();
     await simulation.run({ untilMs: 10_000 });
@@ -73,11 +73,11 @@ t.test('an added apiserver gets watches, and those of a removed one end', async 
     world: simulation.world('chaos-0'),
     namespace: 'verdict',
     gaps: new GapLog(),
-    transport: apiserver(simulation, () => true),
+    transport: fakeApiserver(simulation, () => true),
     apiservers,
     connect: ({ host }) => {
       open.add(host);
-      return { ...apiserver(simulation, () => true), close: async () => void open.delete(host) };
+      return { ...fakeApiserver(simulation, () => true), close: async () => void open.delete(host) };
     },
   });
   verdict.start();

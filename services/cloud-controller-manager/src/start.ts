@@ -73,7 +73,7 @@ export async function startCloudControllerManager(
       hurryIfUrgent();
     },
   });
-  let reached = false;
+  let hasObservedLease = false;
   const elector = new LeaderElector({
     world,
     log,
@@ -92,7 +92,7 @@ export async function startCloudControllerManager(
       return runControllers([...controllersFor(cloud), ingresses], base, signal);
     },
     observed: () => {
-      reached = true;
+      hasObservedLease = true;
     },
   });
   elector.start();
@@ -100,7 +100,7 @@ export async function startCloudControllerManager(
   return {
     address: server.address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
-    ready: () => reached,
+    ready: () => hasObservedLease,
     stop: async () => {
       stopFollowing();
       await elector.stop();

@@ -17,14 +17,14 @@ const reports = new RequestReports(world.timers, telemetry);
 t.teardown(() => reports.flush());
 
 const maxHeaderSize = 100_000;
-const describe: RequestListener = async (request, response) => {
+const echoRequest: RequestListener = async (request, response) => {
   response.end(`${request.method} ${request.url} ${request.headers.upgrade} ${await text(request)};`);
 };
 
 /** Starts a server in front of a backend. Returns its port for HTTP. */
 async function start(
   t: { teardown(after: () => void): void },
-  serve = describe,
+  serve = echoRequest,
   isStrict = false,
 ): Promise<number> {
   const backend = createServer({ maxHeaderSize }, serve);
@@ -136,7 +136,7 @@ t.test('connections that cannot be accepted do not affect others', async (t) => 
 });
 
 t.test('a strict cluster does not retry a refused request', async (t) => {
-  const url = `http://${host}:${await start(t, describe, true)}/retry`;
+  const url = `http://${host}:${await start(t, echoRequest, true)}/retry`;
   const status = async () => (await fetch(url, { method: 'HEAD' })).status;
   t.strictSame([await status(), await status()], [502, 200]);
 });

@@ -10,7 +10,7 @@ const taint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 't
 const other = { key: 'example.com/mine', effect: 'NoSchedule' };
 
 /** Marks a node as lost, as the node lifecycle controller does. */
-function lose(cluster: CloudCluster, name: string): Promise<Node> {
+function markUnreachable(cluster: CloudCluster, name: string): Promise<Node> {
   const conditions = [{ type: 'Ready', status: 'Unknown' }];
   return cluster.patch(nodeKind, name, { status: { conditions } }, 'status');
 }
@@ -70,12 +70,12 @@ t.test(
       const nodes = await cluster.list<Node>(nodeKind);
       return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
     });
-    for (const name of ['node-1', 'by-hand']) await lose(cluster, name);
+    for (const name of ['node-1', 'by-hand']) await markUnreachable(cluster, name);
     await cluster.end();
     cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
     await cluster.advance(60_000);
     t.same(await names(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
-    await lose(cluster, 'node-2');
+    await markUnreachable(cluster, 'node-2');
     await cluster.until('node-2 is gone', async () => (await names()).length === 2);
     t.same(await names(), ['by-hand', 'node-1']);
     t.same(cluster.errors, []);
@@ -85,12 +85,12 @@ t.test(
 t.test("the list of nodes is followed, and nodes that are not kubelab's are left alone", async (t) => {
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
-  await lose(cluster, 'joined');
+  await markUnreachable(cluster, 'joined');
   const nodes = new Changing<readonly string[]>(['node-1']);
   cluster.run(machineProvider({ loadBalancers, nodes }));
   const idOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
   await cluster.until('node-1 is known', async () => (await idOf('node-1')) !== undefined);
-  await lose(cluster, 'node-1');
+  await markUnreachable(cluster, 'node-1');
   nodes.set(['node-1', 'node-2']);
   await cluster.until('the added node is known', async () => (await idOf('node-2')) !== undefined);
   nodes.set(['node-2']);

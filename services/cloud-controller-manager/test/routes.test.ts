@@ -93,12 +93,15 @@ t.test(
 );
 
 t.test('the older of two Ingresses with the same host and path applies', async (t) => {
-  const of = (name: string, time: string) =>
+  const ingressCreatedAt = (name: string, time: string) =>
     ingress(
       name,
       { rules: [{ http: { paths: [{ path: '/', pathType: 'Prefix', backend: backend(name) }] } }] },
       time,
     );
-  const table = new RouteTable([of('a', '2026-01-02T00:00:00Z'), of('b', '2026-01-01T00:00:00Z')]);
+  const table = new RouteTable([
+    ingressCreatedAt('a', '2026-01-02T00:00:00Z'),
+    ingressCreatedAt('b', '2026-01-01T00:00:00Z'),
+  ]);
   t.equal(find(table, 'h/'), 'b');
 });

@@ -53,14 +53,17 @@ async function readKinds(
   if (!isTrue(status?.conditions, 'Available')) return undefined;
   const { group = '', version = '' } = spec ?? {};
   try {
-    return kindsIn(await client.read(`/apis/${group}/${version}`, {}, call), { group, version });
+    return parseResourceList(await client.read(`/apis/${group}/${version}`, {}, call), { group, version });
   } catch (error) {
     if (error instanceof ApiError) return undefined;
     throw error;
   }
 }
 
-function kindsIn(list: unknown, { group, version }: Pick<KindInfo, 'group' | 'version'>): KindInfo[] {
+function parseResourceList(
+  list: unknown,
+  { group, version }: Pick<KindInfo, 'group' | 'version'>,
+): KindInfo[] {
   const given = isObject(list) && Array.isArray(list.resources) ? list.resources.filter(isObject) : [];
   const entries = given.map(({ name, kind, namespaced, verbs }) => ({
     resource: String(name),

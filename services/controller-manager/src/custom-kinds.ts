@@ -1,9 +1,4 @@
-import {
-  type CustomResourceDefinition,
-  customSubresources,
-  definitionKind,
-  type KindInfo,
-} from '@kubelab/api';
+import { type CustomResourceDefinition, crdKind, customSubresources, type KindInfo } from '@kubelab/api';
 import { aggregatedKinds, type KindHandlers } from './aggregated-kinds.js';
 import type { ControllerContext } from './controller.js';
 
@@ -40,7 +35,7 @@ export function customKind({ spec, status }: CustomResourceDefinition): KindInfo
 /** Returns the custom kinds that are currently served. */
 export function customKinds(context: ControllerContext): KindInfo[] {
   return context
-    .informer<CustomResourceDefinition>(definitionKind)
+    .informer<CustomResourceDefinition>(crdKind)
     .list()
     .flatMap((definition) => customKind(definition) ?? []);
 }
@@ -63,22 +58,22 @@ export function findCustomKind(
 export function followCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
   aggregatedKinds(context).follow(handlers);
   const known = new Map<string, KindInfo>();
-  const leave = (name: string) => {
+  const removeKind = (name: string) => {
     const kind = known.get(name);
     if (kind === undefined) return;
     known.delete(name);
     handlers.went(kind);
   };
-  context.informer<CustomResourceDefinition>(definitionKind).handle({
+  context.informer<CustomResourceDefinition>(crdKind).handle({
     changed: (definition) => {
       const { name } = definition.metadata;
       const kind = customKind(definition);
       if (kind?.schema === known.get(name)?.schema) return;
-      leave(name);
+      removeKind(name);
       if (kind === undefined) return;
       known.set(name, kind);
       handlers.came(kind);
     },
-    deleted: ({ metadata }) => leave(metadata.name),
+    deleted: ({ metadata }) => removeKind(metadata.name),
   });
 }

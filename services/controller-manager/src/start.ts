@@ -75,7 +75,7 @@ export async function startControllerManager(
   const limits = { nodeMonitorGraceMs, nodeRestartGraceMs, terminatedPodsMax };
   const options = { ...limits, localVolumeDir, tokenKey, signer, caPem: caPem ?? '' };
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
-  let reached = false;
+  let hasObservedLease = false;
   const services = [config.debug];
   const server = config.isStandalone
     ? undefined
@@ -95,14 +95,14 @@ export async function startControllerManager(
     watchable,
     lead: (signal) => runControllers(chosen, base, signal),
     observed: () => {
-      reached = true;
+      hasObservedLease = true;
     },
   });
   elector.start();
   return {
     address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
-    ready: () => reached,
+    ready: () => hasObservedLease,
     stop: async () => {
       await elector.stop();
       events.stop();

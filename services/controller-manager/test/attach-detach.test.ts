@@ -208,7 +208,7 @@ t.test(
       provisioner: 'kubelab.dev/local',
     };
     await cluster.create(storageClassKind, local);
-    const unfit = {
+    const specsByError = {
       'requested PV is too small': { resources: { requests: { storage: '5Gi' } } },
       'storageClassName does not match': { storageClassName: 'b' },
       'incompatible volumeMode': { volumeMode: 'Block' },
@@ -219,7 +219,7 @@ t.test(
         dataSource: { kind: 'PersistentVolumeClaim', name: 'c' },
       },
     };
-    for (const [at, [reason, spec]] of Object.entries(unfit).entries()) {
+    for (const [at, [reason, spec]] of Object.entries(specsByError).entries()) {
       await cluster.create(persistentVolumeClaimKind, claim(spec, `c${at}`));
       await cluster.advance(1_000);
       t.match((await cluster.events()).join('\n'), reason);

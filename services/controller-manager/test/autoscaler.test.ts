@@ -10,7 +10,11 @@ import {
 } from '@kubelab/api';
 import type { ApiRequest } from '@kubelab/client';
 import t from 'tap';
-import { decideReplicas, newHistory, noteScaling } from '../src/controllers/scaling/autoscaler-behavior.js';
+import {
+  decideReplicas,
+  newHistory,
+  recordScaleEvent,
+} from '../src/controllers/scaling/autoscaler-behavior.js';
 import { proposeReplicas } from '../src/controllers/scaling/autoscaler-metrics.js';
 import { autoscalerKind } from '../src/kinds.js';
 import { TestCluster, template } from './harness.js';
@@ -124,7 +128,7 @@ t.test('behaviour: stabilization, policies and bounds', async (t) => {
     { replicas: 6, limited: ['ScaleUpLimit'] },
     'at most four more pods, or twice as many, in 15 s',
   );
-  noteScaling(history, 2, 6, at(0));
+  recordScaleEvent(history, 2, 6, at(0));
   t.match(
     decideReplicas(spec, history, { current: 6, desired: 18, nowMs: at(5) }),
     { replicas: 6 },

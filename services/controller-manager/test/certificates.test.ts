@@ -4,7 +4,7 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import t from 'tap';
-import { expiresAtMs, refusal } from '../src/controllers/auth/certificates.js';
+import { expiresAtMs, rejectionReason } from '../src/controllers/auth/certificates.js';
 import { certificateRequestKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
@@ -125,7 +125,7 @@ t.test('requests that each signer refuses', async (t) => {
   ];
   for (const [signer, requested, usages, why] of table)
     t.equal(
-      refusal(`kubernetes.io/${signer}`, { ...node, ...requested }, usages),
+      rejectionReason(`kubernetes.io/${signer}`, { ...node, ...requested }, usages),
       why,
       `${signer} ${JSON.stringify(requested)}`,
     );

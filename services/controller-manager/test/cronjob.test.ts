@@ -118,7 +118,7 @@ t.test(
   async (t) => {
     const scheduled = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
     const manual = { 'cronjob.kubernetes.io/instantiate': 'manual' };
-    for (const [concurrencyPolicy, annotations, left] of [
+    for (const [concurrencyPolicy, annotations, expectedJobs] of [
       ['Forbid', manual, (cluster: TestCluster) => ['other', nameAt(cluster, 1)]],
       ['Replace', manual, (cluster: TestCluster) => ['other', nameAt(cluster, 0)]],
       ['Forbid', scheduled, () => ['other']],
@@ -140,7 +140,7 @@ t.test(
       await cluster.advance(2 * minute);
       const isManual = annotations === manual;
       const what = `${concurrencyPolicy}, ${isManual ? 'manual' : 'lost'}`;
-      t.same(await jobs(cluster), left(cluster), what);
+      t.same(await jobs(cluster), expectedJobs(cluster), what);
       const text = 'UnexpectedJob: Saw a job that the controller did not create or forgot: other';
       t.same(await cluster.events('UnexpectedJob'), isManual ? [text] : [], what);
       t.same(cluster.errors, []);
@@ -181,19 +181,19 @@ t.test(
   async (t) => {
     const schedule = parseSchedule('* * * * *');
     const at = (text: string) => Date.parse(text);
-    const since = (lastScheduleTime: string, more: object = {}): CronJob => ({
+    const lastScheduledAt = (lastScheduleTime: string, more: object = {}): CronJob => ({
       ...cronJob(more),
       status: { lastScheduleTime },
     });
-    const some = lastDue(since('2026-01-01T00:00:00Z'), schedule, at('2026-01-01T00:05:30Z'));
+    const some = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, at('2026-01-01T00:05:30Z'));
     t.same([iso(some.atMs), some.missed], ['2026-01-01T00:05', 5]);
     const late = lastDue(
-      since('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
+      lastScheduledAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),
       at('2026-01-01T01:05:30Z'),
     );
     t.equal(late.atMs, undefined);
-    const many = lastDue(since('2026-01-01T00:00:00Z'), schedule, at('2026-01-03T12:00:30Z'));
+    const many = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, at('2026-01-03T12:00:30Z'));
     t.ok(many.missed > 100);
     t.equal(iso(many.atMs), '2026-01-03T12:00');
   },

@@ -1,6 +1,6 @@
 import {
   type CustomResourceDefinition,
-  definitionKind,
+  crdKind,
   type HorizontalPodAutoscaler,
   type KubeObject,
   type PodDisruptionBudget,
@@ -12,8 +12,8 @@ import { autoscalerKind, disruptionBudgetKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
-const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-const definition: CustomResourceDefinition = {
+const schemaless = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+const crd: CustomResourceDefinition = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: 'rollouts.example.com' },
@@ -26,7 +26,7 @@ const definition: CustomResourceDefinition = {
         name: 'v1',
         served: true,
         storage: true,
-        schema: { openAPIV3Schema: { type: 'object', properties: { spec: open, status: open } } },
+        schema: { openAPIV3Schema: { type: 'object', properties: { spec: schemaless, status: schemaless } } },
         subresources: {
           status: {},
           scale: {
@@ -47,9 +47,9 @@ t.test(
       controllers: ['horizontalpodautoscaling', 'disruption'],
       script: () => ({ readyAfterMs: 100 }),
     });
-    await cluster.create(definitionKind, definition);
+    await cluster.create(crdKind, crd);
     const find = async () =>
-      customKind(await cluster.get<CustomResourceDefinition>(definitionKind, definition.metadata.name));
+      customKind(await cluster.get<CustomResourceDefinition>(crdKind, crd.metadata.name));
     await cluster.until('the kind is served', async () => (await find()) !== undefined);
     const kind = await find();
     if (kind === undefined) throw new Error('the kind is no longer served');

@@ -1,26 +1,26 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
-import { pinned } from '../src/controllers/workloads/daemonset-plan.js';
+import { pinToNode } from '../src/controllers/workloads/daemonset-plan.js';
 import {
+  atSecond,
   deleting,
   head,
   type Metadata,
   ofRevision,
   ownedBy,
-  podIn,
+  podInState,
   revisionsOf,
   Scene,
-  second,
   workload,
 } from './scene.js';
 
 const set = { ...head('DaemonSet', 'web'), spec: workload };
 const surge = { maxSurge: 1, maxUnavailable: 0 };
 /** The name is NODE-REVISION. */
-function daemon(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
+function daemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
   const [node, revision = ''] = name.split('-');
-  return podIn(state, name, { ...ownedBy(set), ...ofRevision(revision), ...metadata }, node);
+  return podInState(state, name, { ...ownedBy(set), ...ofRevision(revision), ...metadata }, node);
 }
 
 /** Nodes a and b, and the node t, which takes no new pods. */
@@ -38,59 +38,64 @@ function sceneOf(spec: object, ...pods: Pod[]): Scene {
   );
 }
 
-const [aOld, bOld, aNew, bNew] = [daemon('a-old'), daemon('b-old'), daemon('a-new'), daemon('b-new')];
+const [aOld, bOld, aNew, bNew] = [
+  daemonPod('a-old'),
+  daemonPod('b-old'),
+  daemonPod('a-new'),
+  daemonPod('b-new'),
+];
 const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   [
     'an unavailable old pod goes first and uses up the limit',
     {},
-    [aOld, daemon('b-old', 'Running')],
+    [aOld, daemonPod('b-old', 'Running')],
     'b-old',
   ],
   ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [aOld, bOld], 'a-old b-old'],
-  ['a terminating pod occupies its node', {}, [daemon('a-new', 'Ready', deleting), bOld], ''],
+  ['a terminating pod occupies its node', {}, [daemonPod('a-new', 'Ready', deleting), bOld], ''],
   [
     'a terminating pod that has ended frees its node',
     {},
-    [daemon('a-new', 'Failed', deleting), bOld],
+    [daemonPod('a-new', 'Failed', deleting), bOld],
     'create',
   ],
   [
     'a surge does not wait for a terminating pod',
     surge,
-    [daemon('a-new', 'Ready', deleting), bNew],
+    [daemonPod('a-new', 'Ready', deleting), bNew],
     'create',
   ],
   ['a surge starts on one node', surge, [aOld, bOld], 'create'],
-  ['a surge waits for its new pod', surge, [aOld, daemon('a-new', 'Running'), bOld], ''],
+  ['a surge waits for its new pod', surge, [aOld, daemonPod('a-new', 'Running'), bOld], ''],
   [
     'an unready old pod is replaced beyond the surge',
     surge,
-    [aOld, daemon('b-old', 'Running')],
+    [aOld, daemonPod('b-old', 'Running')],
     'create create',
   ],
   [
     'an unready old pod does not wait for its successor',
     surge,
-    [daemon('a-old', 'Running'), daemon('a-new', 'Running'), bNew],
+    [daemonPod('a-old', 'Running'), daemonPod('a-new', 'Running'), bNew],
     'a-old',
   ],
-  ['an old pod on a tainted node gets no successor', surge, [aNew, bNew, daemon('t-old')], 't-old'],
+  ['an old pod on a tainted node gets no successor', surge, [aNew, bNew, daemonPod('t-old')], 't-old'],
   [
     'the old pod on a tainted node stays while another node has no ready pod',
     surge,
-    [aNew, daemon('b-new', 'Running'), daemon('t-old')],
+    [aNew, daemonPod('b-new', 'Running'), daemonPod('t-old')],
     '',
   ],
   [
     'of two pods the older stays, whatever its revision',
     {},
-    [daemon('a-old', 'Ready', { creationTimestamp: second(0) }), aNew, bNew],
+    [daemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), aNew, bNew],
     'a-old',
   ],
   [
     'of the pods of a missing node only the unbound one is deleted',
     {},
-    [aNew, bNew, daemon('x-new'), pinned(daemon('-new', 'Pending'), 'x')],
+    [aNew, bNew, daemonPod('x-new'), pinToNode(daemonPod('-new', 'Pending'), 'x')],
     '-new',
   ],
 ];
@@ -101,7 +106,7 @@ for (const [title, rollingUpdate, pods, expected] of cases)
   });
 
 t.test('the status counts nodes, and the history keeps the revisions of pods', async (t) => {
-  const scene = sceneOf({ revisionHistoryLimit: 2 }, aOld, daemon('b-new', 'Running'), daemon('t-new'));
+  const scene = sceneOf({ revisionHistoryLimit: 2 }, aOld, daemonPod('b-new', 'Running'), daemonPod('t-new'));
   t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
   t.strictSame(scene.status, {
     desiredNumberScheduled: 2,
@@ -118,7 +123,7 @@ t.test('the status counts nodes, and the history keeps the revisions of pods', a
 });
 
 t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a new spec ends the wait', async (t) => {
-  const failed = daemon('a-new', 'Failed');
+  const failed = daemonPod('a-new', 'Failed');
   const scene = sceneOf({}, failed, bNew);
   const deletion = ['DELETE pods/a-new'];
   const failAgain = async (pod = failed) => {
@@ -130,7 +135,7 @@ t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a new spec ends
     await failAgain();
     t.strictSame([await scene.run(waitMs - 100), await scene.run(110)], [[], deletion]);
   }
-  await failAgain(daemon('a-new', 'Succeeded'));
+  await failAgain(daemonPod('a-new', 'Succeeded'));
   t.strictSame(await scene.run(), deletion);
   await failAgain();
   t.strictSame(await scene.put({ ...set, ...head('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
@@ -158,7 +163,7 @@ t.test("a daemon's tolerations replace equal ones of the template, and keep the 
       hostNetwork,
       tolerations: [{ tolerationSeconds: 5, ...forever }, ...others],
     };
-    const tolerations = pinned({ ...aNew, spec }, 'a').spec?.tolerations ?? [];
+    const tolerations = pinToNode({ ...aNew, spec }, 'a').spec?.tolerations ?? [];
     t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...others], count]);
   }
 });
@@ -168,12 +173,12 @@ t.test('a node with two pods is counted by its older pod, and the name breaks a 
     [-99, 2],
     [-100, 1],
   ] as const) {
-    const fresh = daemon('a-new', 'Running', { creationTimestamp: second(created) });
+    const fresh = daemonPod('a-new', 'Running', { creationTimestamp: atSecond(created) });
     const scene = sceneOf(
       { updateStrategy: { rollingUpdate: surge } },
-      daemon('a-old'),
+      daemonPod('a-old'),
       fresh,
-      daemon('b-old'),
+      daemonPod('b-old'),
     );
     await scene.run();
     t.match(scene.status, { numberReady, numberUnavailable: 2 - numberReady });

@@ -4,7 +4,7 @@ import { controllerRevisionKind, daemonSetKind } from '../src/kinds.js';
 import { type PodScript, TestCluster, template } from './harness.js';
 
 const labels = { app: 'agent' };
-const set = (more: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
+const daemonSet = (more: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'agent', namespace: 'default' },
@@ -20,13 +20,14 @@ const image = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
-const places = async (cluster: TestCluster) => (await cluster.pods()).map((pod) => pod.spec?.nodeName).sort();
+const podNodes = async (cluster: TestCluster) =>
+  (await cluster.pods()).map((pod) => pod.spec?.nodeName).sort();
 
 t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
   const cluster = await start(t);
-  await cluster.create(daemonSetKind, set());
+  await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
-  t.same(await places(cluster), nodes);
+  t.same(await podNodes(cluster), nodes);
   t.match(await status(cluster), {
     desiredNumberScheduled: 3,
     currentNumberScheduled: 3,
@@ -50,7 +51,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
       key,
     );
   await cluster.addNode('node-4');
-  await cluster.until('a fourth', async () => (await places(cluster)).includes('node-4'));
+  await cluster.until('a fourth', async () => (await podNodes(cluster)).includes('node-4'));
   t.same(cluster.errors, []);
 });
 
@@ -59,25 +60,25 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', value: 'gpu', effect }] } });
   await cluster.patch(nodeKind, 'node-1', taint('NoSchedule'));
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
-  await cluster.create(daemonSetKind, set());
+  await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('2 ready', async () => (await status(cluster))?.numberReady === 2);
-  t.same(await places(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
+  t.same(await podNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
   await cluster.patch(nodeKind, 'node-2', taint('NoSchedule'));
   await cluster.until('misscheduled', async () => (await status(cluster))?.numberMisscheduled === 1);
-  t.same(await places(cluster), ['node-2', 'node-3']);
+  t.same(await podNodes(cluster), ['node-2', 'node-3']);
   await cluster.patch(nodeKind, 'node-2', taint('NoExecute'));
-  await cluster.until('driven out', async () => (await places(cluster)).join() === 'node-3');
+  await cluster.until('driven out', async () => (await podNodes(cluster)).join() === 'node-3');
   await cluster.patch(nodeKind, 'node-3', { metadata: { labels: { disk: 'ssd' } } });
   await cluster.patch(daemonSetKind, 'agent', {
     spec: { template: { spec: { nodeSelector: { disk: 'hdd' } } } },
   });
-  await cluster.until('none fits', async () => (await places(cluster)).length === 0);
+  await cluster.until('none fits', async () => (await podNodes(cluster)).length === 0);
   t.equal((await status(cluster))?.desiredNumberScheduled, 0);
 });
 
 t.test('during a rolling update, never more than maxUnavailable pods are missing', async (t) => {
   const cluster = await start(t);
-  await cluster.create(daemonSetKind, set());
+  await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
   let least = 3;
@@ -95,7 +96,7 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
 t.test('with maxSurge, the old daemon pod is deleted only when the new pod is ready', async (t) => {
   const cluster = await start(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
-  await cluster.create(daemonSetKind, set({ updateStrategy }));
+  await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('node:2'));
   let least = 3;
@@ -113,7 +114,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
 
 t.test('OnDelete waits for the user; a bad update stops at maxUnavailable', async (t) => {
   const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
-  await cluster.create(daemonSetKind, set({ updateStrategy: { type: 'OnDelete' } }));
+  await cluster.create(daemonSetKind, daemonSet({ updateStrategy: { type: 'OnDelete' } }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(10_000);
@@ -126,10 +127,10 @@ t.test('OnDelete waits for the user; a bad update stops at maxUnavailable', asyn
 
 t.test('a daemon pod that terminated is replaced, with growing delays', async (t) => {
   const cluster = await start(t, () => ({ readyAfterMs: 100, exitAfterMs: 200, exitCode: 1 }));
-  await cluster.create(daemonSetKind, set());
+  await cluster.create(daemonSetKind, daemonSet());
   await cluster.advance(60_000);
-  const made = new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
-  t.ok(made >= 9 && made <= 24, `${made} pods in a minute on three nodes`);
+  const createdCount = new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
+  t.ok(createdCount >= 9 && createdCount <= 24, `${createdCount} pods in a minute on three nodes`);
   t.match(
     (await cluster.events('FailedDaemonPod'))[0],
     /Found failed daemon pod default\/agent-.* on node node-\d, will try to kill it/,
@@ -138,7 +139,7 @@ t.test('a daemon pod that terminated is replaced, with growing delays', async (t
 
 t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
   const cluster = await start(t);
-  await cluster.create(daemonSetKind, set());
+  await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.advance(2_000);
   const spec = { containers: [{ name: 'main', image: 'node:1' }], nodeName: 'node-1' };
@@ -158,7 +159,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
 t.test('during a surge, a node counts as updated only after its old pod is gone', async (t) => {
   const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 10 }));
   const updateStrategy = { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } };
-  await cluster.create(daemonSetKind, set({ updateStrategy }));
+  await cluster.create(daemonSetKind, daemonSet({ updateStrategy }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(5_000);
@@ -170,7 +171,7 @@ t.test('a revision and a pod in the form of earlier releases start no rollout', 
   const env = [{ name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }];
   const containers = [{ name: 'main', image: 'node:1', env }];
   const before = async (cluster: TestCluster) => {
-    const { spec } = await cluster.create(daemonSetKind, set({}, { containers }));
+    const { spec } = await cluster.create(daemonSetKind, daemonSet({}, { containers }));
     const stored = JSON.stringify(spec?.template, (key, value) => (key === 'divisor' ? undefined : value));
     const metadata = {
       name: 'agent-old',

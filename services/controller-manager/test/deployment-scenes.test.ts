@@ -6,13 +6,13 @@ import { missingAnnotations, newSet } from '../src/controllers/workloads/deploym
 import { scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
 import { rolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
 import {
+  atSecond,
   deleting,
   head,
   type Metadata,
   ownedBy,
-  podIn,
+  podInState,
   Scene,
-  second,
   startMs,
   templateOf,
   workload,
@@ -34,15 +34,15 @@ function setOf(
   image: string,
   revision: number,
   replicas: number,
-  notes: Record<string, number | string> = {},
+  extraAnnotations: Record<string, number | string> = {},
 ): ReplicaSet {
   const annotations = Object.fromEntries(
-    Object.entries({ revision, ...notes }).map(([key, value]) => [prefix + key, String(value)]),
+    Object.entries({ revision, ...extraAnnotations }).map(([key, value]) => [prefix + key, String(value)]),
   );
   return {
     ...head('ReplicaSet', image, {
       annotations,
-      creationTimestamp: second(revision - 99),
+      creationTimestamp: atSecond(revision - 99),
       ...ownedBy(deployment()),
     }),
     spec: { ...workload, replicas, template: templateOf(image) },
@@ -81,8 +81,11 @@ t.test('scaling favours the larger set; in a tie the newer grows and the older s
       .map(({ set, replicas }) => `${set.metadata.name}=${replicas}`)
       .join(' ');
   for (const [old, current, spec, expected] of cases) {
-    const notes = { 'max-replicas': old + current };
-    t.equal(stepsOf(spec, setOf('old', 1, old, notes), setOf('new', 2, current, notes)), expected);
+    const extraAnnotations = { 'max-replicas': old + current };
+    t.equal(
+      stepsOf(spec, setOf('old', 1, old, extraAnnotations), setOf('new', 2, current, extraAnnotations)),
+      expected,
+    );
   }
   const [spec, old, full] = [
     { replicas: 3, ...rolling(2) },
@@ -99,11 +102,11 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     type: 'Progressing',
     status: 'True',
     reason: 'ReplicaSetUpdated',
-    lastUpdateTime: second(0),
-    lastTransitionTime: second(-9),
+    lastUpdateTime: atSecond(0),
+    lastTransitionTime: atSecond(-9),
   };
-  const renewed = { ...updated, lastUpdateTime: second(601) };
-  const after = (seconds: number, before: object, spec = {}) => {
+  const renewed = { ...updated, lastUpdateTime: atSecond(601) };
+  const progressingAfter = (seconds: number, before: object, spec = {}) => {
     const status = {
       replicas: 3,
       updatedReplicas: 1,
@@ -117,11 +120,14 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
       startMs + seconds * 1000,
     ).conditions?.find(({ type }) => type === 'Progressing');
   };
-  t.strictSame(after(600, {}), updated);
-  t.hasStrict(after(601, {}), { reason: 'ProgressDeadlineExceeded', lastTransitionTime: second(601) });
+  t.strictSame(progressingAfter(600, {}), updated);
+  t.hasStrict(progressingAfter(601, {}), {
+    reason: 'ProgressDeadlineExceeded',
+    lastTransitionTime: atSecond(601),
+  });
   for (const before of [{ replicas: 4 }, { availableReplicas: 2 }, { replicas: 2, updatedReplicas: 0 }])
-    t.hasStrict(after(601, before), renewed);
-  t.equal(after(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
+    t.hasStrict(progressingAfter(601, before), renewed);
+  t.equal(progressingAfter(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
 });
 
 t.test('a complete rollout stays complete when pods fail, and shows the failure of its set', async (t) => {
@@ -129,7 +135,7 @@ t.test('a complete rollout stays complete when pods fail, and shows the failure 
     type: 'Progressing',
     status: 'True',
     reason: 'NewReplicaSetAvailable',
-    lastUpdateTime: second(-999),
+    lastUpdateTime: atSecond(-999),
   };
   const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' };
   for (const [availableReplicas, status] of [
@@ -189,15 +195,15 @@ t.test('a reused set keeps a limited history of its revisions, and names stay va
 
 t.test('Recreate waits for old pods that have not terminated, and for no others', async (t) => {
   const old = setOf('old', 1, 0);
-  const last = podIn('Ready', 'last', { ...deleting, ...ownedBy(old) });
+  const last = podInState('Ready', 'last', { ...deleting, ...ownedBy(old) });
   const scene = new Scene(
     deploymentController,
     deployment(recreate),
     old,
     setOf('older', 0, 0),
     last,
-    podIn('Failed', 'ended', ownedBy(old)),
-    podIn('Ready', 'foreign'),
+    podInState('Failed', 'ended', ownedBy(old)),
+    podInState('Ready', 'foreign'),
   );
   t.strictSame([await scene.run(), await scene.remove(last).run()], [[], ['POST replicasets']]);
   t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });

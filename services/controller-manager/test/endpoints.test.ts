@@ -35,7 +35,7 @@ const slices = async (cluster: TestCluster) =>
   (await cluster.list<EndpointSlice>(endpointSliceKind)).filter(
     ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web',
   );
-const ends = async (cluster: TestCluster) =>
+const sliceEndpoints = async (cluster: TestCluster) =>
   (await slices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
 
 t.test('ready pods serve; a terminating one still serves, but is not ready', async (t) => {
@@ -45,7 +45,7 @@ t.test('ready pods serve; a terminating one still serves, but is not ready', asy
   await addPod(cluster, 'b');
   await cluster.until(
     '2 ready',
-    async () => (await ends(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
+    async () => (await sliceEndpoints(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
   );
   const [slice] = await slices(cluster);
   t.match(slice, {
@@ -60,13 +60,13 @@ t.test('ready pods serve; a terminating one still serves, but is not ready', asy
   t.equal(written.subsets?.[0]?.addresses?.length, 2);
   await cluster.delete(podKind, 'a');
   await cluster.until('terminating', async () =>
-    (await ends(cluster)).some(({ conditions }) => conditions?.terminating),
+    (await sliceEndpoints(cluster)).some(({ conditions }) => conditions?.terminating),
   );
-  t.match((await ends(cluster)).find(({ conditions }) => conditions?.terminating)?.conditions, {
+  t.match((await sliceEndpoints(cluster)).find(({ conditions }) => conditions?.terminating)?.conditions, {
     ready: false,
     serving: true,
   });
-  await cluster.until('gone', async () => (await ends(cluster)).length === 1);
+  await cluster.until('gone', async () => (await sliceEndpoints(cluster)).length === 1);
   t.equal((await slices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the slice stays');
   t.same(cluster.errors, []);
 });
@@ -86,7 +86,7 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
 });
 
 t.test('Endpoints left by a deleted Service are removed; those that await their Service stay', async (t) => {
-  const made = (name: string): Endpoints => ({
+  const manualEndpoints = (name: string): Endpoints => ({
     apiVersion: 'v1',
     kind: 'Endpoints',
     metadata: { name, namespace: 'default' },
@@ -95,22 +95,22 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   const cluster = await TestCluster.start(t, {
     controllers: ['endpoints'],
     before: async (early) => {
-      await early.create(endpointsKind, made('left'));
-      await early.create(endpointsKind, made('kept'));
+      await early.create(endpointsKind, manualEndpoints('left'));
+      await early.create(endpointsKind, manualEndpoints('kept'));
       const { selector: _selector, ...spec } = service().spec ?? {};
       const { metadata, ...rest } = service();
       await early.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
     },
   });
   await cluster.until('gone', async () => (await cluster.find(endpointsKind, 'left')) === undefined, 10_000);
-  await cluster.create(endpointsKind, made('early'));
+  await cluster.create(endpointsKind, manualEndpoints('early'));
   await cluster.patch(endpointsKind, 'early', { subsets: [{ addresses: [{ ip: '192.0.2.2' }] }] });
   await cluster.advance(5_000);
   t.ok(await cluster.find(endpointsKind, 'early'));
   t.ok(await cluster.find(endpointsKind, 'kept'));
   // Endpoints left by a controller that was disconnected or paused when the Service was deleted.
   const labels = { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' };
-  const late = made('late');
+  const late = manualEndpoints('late');
   await cluster.create(endpointsKind, { ...late, metadata: { ...late.metadata, labels } });
   await cluster.until(
     'gone, too',
@@ -127,7 +127,7 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
   });
   await cluster.create(serviceKind, service({ clusterIP: 'None', publishNotReadyAddresses: true }));
   await addPod(cluster, 'a');
-  await cluster.until('there', async () => (await ends(cluster)).length === 1);
+  await cluster.until('there', async () => (await sliceEndpoints(cluster)).length === 1);
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   await cluster.patch(
     podKind,
@@ -136,7 +136,11 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
     'status',
   );
   await cluster.advance(1_000);
-  t.match((await ends(cluster))[0]?.conditions, { ready: true, serving: false, terminating: false });
+  t.match((await sliceEndpoints(cluster))[0]?.conditions, {
+    ready: true,
+    serving: false,
+    terminating: false,
+  });
   t.ok((await slices(cluster))[0]?.metadata.labels?.['service.kubernetes.io/headless'] !== undefined);
   t.ok(
     (await cluster.get<Endpoints>(endpointsKind, 'web')).metadata.labels?.[
@@ -158,7 +162,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
     metadata: { name: 'web', namespace: 'default' },
     subsets,
   });
-  await cluster.until('mirrored', async () => (await ends(cluster)).length === 2);
+  await cluster.until('mirrored', async () => (await sliceEndpoints(cluster)).length === 2);
   t.match((await slices(cluster))[0], {
     metadata: {
       labels: { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' },
@@ -175,10 +179,13 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
 t.test('slices have the labels of their Service, and the protocols of its ports', async (t) => {
   const cluster = await start(t);
   const ports = [{ name: 'http', port: 80, targetPort: 8080, appProtocol: 'kubernetes.io/h2c' }];
-  const made = service({ ports });
-  await cluster.create(serviceKind, { ...made, metadata: { ...made.metadata, labels: { tier: 'front' } } });
+  const baseService = service({ ports });
+  await cluster.create(serviceKind, {
+    ...baseService,
+    metadata: { ...baseService.metadata, labels: { tier: 'front' } },
+  });
   await addPod(cluster, 'a');
-  await cluster.until('there', async () => (await ends(cluster)).length === 1);
+  await cluster.until('there', async () => (await sliceEndpoints(cluster)).length === 1);
   t.match((await slices(cluster))[0], {
     metadata: { labels: { tier: 'front' } },
     ports: [{ name: 'http', port: 8080, appProtocol: 'kubernetes.io/h2c' }],
@@ -212,7 +219,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
   await cluster.until('a slice for each family', async () => (await slices(cluster)).length === 2);
   t.same(await addresses(), { IPv4: [], IPv6: [] });
   await addPod(cluster, 'a');
-  await cluster.until('2 endpoints', async () => (await ends(cluster)).length === 2);
+  await cluster.until('2 endpoints', async () => (await sliceEndpoints(cluster)).length === 2);
   t.same(await addresses(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
   const written = await cluster.get<Endpoints>(endpointsKind, 'web');
   t.match(written.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
@@ -231,12 +238,12 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     metadata: { name: 'own', namespace: 'default' },
     subsets: [{ addresses: [{ ip: '192.0.2.1' }, { ip: '2001:db8::1' }], ports: [{ port: 9 }] }],
   });
-  const own = async () =>
+  const mirroredSlices = async () =>
     (await cluster.list<EndpointSlice>(endpointSliceKind)).filter(
       ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'own',
     );
-  await cluster.until('mirrored', async () => (await own()).length === 2);
-  t.same((await own()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
+  await cluster.until('mirrored', async () => (await mirroredSlices()).length === 2);
+  t.same((await mirroredSlices()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
   t.same(cluster.errors, []);
 });
 

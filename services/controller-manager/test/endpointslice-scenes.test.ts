@@ -2,11 +2,11 @@ import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
 import { type EndpointGroup, planSlices } from '../src/controllers/services/slices-plan.js';
-import { deleting, head, labels, type Metadata, ownedBy, podIn, Scene } from './scene.js';
+import { deleting, head, labels, type Metadata, ownedBy, podInState, Scene } from './scene.js';
 
 const service = { ...head('Service', 'web'), spec: { selector: labels, ports: [{ port: 80 }] } };
 const node = head('Node', 'a', { labels: { 'topology.kubernetes.io/zone': 'east' } });
-const marks = {
+const sliceLabels = {
   'kubernetes.io/service-name': 'web',
   'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
 };
@@ -16,7 +16,7 @@ const groupOf = (addresses: string) => ({
   endpoints: [...addresses].map((address) => ({ addresses: [address], targetRef: { name: address } })),
 });
 const slice = (addresses: string, metadata: Metadata = {}) => ({
-  ...head('EndpointSlice', addresses, { labels: marks, ...ownedBy(service), ...metadata }),
+  ...head('EndpointSlice', addresses, { labels: sliceLabels, ...ownedBy(service), ...metadata }),
   ...groupOf(addresses),
 });
 
@@ -59,7 +59,7 @@ t.test('a slice is reused only if the Service owns it and the type of address is
     [[slice('s')], 'DELETE'],
     [[slice('s', { ownerReferences: undefined })], ''],
   ] as const) {
-    const writes = await new Scene(endpointSliceController, node, podIn('Ready', 'x'), ...objects).run();
+    const writes = await new Scene(endpointSliceController, node, podInState('Ready', 'x'), ...objects).run();
     t.equal(writes.map((write) => write.split(' ')[0]).join(' '), expected);
   }
 });
@@ -68,14 +68,19 @@ t.test('a write that the watch has not reported is awaited for two seconds', asy
   const scene = new Scene(endpointSliceController, service, node);
   await scene.run();
   t.strictSame(
-    [await scene.put(podIn('Ready', 'x')).run(1_900), await scene.run(100)],
+    [await scene.put(podInState('Ready', 'x')).run(1_900), await scene.run(100)],
     [[], ['POST endpointslices']],
   );
   t.hasStrict(scene.written('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
 });
 
 t.test('a pod is left out and reported until its Node exists', async (t) => {
-  const scene = new Scene(endpointSliceController, service, podIn('Ready', 'x'), podIn('Failed', 'ended'));
+  const scene = new Scene(
+    endpointSliceController,
+    service,
+    podInState('Ready', 'x'),
+    podInState('Failed', 'ended'),
+  );
   await scene.run();
   t.strictSame(scene.written('POST')?.endpoints, []);
   t.match(scene.events, [/default\/web: skipping Pod x for Service default\/web: Node a Not Found$/]);
@@ -102,8 +107,8 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
     service,
     node,
     slice('xy'),
-    podIn('Running', 'y'),
-    podIn('Ready', 'z'),
+    podInState('Running', 'y'),
+    podInState('Ready', 'z'),
   );
   await scene.run();
   t.match(scene.steps, [
@@ -119,7 +124,7 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
 
 t.test('publishNotReadyAddresses also publishes a pod without a Node', async (t) => {
   const spec = { publishNotReadyAddresses: true, ...service.spec };
-  const scene = new Scene(endpointSliceController, { ...service, spec }, podIn('Running', 'x'));
+  const scene = new Scene(endpointSliceController, { ...service, spec }, podInState('Running', 'x'));
   await scene.run();
   t.hasStrict(scene.written('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
 });

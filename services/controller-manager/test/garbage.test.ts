@@ -2,8 +2,8 @@ import {
   type ConfigMap,
   type CustomResourceDefinition,
   configMapKind,
+  crdKind,
   type Deployment,
-  definitionKind,
   deploymentKind,
   leaseKind,
   type Namespace,
@@ -40,7 +40,7 @@ const start = (t: Parameters<typeof TestCluster.start>[0]) =>
     ],
     script: () => ({ readyAfterMs: 200, stopAfterMs: 1_000 }),
   });
-const running = async (t: Parameters<typeof TestCluster.start>[0]) => {
+const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) => {
   const cluster = await start(t);
   await cluster.create(deploymentKind, deployment());
   await cluster.until(
@@ -56,7 +56,7 @@ const counts = async (cluster: TestCluster) => [
 ];
 
 t.test('background: the owner is deleted immediately, its dependents afterwards', async (t) => {
-  const cluster = await running(t);
+  const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Background' });
   t.equal((await counts(cluster))[0], 0);
   await cluster.until('all gone', async () => (await counts(cluster)).join() === '0,0,0');
@@ -64,19 +64,19 @@ t.test('background: the owner is deleted immediately, its dependents afterwards'
 });
 
 t.test('foreground: the owner is deleted last', async (t) => {
-  const cluster = await running(t);
+  const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
-  let wasFirst = false;
+  let ownerDeletedFirst = false;
   await cluster.until('all gone', async () => {
     const [owners = 0, sets = 0, pods = 0] = await counts(cluster);
-    if (owners === 0 && sets + pods > 0) wasFirst = true;
+    if (owners === 0 && sets + pods > 0) ownerDeletedFirst = true;
     return owners + sets + pods === 0;
   });
-  t.notOk(wasFirst);
+  t.notOk(ownerDeletedFirst);
 });
 
 t.test('orphan: the dependents stay without their owner', async (t) => {
-  const cluster = await running(t);
+  const cluster = await startWithDeployment(t);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Orphan' });
   await cluster.until('the owner is gone', async () => (await counts(cluster)).join() === '0,1,2');
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
@@ -122,7 +122,7 @@ t.test('an owner with another uid does not count; the reference to a missing own
  * Creates a ConfigMap with owners. `blocks`: the owners wait for its deletion if they
  * are deleted in the foreground.
  */
-const mapOf = (name: string, owners: readonly ConfigMap[], blocks = true): ConfigMap => ({
+const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocks = true): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: {
@@ -140,11 +140,11 @@ const mapOf = (name: string, owners: readonly ConfigMap[], blocks = true): Confi
 
 t.test('foreground: dependents with another owner stay, and do not block the deletion', async (t) => {
   const cluster = await start(t);
-  const first = await cluster.create<ConfigMap>(configMapKind, mapOf('first', []));
-  const second = await cluster.create<ConfigMap>(configMapKind, mapOf('second', []));
-  await cluster.create(configMapKind, mapOf('both', [first, second]));
-  const only = await cluster.create<ConfigMap>(configMapKind, mapOf('only', [first]));
-  await cluster.create(configMapKind, mapOf('below', [only]));
+  const first = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('first', []));
+  const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('second', []));
+  await cluster.create(configMapKind, ownedConfigMap('both', [first, second]));
+  const only = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('only', [first]));
+  await cluster.create(configMapKind, ownedConfigMap('below', [only]));
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'first', { propagationPolicy: 'Foreground' });
   await cluster.until('gone', async () => (await cluster.find(configMapKind, 'first')) === undefined, 30_000);
@@ -164,22 +164,22 @@ t.test('foreground: dependents with another owner stay, and do not block the del
 
 t.test('foreground: owners that own each other are eventually deleted', async (t) => {
   const cluster = await start(t);
-  const first = await cluster.create<ConfigMap>(configMapKind, mapOf('one', []));
-  const second = await cluster.create<ConfigMap>(configMapKind, mapOf('two', [first]));
-  const { ownerReferences } = mapOf('one', [second]).metadata;
+  const first = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('one', []));
+  const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('two', [first]));
+  const { ownerReferences } = ownedConfigMap('one', [second]).metadata;
   await cluster.patch(configMapKind, 'one', { metadata: { ownerReferences } });
   await cluster.advance(1_000);
   await cluster.delete(configMapKind, 'one', { propagationPolicy: 'Foreground' });
-  const isThere = async () =>
+  const anyExists = async () =>
     (await cluster.list(configMapKind)).some(({ metadata: { name } }) => name === 'one' || name === 'two');
-  await cluster.until('both are gone', async () => !(await isThere()), 30_000);
+  await cluster.until('both are gone', async () => !(await anyExists()), 30_000);
   t.same(cluster.errors, []);
 });
 
 t.test('owners in another namespace are invalid, also for cluster-scoped objects', async (t) => {
   const cluster = await start(t);
-  const owner = await cluster.create<ConfigMap>(configMapKind, mapOf('owner', []));
-  const child = mapOf('child', [owner]);
+  const owner = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('owner', []));
+  const child = ownedConfigMap('child', [owner]);
   await cluster.create(configMapKind, {
     ...child,
     metadata: { ...child.metadata, namespace: 'kube-public' },
@@ -236,32 +236,46 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     const pods = await cluster.pods();
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
   });
-  const held = { ...mapOf('held', []).metadata, namespace: 'team', finalizers: ['example.com/hold'] };
-  const map = await cluster.create<ConfigMap>(configMapKind, { ...mapOf('held', []), metadata: held });
+  const held = {
+    ...ownedConfigMap('held', []).metadata,
+    namespace: 'team',
+    finalizers: ['example.com/hold'],
+  };
+  const map = await cluster.create<ConfigMap>(configMapKind, {
+    ...ownedConfigMap('held', []),
+    metadata: held,
+  });
   await cluster.delete(namespaceKind, 'team');
-  const why = async (type: string) =>
+  const conditionOf = async (type: string) =>
     (await cluster.get<Namespace>(namespaceKind, 'team')).status?.conditions?.find(
       (condition) => condition.type === type,
     );
   await cluster.until(
     'remaining content is reported',
-    async () => (await why('NamespaceContentRemaining')) !== undefined,
+    async () => (await conditionOf('NamespaceContentRemaining')) !== undefined,
   );
-  t.match(await why('NamespaceContentRemaining'), { status: 'False' }, 'Kubernetes 1.34 does not count pods');
+  t.match(
+    await conditionOf('NamespaceContentRemaining'),
+    { status: 'False' },
+    'Kubernetes 1.34 does not count pods',
+  );
   t.equal((await cluster.list(deploymentKind)).length, 1, 'other objects stay while pods run');
   await cluster.until(
     'all but one',
-    async () => (await why('NamespaceFinalizersRemaining'))?.status === 'True',
+    async () => (await conditionOf('NamespaceFinalizersRemaining'))?.status === 'True',
   );
-  t.match(await why('NamespaceFinalizersRemaining'), {
+  t.match(await conditionOf('NamespaceFinalizersRemaining'), {
     reason: 'SomeFinalizersRemain',
     message:
       'Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances',
   });
-  t.match(await why('NamespaceDeletionContentFailure'), { status: 'False', reason: 'ContentDeleted' });
+  t.match(await conditionOf('NamespaceDeletionContentFailure'), {
+    status: 'False',
+    reason: 'ContentDeleted',
+  });
   const target = { namespace: 'team', name: map.metadata.name };
-  const free = { metadata: { finalizers: [] } };
-  await cluster.act(() => cluster.client.for(configMapKind).patch(target, 'merge', free));
+  const clearFinalizers = { metadata: { finalizers: [] } };
+  await cluster.act(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
   await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
   t.same(await counts(cluster), [0, 0, 0]);
 });
@@ -291,9 +305,9 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
       ],
     },
   };
-  await cluster.create(definitionKind, definition);
+  await cluster.create(crdKind, definition);
   await cluster.until('served', async () => {
-    const found = await cluster.get<CustomResourceDefinition>(definitionKind, definition.metadata.name);
+    const found = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
     return customKind(found) !== undefined;
   });
   const team: Namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } };

@@ -66,7 +66,7 @@ export class TestCluster extends SimulatedCluster {
     const cluster = new TestCluster(simulated, options);
     await cluster.until('the apiserver is ready', () => simulated.apiserver.ready());
     for (const name of setup.nodes ?? ['node-1']) await cluster.addNode(name);
-    if (setup.script !== undefined) cluster.#pretendKubelets(setup.script);
+    if (setup.script !== undefined) cluster.#startFakeKubelets(setup.script);
     await setup.before?.(cluster);
     cluster.#runControllers(setup);
     t.teardown(() => cluster.#stop());
@@ -93,12 +93,12 @@ export class TestCluster extends SimulatedCluster {
     return pods.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }
 
-  #pretendKubelets(script: (pod: Pod) => PodScript): void {
+  #startFakeKubelets(script: (pod: Pod) => PodScript): void {
     const { world, client } = this;
     const { log } = silentTelemetry(world, 'kubelet', 'node-1');
     const pods = new Informer<Pod>(client, podKind, { world, log });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
-    const kubelet = new PretendedKubelet(this, pods, nodes, script);
+    const kubelet = new FakeKubelet(this, pods, nodes, script);
     pods.handle({
       changed: (pod) => {
         this.podHistory.push(pod);
@@ -137,7 +137,7 @@ function intercepting(
   };
 }
 
-class PretendedKubelet {
+class FakeKubelet {
   readonly #cluster: TestCluster;
   readonly #pods: Informer<Pod>;
   readonly #nodes: Informer<Node>;
@@ -163,7 +163,7 @@ class PretendedKubelet {
     const steps = this.#script(pod);
     const { client } = this.#cluster;
     if ((pod.spec?.nodeName ?? '') === '') {
-      const target = this.#choose(pod);
+      const target = this.#chooseNode(pod);
       if (target === undefined || deletionTimestamp !== undefined) return;
       this.#once(`bind ${uid}`, 0, async () => {
         const body = {
@@ -187,7 +187,7 @@ class PretendedKubelet {
   }
 
   /** Chooses the node of the pod's affinity, or else the one with the fewest pods. */
-  #choose(pod: Pod): string | undefined {
+  #chooseNode(pod: Pod): string | undefined {
     const terms =
       pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
     const pinned = terms?.[0]?.matchFields?.[0]?.values?.[0];
@@ -220,17 +220,17 @@ class PretendedKubelet {
     const podIP = `10.244.1.${this.#address}`;
     const podIPs = [{ ip: podIP }, { ip: `fd00:244:1::${this.#address}` }];
     const status = { phase: 'Running', startTime: now, conditions: [ready], podIP, podIPs };
-    await this.#status(current, status);
+    await this.#patchStatus(current, status);
   }
 
-  async #finish(pod: Pod, exitCode: number, gone: boolean): Promise<void> {
+  async #finish(pod: Pod, exitCode: number, isDeleting: boolean): Promise<void> {
     const current = this.#pods.get(keyOf(pod));
     if (current?.metadata.uid !== pod.metadata.uid || current === undefined) return;
     const isFinished = current.status?.phase === 'Succeeded' || current.status?.phase === 'Failed';
-    if (!gone && current.metadata.deletionTimestamp !== undefined) return;
+    if (!isDeleting && current.metadata.deletionTimestamp !== undefined) return;
     if (!isFinished) {
       const now = this.#now();
-      const phase = exitCode === 0 && !gone ? 'Succeeded' : 'Failed';
+      const phase = exitCode === 0 && !isDeleting ? 'Succeeded' : 'Failed';
       const terminated = { exitCode, startedAt: now, finishedAt: now };
       const containerStatuses = (pod.spec?.containers ?? []).map(({ name, image = '' }) => ({
         name,
@@ -241,15 +241,15 @@ class PretendedKubelet {
         state: { terminated },
       }));
       const ready = { type: 'Ready', status: 'False', reason: 'PodCompleted', lastTransitionTime: now };
-      await this.#status(current, { ...current.status, phase, conditions: [ready], containerStatuses });
+      await this.#patchStatus(current, { ...current.status, phase, conditions: [ready], containerStatuses });
     }
-    if (!gone) return;
+    if (!isDeleting) return;
     const { namespace, name, uid } = pod.metadata;
     const options = { gracePeriodSeconds: 0, preconditions: { uid } };
     await this.#cluster.client.for<Pod>(podKind).delete({ namespace, name }, options);
   }
 
-  async #status(pod: Pod, status: NonNullable<Pod['status']>): Promise<void> {
+  async #patchStatus(pod: Pod, status: NonNullable<Pod['status']>): Promise<void> {
     const { namespace, name } = pod.metadata;
     const target = { namespace, name, subresource: 'status' };
     await this.#cluster.client.for<Pod>(podKind).patch(target, 'merge', { status });

@@ -3,22 +3,34 @@ import t from 'tap';
 import { jobController } from '../src/controllers/jobs/job.js';
 import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accounting.js';
 import { Backoff } from '../src/controllers/jobs/job-backoff.js';
-import { verdictOf } from '../src/controllers/jobs/job-conditions.js';
+import { outcomeOf } from '../src/controllers/jobs/job-conditions.js';
 import { completionIndexKey, indexFailureKey, indexIgnoredKey } from '../src/controllers/jobs/job-indexes.js';
 import { planPods } from '../src/controllers/jobs/job-pods.js';
 import { judgeFailure } from '../src/controllers/jobs/job-policy.js';
-import { deleting, head, type Metadata, ownedBy, podIn, Scene, second, startMs, workload } from './scene.js';
+import {
+  atSecond,
+  deleting,
+  head,
+  type Metadata,
+  ownedBy,
+  podInState,
+  Scene,
+  startMs,
+  workload,
+} from './scene.js';
 
 type Spec = Partial<NonNullable<Job['spec']>>;
 const job = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
   ...head('Job', 'work'),
   spec: { ...workload, ...spec },
-  status: { startTime: second(-10), ...status },
+  status: { startTime: atSecond(-10), ...status },
 });
 const pod = (state: string, name = 'x', metadata: Metadata = {}) =>
-  podIn(state, name, { finalizers: [trackingFinalizer], ...ownedBy(job()), ...metadata });
+  podInState(state, name, { finalizers: [trackingFinalizer], ...ownedBy(job()), ...metadata });
 const indexed = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
-const at = (index: number, more = {}) => ({ annotations: { [completionIndexKey]: String(index), ...more } });
+const withIndex = (index: number, more = {}) => ({
+  annotations: { [completionIndexKey]: String(index), ...more },
+});
 const onUnready = (action: string) => ({
   podFailurePolicy: { rules: [{ action, onPodConditions: [{ type: 'Ready', status: 'False' }] }] },
 });
@@ -35,14 +47,14 @@ function withContainers(phase: string, ...statuses: object[]): Pod {
   return { ...pod(phase), status: { phase, containerStatuses } };
 }
 const exited = (exitCode: number, seconds = 0) => ({
-  state: { terminated: { exitCode, finishedAt: second(seconds) } },
+  state: { terminated: { exitCode, finishedAt: atSecond(seconds) } },
 });
 
 t.test('a job ends exactly at its limits', async (t) => {
   const onFailure = (backoffLimit: number) =>
     job({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
   const restarted = (phase: string) => withContainers(phase, { restartCount: 1 });
-  const twoOf = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexed };
+  const needsTwoIndexes = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexed };
   const cases: [Job, Pod[], reason?: string][] = [
     [job({}, { failed: 6 }), []],
     [job({}, { failed: 6 }), [pod('Failed')], 'BackoffLimitExceeded'],
@@ -56,8 +68,8 @@ t.test('a job ends exactly at its limits', async (t) => {
     [job({ activeDeadlineSeconds: 10 }, { conditions: [{ type: 'Suspended', status: 'True' }] }), []],
     [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0' }), []],
     [job({ maxFailedIndexes: 1, ...indexed }, { failedIndexes: '0,1' }), [], 'MaxFailedIndexesExceeded'],
-    [job(twoOf, { completedIndexes: '0,1,3-9' }), []],
-    [job(twoOf, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
+    [job(needsTwoIndexes, { completedIndexes: '0,1,3-9' }), []],
+    [job(needsTwoIndexes, { completedIndexes: '0,2' }), [], 'SuccessPolicy'],
     [job(), [pod('Succeeded'), pod('Running', 'y')]],
     [job(onUnready('FailJob')), [pod('Succeeded')], 'CompletionsReached'],
     [
@@ -68,7 +80,7 @@ t.test('a job ends exactly at its limits', async (t) => {
     [job({}, { conditions: [{ type: 'FailureTarget', status: 'False' }] }), []],
   ];
   t.strictSame(
-    cases.map(([given, pods]) => verdictOf(given, pods, countPods(given, pods), startMs)?.reason),
+    cases.map(([given, pods]) => outcomeOf(given, pods, countPods(given, pods), startMs)?.reason),
     cases.map(([, , reason]) => reason),
   );
 });
@@ -112,7 +124,7 @@ t.test('a terminating pod counts as failed, unless the job waits for its end or 
 t.test(
   "the backoff counts from a pod's end, doubles up to ten minutes, and ends with a success",
   async (t) => {
-    const secondsAfter = (...finished: Pod[]) => {
+    const backoffSecondsAfter = (...finished: Pod[]) => {
       const backoff = new Backoff();
       backoff.note(finished);
       return Math.max(0, backoff.endMs - startMs) / 1000;
@@ -120,23 +132,25 @@ t.test(
     const failures = (count: number) =>
       Array.from({ length: count }, (_, number) => pod('Failed', `x${number}`));
     t.strictSame(
-      [1, 2, 6, 7, 9].map((count) => secondsAfter(...failures(count))),
+      [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...failures(count))),
       [10, 20, 320, 600, 600],
     );
-    t.equal(secondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...failures(1)), 27);
+    t.equal(backoffSecondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...failures(1)), 27);
     t.equal(
-      secondsAfter(pod('Ready', 'x', { deletionTimestamp: second(35), deletionGracePeriodSeconds: 30 })),
+      backoffSecondsAfter(
+        pod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
+      ),
       15,
     );
-    t.equal(secondsAfter(withContainers('Succeeded', exited(0, 1)), ...failures(3)), 0);
+    t.equal(backoffSecondsAfter(withContainers('Succeeded', exited(0, 1)), ...failures(3)), 0);
   },
 );
 
 t.test('each index has its own backoff, and passes its failures on to its next pod', async (t) => {
   const pods = [
-    pod('Failed', 'x', at(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
-    pod('Failed', 'y', at(0)),
-    pod('Failed', 'z', at(1)),
+    pod('Failed', 'x', withIndex(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
+    pod('Failed', 'y', withIndex(0)),
+    pod('Failed', 'z', withIndex(1)),
   ];
   const plan = (action: string, seconds: number) => {
     const given = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
@@ -168,8 +182,8 @@ t.test(
       const scene = new Scene(
         jobController,
         job(spec),
-        pod('Ready', 'kept', at(0)),
-        pod('Running', 'x', at(index)),
+        pod('Ready', 'kept', withIndex(0)),
+        pod('Running', 'x', withIndex(index)),
       );
       t.strictSame(await scene.run(), ['PATCH pods/x', 'DELETE pods/x']);
       t.hasStrict(scene.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
@@ -207,7 +221,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
   const scene = new Scene(
     jobController,
     finished,
-    podIn('Running', 'plain'),
+    podInState('Running', 'plain'),
     pod('Failed', 'counted', { finalizers: [] }),
     ...pods,
   );
@@ -246,9 +260,9 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [given, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), pod('Failed', 'x', at(0))];
+  const [given, failed] = [job({ backoffLimitPerIndex: 1, ...indexed }), pod('Failed', 'x', withIndex(0))];
   t.strictSame(countPods(given, [failed]).release, []);
-  t.strictSame(countPods(given, [failed, pod('Running', 'y', at(0))]).release, [failed]);
+  t.strictSame(countPods(given, [failed, pod('Running', 'y', withIndex(0))]).release, [failed]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {

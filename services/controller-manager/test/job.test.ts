@@ -29,21 +29,22 @@ const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 
 const condition = async (cluster: TestCluster, type: string) =>
   (await status(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
 const index = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
-const made = (cluster: TestCluster) => new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
+const createdPodCount = (cluster: TestCluster) =>
+  new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
 
 t.test(
   'parallelism and completions: limited pods at a time, the right total, each counted once',
   async (t) => {
     const cluster = await start(t);
     await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
-    let most = 0;
+    let maxActive = 0;
     await cluster.until('complete', async () => {
       const active = (await cluster.pods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
-      most = Math.max(most, active);
+      maxActive = Math.max(maxActive, active);
       return (await condition(cluster, 'Complete')) !== undefined;
     });
-    t.equal(most, 2);
-    t.equal(made(cluster), 5);
+    t.equal(maxActive, 2);
+    t.equal(createdPodCount(cluster), 5);
     const done = await status(cluster);
     t.match(done, { succeeded: 5, ready: 0, uncountedTerminatedPods: {} });
     t.equal(done?.active, undefined);
@@ -87,7 +88,7 @@ t.test('without completions, the first success completes the job', async (t) => 
   const cluster = await start(t, () => exits(0, 1_000));
   await cluster.create(jobKind, job({ parallelism: 3 }));
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
-  t.equal(made(cluster), 3, 'no pod was recreated');
+  t.equal(createdPodCount(cluster), 3, 'no pod was recreated');
   t.equal((await status(cluster))?.succeeded, 3);
 });
 
@@ -99,7 +100,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
     reason: 'BackoffLimitExceeded',
     message: 'Job has reached the specified backoff limit',
   });
-  t.equal(made(cluster), 3);
+  t.equal(createdPodCount(cluster), 3);
   t.equal((await status(cluster))?.failed, 3);
   t.match(await cluster.events('BackoffLimitExceeded'), [/Job has reached the specified backoff limit/]);
   const created = (await cluster.pods())
@@ -112,7 +113,9 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
 t.test(
   'Indexed: each index runs once and is known by name, hostname, annotation and environment',
   async (t) => {
-    const cluster = await start(t, (pod) => exits(index(pod) === 1 && made(cluster) <= 3 ? 1 : 0, 1_000));
+    const cluster = await start(t, (pod) =>
+      exits(index(pod) === 1 && createdPodCount(cluster) <= 3 ? 1 : 0, 1_000),
+    );
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
     await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
     t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
@@ -140,7 +143,7 @@ t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) 
   const rules = [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }];
   await cluster.create(jobKind, job({ backoffLimit: 6, podFailurePolicy: { rules } }));
   await cluster.until('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
-  t.equal(made(cluster), 1);
+  t.equal(createdPodCount(cluster), 1);
   t.match(await condition(cluster, 'Failed'), {
     reason: 'PodFailurePolicy',
     message:
@@ -154,7 +157,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
   await cluster.create(jobKind, job({ backoffLimit: 0, podFailurePolicy: { rules } }));
   await cluster.until('complete', async () => {
-    runs = made(cluster);
+    runs = createdPodCount(cluster);
     return (await condition(cluster, 'Complete')) !== undefined;
   });
   t.equal((await status(cluster))?.failed, undefined);
@@ -220,7 +223,7 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   await cluster.advance(10_000);
   t.equal((await cluster.pods()).length, 1);
   t.match(await status(cluster), { terminating: 1 });
-  await cluster.until('another', async () => made(cluster) === 2);
+  await cluster.until('another', async () => createdPodCount(cluster) === 2);
 });
 
 t.test('ttlSecondsAfterFinished deletes a job and its pods; a foreign managedBy is left alone', async (t) => {
@@ -283,7 +286,7 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
   const cluster = await start(t);
   const metadata = { name: 'a'.repeat(60), namespace: 'default' };
   await cluster.create(jobKind, { ...job({ completionMode: 'Indexed', completions: 1 }), metadata });
-  await cluster.until('a pod', () => made(cluster) === 1);
+  await cluster.until('a pod', () => createdPodCount(cluster) === 1);
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
 
@@ -305,6 +308,6 @@ t.test('an index keeps its number of failures although its failed pod is deleted
   await cluster.advance(2_000);
   await cluster.delete(podKind, (await cluster.pods())[0]?.metadata.name ?? '');
   await cluster.advance(15_000);
-  t.equal(made(cluster), 2);
+  t.equal(createdPodCount(cluster), 2);
   t.match(await status(cluster), { failed: 2, failedIndexes: '0' });
 });

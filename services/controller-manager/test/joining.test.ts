@@ -1,16 +1,16 @@
 import { type ConfigMap, configMapKind, joinConfig, type Node, nodeKind, secretKind } from '@kubelab/api';
 import t from 'tap';
 import { NodeHeartbeats } from '../src/controllers/nodes/node-heartbeats.js';
-import { freePodCidr } from '../src/controllers/nodes/node-ipam.js';
+import { findFreePodCidr } from '../src/controllers/nodes/node-ipam.js';
 import { TestCluster } from './harness.js';
 
 t.test('the first free /24 overlaps no other range', async (t) => {
-  t.equal(freePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
-  t.equal(freePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
-  t.equal(freePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search continues');
-  t.equal(freePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'the search wraps around');
+  t.equal(findFreePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
+  t.equal(findFreePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
+  t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search continues');
+  t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'the search wraps around');
   for (const range of ['10.64.128.0/24', '10.0.0.0/25', 'fd00::/16', 'none'])
-    t.equal(freePodCidr(range, ['10.64.128.0/24']), undefined, range);
+    t.equal(findFreePodCidr(range, ['10.64.128.0/24']), undefined, range);
 });
 
 t.test('nodes get pod CIDRs once there is a range, and when one becomes free', async (t) => {

@@ -1,7 +1,7 @@
 import {
   type ClusterTrustBundle,
   type CustomResourceDefinition,
-  definitionKind,
+  crdKind,
   deploymentKind,
   groupVersionOf,
   type Job,
@@ -32,14 +32,14 @@ async function start(t: Test, names: readonly string[], more: Partial<ClusterSet
   });
   const create = async (kind: KindInfo, name: string, spec: object) => {
     const metadata = { name, namespace: kind.namespaced ? 'default' : undefined };
-    const made = await lab.create<KubeObject>(kind, {
+    const created = await lab.create<KubeObject>(kind, {
       apiVersion: groupVersionOf(kind),
       kind: kind.kind,
       metadata,
       spec,
     });
     await lab.advance(1_000);
-    return made;
+    return created;
   };
   const statusAfter = async (ms: number, kind: KindInfo, name: string) => {
     await lab.advance(ms);
@@ -119,12 +119,12 @@ t.test('a migration rewrites old objects, and only its success removes a stored 
   const versions = (stored: string) =>
     ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === stored, schema }));
   const [group, name, names] = ['example.com', 'toys.example.com', { plural: 'toys', kind: 'Toy' }];
-  await create(definitionKind, name, { group, names, scope: 'Namespaced', versions: versions('v1') });
-  const definition = () => lab.get<CustomResourceDefinition>(definitionKind, name);
-  const toys = customKind(await definition());
+  await create(crdKind, name, { group, names, scope: 'Namespaced', versions: versions('v1') });
+  const getCrd = () => lab.get<CustomResourceDefinition>(crdKind, name);
+  const toys = customKind(await getCrd());
   if (toys === undefined) throw new Error('the definition is not established');
   const old = await create(toys, 'old', {});
-  await lab.patch(definitionKind, name, { spec: { versions: versions('v2') } });
+  await lab.patch(crdKind, name, { spec: { versions: versions('v2') } });
   const fresh = await create(toys, 'fresh', {});
   const migrate = async (migration: string, resource = 'toys') => {
     await create(kinds.migrationKind, migration, { resource: { group, resource } });
@@ -133,7 +133,7 @@ t.test('a migration rewrites old objects, and only its success removes a stored 
     const states = status?.conditions
       ?.filter((condition) => condition.status === 'True')
       .map(({ type }) => type);
-    return `${states} ${(await definition()).status?.storedVersions}`;
+    return `${states} ${(await getCrd()).status?.storedVersions}`;
   };
   t.equal(await migrate('typo', 'tois'), 'Failed v1,v2');
   t.equal(await migrate('refused'), 'Failed v1,v2');

@@ -6,13 +6,13 @@ import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { NodeHeartbeats, nodeLimits } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
 import { taintsFor } from '../src/controllers/nodes/node-taints.js';
-import { head, podIn, Scene, second } from './scene.js';
+import { atSecond, head, podInState, Scene } from './scene.js';
 
 const taint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
 function node(name: string, status = 'True', spec: Node['spec'] = {}, heartbeat = 0): Node {
   const conditions = [
     { type: 'Custom', status: 'True' },
-    { type: 'Ready', status, lastHeartbeatTime: second(heartbeat) },
+    { type: 'Ready', status, lastHeartbeatTime: atSecond(heartbeat) },
   ];
   return { ...head('Node', name), spec, status: { conditions } };
 }
@@ -22,8 +22,8 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     nodeLifecycleController,
     node('a'),
     node('b'),
-    podIn('Ready', 'x'),
-    podIn('Running', 'y'),
+    podInState('Ready', 'x'),
+    podInState('Running', 'y'),
   );
   const foreignLease = head('Lease', 'a');
   scene.refusals.set('PATCH pods', apiError('NotFound', 'gone'));
@@ -109,7 +109,7 @@ t.test("users' taints stay, and beta labels follow the stable ones", async (t) =
   t.strictSame(scene.written('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
 });
 
-function watching({ isPortClosed = true } = {}) {
+function setUpHeartbeats({ isPortClosed = true } = {}) {
   const state = { nowMs: 1_000, open: new Map<number, () => void>(), reported: new Set<string>() };
   const world = {
     ...createSimulation({ seed: 1 }).world('a'),
@@ -141,7 +141,7 @@ function watching({ isPortClosed = true } = {}) {
 }
 
 t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never responded', async (t) => {
-  const { state, silence, look } = watching();
+  const { state, silence, look } = setUpHeartbeats();
   for (const [nowMs, expected] of [
     [1_000, ','],
     [7_000, ','],
@@ -166,7 +166,7 @@ t.test('a heartbeat that was in flight when its kubelet exited does not delay th
     [2_300, false, undefined],
     [7_001, true, undefined],
   ] as const) {
-    const { state, silence, look } = watching({ isPortClosed });
+    const { state, silence, look } = setUpHeartbeats({ isPortClosed });
     look('a', 1);
     state.nowMs = arrivalMs;
     silence.noteHeartbeat('a');
@@ -177,7 +177,7 @@ t.test('a heartbeat that was in flight when its kubelet exited does not delay th
 });
 
 t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
-  const { state, silence, look } = watching();
+  const { state, silence, look } = setUpHeartbeats();
   const ports = () => [...state.open.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) look(name, port);
   look('f', 9, 'Hostname');

@@ -8,7 +8,7 @@ const heartbeatMs = 5_000;
 /** Simulates kubelets that renew their leases while they are in the set. */
 function keepAlive(cluster: TestCluster, alive: Set<string>): void {
   const created = new Set<string>();
-  const beat = async (name: string) => {
+  const renewLease = async (name: string) => {
     const leases = cluster.client.for<Lease>(leaseKind);
     const lease: Lease = {
       apiVersion: 'coordination.k8s.io/v1',
@@ -22,7 +22,7 @@ function keepAlive(cluster: TestCluster, alive: Set<string>): void {
     created.add(name);
   };
   cluster.world.timers.setInterval(() => {
-    for (const name of alive) beat(name).catch((error: unknown) => cluster.errors.push(String(error)));
+    for (const name of alive) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
   }, heartbeatMs);
 }
 const pod = (name: string, nodeName: string, tolerations: object[] = []): Pod => ({
@@ -154,10 +154,10 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   const taint = (value: string) =>
     cluster.patch(nodeKind, 'node-1', { spec: { taints: [{ key: 'a', value, effect: 'NoExecute' }] } });
   const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
-  const bears = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
+  const baseToleration = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   await taint('1');
   await cluster.create(podKind, pod('one', 'node-1', [{ key: 'a', value: '1', effect: 'NoExecute' }]));
-  await cluster.create(podKind, pod('patient', 'node-1', [{ ...bears, tolerationSeconds: 3_000 }]));
+  await cluster.create(podKind, pod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]));
   await cluster.advance(5_000);
   t.equal(await names(), 'one,patient');
   await taint('2');
@@ -183,14 +183,14 @@ t.test('status changes by others are kept while a pod is terminated', async (t) 
     ],
     ['pod-garbage-collector', (cluster) => cluster.delete(nodeKind, 'node-1')],
   ];
-  for (const [controller, giveUp] of table) {
-    let others = 0;
+  for (const [controller, triggerDeletion] of table) {
+    let otherWrites = 0;
     const cluster = await TestCluster.start(t, {
       controllers: [controller],
       // Another client writes a condition just before the controller writes its own.
       refuse: ({ method, path }) => {
-        if (method !== 'PATCH' || !path.endsWith('/pods/held/status') || others > 0) return undefined;
-        others += 1;
+        if (method !== 'PATCH' || !path.endsWith('/pods/held/status') || otherWrites > 0) return undefined;
+        otherWrites += 1;
         const target = { namespace: 'default', name: 'held', subresource: 'status' };
         const status = { conditions: [{ type: 'example.com/gate', status: 'True' }] };
         cluster.client
@@ -203,7 +203,7 @@ t.test('status changes by others are kept while a pod is terminated', async (t) 
     const { spec, metadata, ...held } = pod('held', 'node-1');
     const finalizers = ['example.com/wait'];
     await cluster.create(podKind, { ...held, spec, metadata: { ...metadata, finalizers } });
-    await giveUp(cluster);
+    await triggerDeletion(cluster);
     const find = () => cluster.get<Pod>(podKind, 'held');
     await cluster.until(
       'the pod terminates',

@@ -96,15 +96,15 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
   await cluster.create(clusterRoleKind, role('cats', { rules: [rule('cats')] }));
   const aggregationRule = { clusterRoleSelectors: [matchLabels('cats'), matchLabels('dogs')] };
   await cluster.create(clusterRoleKind, role('pets', { aggregationRule, rules: [] }));
-  const held = async () =>
+  const aggregatedResources = async () =>
     (await cluster.get<ClusterRole>(clusterRoleKind, 'pets')).rules
       ?.flatMap(({ resources }) => resources)
       .join();
-  await cluster.until('cats', async () => (await held()) === 'cats', 10_000);
+  await cluster.until('cats', async () => (await aggregatedResources()) === 'cats', 10_000);
   await cluster.create(clusterRoleKind, role('dogs', { rules: [rule('dogs')] }));
-  await cluster.until('dogs too', async () => (await held()) === 'cats,dogs', 10_000);
+  await cluster.until('dogs too', async () => (await aggregatedResources()) === 'cats,dogs', 10_000);
   await cluster.delete(clusterRoleKind, 'cats');
-  await cluster.until('dogs only', async () => (await held()) === 'dogs', 10_000);
+  await cluster.until('dogs only', async () => (await aggregatedResources()) === 'dogs', 10_000);
   t.same(cluster.errors, []);
 });
 
@@ -176,15 +176,15 @@ t.test('expired bootstrap tokens are deleted', async (t) => {
   await cluster.create(secretKind, token('aaaaaa', 60_000));
   await cluster.create(secretKind, token('bbbbbb', 3_000_000));
   await cluster.create(secretKind, token('cccccc', undefined));
-  const left = async () =>
+  const remainingTokens = async () =>
     (await cluster.list<Secret>(secretKind))
       .flatMap(({ type, metadata }) =>
         type === 'bootstrap.kubernetes.io/token' ? [metadata.name.slice(-1)] : [],
       )
       .join('');
   await cluster.advance(55_000);
-  t.equal(await left(), 'abc');
+  t.equal(await remainingTokens(), 'abc');
   await cluster.advance(10_000);
-  t.equal(await left(), 'bc');
+  t.equal(await remainingTokens(), 'bc');
   t.same(cluster.errors, []);
 });

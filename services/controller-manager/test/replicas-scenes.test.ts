@@ -12,7 +12,7 @@ import {
   type Metadata,
   ofRevision,
   ownedBy,
-  podIn,
+  podInState,
   revisionsOf,
   Scene,
   workload,
@@ -32,7 +32,7 @@ for (const [kind, controller, availableField] of [
   const start = (first = owner) =>
     new Scene(controller, first, head('Node', 'a'), ...revisionsOf(owner, 'new'));
   const pod = (name: string, node = 'a') =>
-    podIn('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
+    podInState('Ready', name, { ...ownedBy(owner), ...ofRevision('new') }, node);
 
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
     const scene = start();
@@ -84,11 +84,11 @@ t.test(
     });
     const [set, sibling, foreign] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
     const others = [
-      podIn('Ready', 'y', ownedBy(set), 'b'),
-      podIn('Ready', 'related', ownedBy(sibling), 'b'),
-      podIn('Failed', 'ended', ownedBy(sibling)),
-      podIn('Ready', 'db-1', ownedBy(foreign)),
-      podIn('Ready', 'db-2', ownedBy(foreign)),
+      podInState('Ready', 'y', ownedBy(set), 'b'),
+      podInState('Ready', 'related', ownedBy(sibling), 'b'),
+      podInState('Failed', 'ended', ownedBy(sibling)),
+      podInState('Ready', 'db-1', ownedBy(foreign)),
+      podInState('Ready', 'db-2', ownedBy(foreign)),
     ];
     for (const [cost, deleted] of [
       ['0', 'y'],
@@ -100,7 +100,7 @@ t.test(
         set,
         sibling,
         foreign,
-        podIn('Ready', 'x', { annotations, ...ownedBy(set) }),
+        podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
         ...others,
       );
       t.strictSame([await scene.run(), await scene.put(set).run()], [[`DELETE pods/${deleted}`], []]);
@@ -111,7 +111,7 @@ t.test(
 t.test("a ReplicaSet's status reports missing labels and a failed deletion", async (t) => {
   const template = { metadata: { labels: { tier: 'front', ...labels } } };
   const set = { ...head('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
-  const scene = new Scene(replicaSetController, set, podIn('Running', 'x', ownedBy(set)));
+  const scene = new Scene(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
   scene.refusals.set('DELETE', apiError('Forbidden', 'no'));
   await scene.run();
   t.hasStrict(scene.status, {

@@ -10,7 +10,7 @@ const set = (name: string, replicas: number, more: object = {}): ReplicaSet => (
   metadata: { name, namespace: 'default' },
   spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...more },
 });
-const bare = (name: string, more: Partial<Pod['metadata']> = {}): Pod => ({
+const barePod = (name: string, more: Partial<Pod['metadata']> = {}): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels, ...more },
@@ -46,7 +46,7 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
 
 t.test('matching pods are adopted; pods that no longer match are released and replaced', async (t) => {
   const cluster = await start(t);
-  await cluster.create(podKind, bare('orphan'));
+  await cluster.create(podKind, barePod('orphan'));
   await cluster.create(replicaSetKind, set('web', 2));
   await cluster.until('2 pods', async () => (await cluster.pods()).length === 2);
   const adopted = await cluster.get<Pod>(podKind, 'orphan');
@@ -61,22 +61,22 @@ t.test('matching pods are adopted; pods that no longer match are released and re
 t.test('a failed pod is replaced; pods of other owners are ignored', async (t) => {
   const cluster = await start(t);
   const other = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
-  await cluster.create(podKind, bare('theirs', { ownerReferences: [other] }));
+  await cluster.create(podKind, barePod('theirs', { ownerReferences: [other] }));
   await cluster.create(replicaSetKind, set('web', 1));
   await cluster.until('made', async () => (await cluster.pods()).length === 2);
-  const mine = (await cluster.pods()).find(({ metadata }) => metadata.name !== 'theirs');
-  await cluster.patch(podKind, mine?.metadata.name ?? '', { status: { phase: 'Failed' } }, 'status');
+  const ownedPod = (await cluster.pods()).find(({ metadata }) => metadata.name !== 'theirs');
+  await cluster.patch(podKind, ownedPod?.metadata.name ?? '', { status: { phase: 'Failed' } }, 'status');
   await cluster.until('replaced', async () => (await cluster.pods()).length === 3);
   t.match((await cluster.get<Pod>(podKind, 'theirs')).metadata.ownerReferences, [{ uid: 'u' }]);
 });
 
 t.test('for pods that cannot be created: ReplicaFailure, an event, and few attempts', async (t) => {
   let attempts = 0;
-  let full = true;
+  let isQuotaFull = true;
   const refuse = ({ method, path }: { method: string; path: string }) => {
     if (method !== 'POST' || !path.endsWith('/pods')) return undefined;
     attempts += 1;
-    return full ? `pods "web-${attempts}" is forbidden: exceeded quota` : undefined;
+    return isQuotaFull ? `pods "web-${attempts}" is forbidden: exceeded quota` : undefined;
   };
   const cluster = await TestCluster.start(t, { controllers: ['replicaset'], refuse });
   await cluster.create(replicaSetKind, set('web', 100));
@@ -88,7 +88,7 @@ t.test('for pods that cannot be created: ReplicaFailure, an event, and few attem
   await cluster.advance(10_000);
   t.ok(attempts < 30, `${attempts} attempts, not 100 each time`);
   t.match((await cluster.events('FailedCreate'))[0], /^FailedCreate: Error creating: pods "web-1" is/);
-  full = false;
+  isQuotaFull = false;
   await cluster.until('all made', async () => (await cluster.pods()).length === 100);
   await cluster.until('the condition is gone', async () => (await conditions()) === undefined);
 });

@@ -14,7 +14,7 @@ import { type Controller, runControllers } from '../src/controller.js';
 
 export const startMs = Date.UTC(2026, 0, 1);
 /** Returns the time at the given number of seconds after the start of a scene. */
-export const second = (seconds: number): string => timestamp(startMs + seconds * 1000);
+export const atSecond = (seconds: number): string => timestamp(startMs + seconds * 1000);
 const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === object.kind)?.resource ?? '';
 
 /**
@@ -105,7 +105,7 @@ export class Scene {
 
 export type Metadata = Partial<KubeObject['metadata']>;
 export const labels = { app: 'web' };
-export const deleting = { deletionTimestamp: second(0) };
+export const deleting = { deletionTimestamp: atSecond(0) };
 export const templateOf = (image: string) => ({
   metadata: { name: '', labels },
   spec: { containers: [{ name: 'main', image }] },
@@ -124,7 +124,7 @@ export function head(kind: string, name: string, more: Metadata = {}) {
     namespace,
     uid: name,
     generation: 1,
-    creationTimestamp: second(-100),
+    creationTimestamp: atSecond(-100),
     labels,
     ...more,
   };
@@ -139,9 +139,9 @@ export function ownedBy(
 }
 
 /** A pod on a node. `Ready` stands for a running pod that has been ready since the start of the scene. */
-export function podIn(state: string, name: string, metadata: Metadata = {}, nodeName = 'a'): Pod {
+export function podInState(state: string, name: string, metadata: Metadata = {}, nodeName = 'a'): Pod {
   const isReady = state === 'Ready';
-  const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: second(0) }];
+  const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: atSecond(0) }];
   return {
     ...head('Pod', name, metadata),
     spec: { nodeName, containers: [] },

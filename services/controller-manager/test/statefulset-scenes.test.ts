@@ -1,7 +1,7 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deleting, head, ofRevision, ownedBy, podIn, revisionsOf, Scene, workload } from './scene.js';
+import { deleting, head, ofRevision, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = head('StatefulSet', 'web');
@@ -15,8 +15,8 @@ function sceneOf(spec: Spec, states: string): Scene {
     const name = `web-${ordinal}`;
     const labels = { 'statefulset.kubernetes.io/pod-name': name, ...ofRevision(revision).labels };
     const metadata = { labels, ...ownedBy(owner) };
-    if (state === 'Terminating') return podIn('Ready', name, { ...deleting, ...metadata });
-    return state === '-' ? [] : podIn(state, name, metadata);
+    if (state === 'Terminating') return podInState('Ready', name, { ...deleting, ...metadata });
+    return state === '-' ? [] : podInState(state, name, metadata);
   });
   const set = { ...owner, spec: { ...workload, ...spec }, status: { currentRevision: 'old' } };
   return new Scene(statefulSetController, set, ...revisionsOf(set, 'unused', 'old', 'new'), ...pods);
@@ -77,7 +77,7 @@ t.test('the update becomes the current revision when all pods have it and are re
 t.test('a pod gets the labels of its identity back', async (t) => {
   const scene = sceneOf({}, 'Ready');
   await scene.run();
-  await scene.put(podIn('Ready', 'web-0', { ...ownedBy(owner), ...ofRevision('new') })).run();
+  await scene.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...ofRevision('new') })).run();
   t.strictSame(scene.written('PATCH pods/web-0')?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'web-0',
     'apps.kubernetes.io/pod-index': '0',

@@ -51,8 +51,8 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   await cluster.advance(900);
   t.same(await names(cluster), ['db-0'], 'db-0 is not ready yet');
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
-  const firsts = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
-  t.same(firsts, ['db-0', 'db-1', 'db-2']);
+  const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
+  t.same(creationOrder, ['db-0', 'db-1', 'db-2']);
   const [first] = await cluster.pods();
   t.match(first?.spec, { hostname: 'db-0', subdomain: 'db' });
   t.match(first?.metadata.labels, {
@@ -230,12 +230,14 @@ t.test('volume claims: one for each pod, kept or deleted by policy', async (t) =
 });
 
 t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is reported', async (t) => {
-  let full = false;
+  let isQuotaFull = false;
   const cluster = await TestCluster.start(t, {
     controllers: ['statefulset', 'persistentvolumeclaim-protection'],
     nodes: [],
     refuse: ({ method, path }) =>
-      full && method === 'POST' && path.endsWith('/persistentvolumeclaims') ? 'exceeded quota' : undefined,
+      isQuotaFull && method === 'POST' && path.endsWith('/persistentvolumeclaims')
+        ? 'exceeded quota'
+        : undefined,
   });
   await cluster.create(
     statefulSetKind,
@@ -253,7 +255,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   await cluster.until('again', async () => (await claims()).length === 2, 10_000);
   t.not((await claims())[1]?.uid, before[1]?.uid);
   t.same(cluster.errors, []);
-  full = true;
+  isQuotaFull = true;
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });
   const message =
     'FailedCreate: create Claim data-db-2 for Pod db-2 in StatefulSet db failed error: exceeded quota';

@@ -106,9 +106,9 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
   await cluster.create(storageClassKind, storageClass('local'));
   await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi', { storageClassName: 'local' }));
   await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
-  const [made] = await cluster.list<PersistentVolume>(persistentVolumeKind);
+  const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
   const { metadata } = await claimOf(cluster);
-  t.match(made, {
+  t.match(provisioned, {
     metadata: {
       name: `pvc-${metadata.uid}`,
       annotations: {
@@ -122,7 +122,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
       storageClassName: 'local',
     },
   });
-  t.match(made?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
+  t.match(provisioned?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
     { key: 'kubernetes.io/hostname', values: [/node-/] },
   ]);
   t.match(await cluster.events('ProvisioningSucceeded'), [
@@ -146,8 +146,8 @@ t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async 
     metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'node-2' } },
   });
   await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
-  const [made] = await cluster.list<PersistentVolume>(persistentVolumeKind);
-  t.match(made?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
+  const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
+  t.match(provisioned?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
     { values: ['node-2'] },
   ]);
 });

@@ -56,7 +56,7 @@ export type ConnectionChange = 'opened' | 'closed' | 'refused' | 'added' | 'remo
  * Calls the cluster's components with the dashboard's certificate. The caller must check
  * the user's permissions first.
  */
-export interface Calls {
+export interface ComponentClients {
   readonly names: readonly string[];
   client(name: string): WireClient | undefined;
   /** Reports changes of the connections until the returned function is called. */
@@ -73,16 +73,16 @@ export interface Calls {
   /** Like `call`, but does not wait for a component that cannot be connected to. */
   read(name: string, method: string, head: unknown): Promise<unknown>;
   /** Calls `history.METHOD` on behalf of the user. history-0 checks the permissions. */
-  queryHistory(method: string, request: unknown, visitor: Identity): Promise<unknown>;
+  queryHistory(method: string, request: unknown, user: Identity): Promise<unknown>;
   openStream(name: string, method: string, head: unknown, signal: AbortSignal): WireStream;
   close(): Promise<void>;
 }
 
-export function createCalls(
+export function createComponentClients(
   context: WireContext,
   tls: TlsMaterial,
   components: MayChange<Readonly<Record<string, Address>>>,
-): Calls {
+): ComponentClients {
   const listeners = new Set<(name: string, change: ConnectionChange) => void>();
   const report = (name: string, change: ConnectionChange) => {
     for (const listener of listeners) listener(name, change);

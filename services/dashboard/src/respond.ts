@@ -2,22 +2,22 @@ import { operatorsGroup } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { WireError } from '@kubelab/wire';
 import type { Identity, World } from '@kubelab/world';
-import { type Calls, readsOnly } from './calls.js';
+import { type ComponentClients, readsOnly } from './calls.js';
 import { handleHistory, listTraces } from './history/history-service.js';
-import type { Live } from './live/live.js';
+import type { LiveData } from './live/live.js';
 import { collectTrace } from './live/trace.js';
 import type { Sessions } from './sessions.js';
 
-export function isOperator(visitor: Identity): boolean {
-  return visitor.organizations.includes(operatorsGroup);
+export function isOperator(user: Identity): boolean {
+  return user.organizations.includes(operatorsGroup);
 }
 
 const noHistory = () => new WireError('unavailable', 'a test cluster has no history');
 
 interface Dependencies {
   readonly world: World;
-  readonly calls: Calls;
-  readonly live: Live;
+  readonly calls: ComponentClients;
+  readonly live: LiveData;
   readonly sessions: Pick<Sessions, 'mint'>;
   /** Undefined in a test cluster, whose store has no address. */
   readonly store: Store | undefined;
@@ -29,37 +29,35 @@ export async function respond(
   dependencies: Dependencies,
   path: string,
   body: unknown,
-  visitor: Identity,
+  user: Identity,
 ): Promise<unknown> {
   if (path === 'session')
     return {
-      user: visitor.commonName,
-      groups: visitor.organizations,
-      operator: isOperator(visitor),
+      user: user.commonName,
+      groups: user.organizations,
+      operator: isOperator(user),
       isTestCluster: dependencies.isTestCluster,
     };
-  if (path === 'token') return { token: dependencies.sessions.mint(visitor) };
+  if (path === 'token') return { token: dependencies.sessions.mint(user) };
   if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistory();
   if (path.startsWith('past/'))
-    return dependencies.calls.queryHistory(path.slice('past/'.length), body, visitor);
-  const query = (method: string, request: object) =>
-    dependencies.calls.queryHistory(method, request, visitor);
+    return dependencies.calls.queryHistory(path.slice('past/'.length), body, user);
+  const query = (method: string, request: object) => dependencies.calls.queryHistory(method, request, user);
   if (path.startsWith('last-known/')) {
     if (dependencies.isTestCluster === true) throw noHistory();
     // The tables of all kinds are loaded only during an outage.
     const { handleLastKnown } = await import('./history/last-known.js');
     return handleLastKnown(query, path.slice('last-known/'.length), body);
   }
-  if (!isOperator(visitor))
+  if (!isOperator(user))
     throw new WireError(
       'permissionDenied',
-      `this requires membership of ${operatorsGroup}; you are ${visitor.commonName}`,
+      `this requires membership of ${operatorsGroup}; you are ${user.commonName}`,
     );
   if (path === 'components') return { components: await dependencies.live.freshStates() };
   if (path === 'message') return dependencies.live.openMessage(body);
   if (path === 'traces') return listTraces({ query });
-  if (path.startsWith('traces/'))
-    return collectTrace(dependencies.calls, path.slice('traces/'.length), visitor);
+  if (path.startsWith('traces/')) return collectTrace(dependencies.calls, path.slice('traces/'.length), user);
   if (path.startsWith('history/')) {
     if (dependencies.store === undefined) throw noHistory();
     return handleHistory(
@@ -69,12 +67,12 @@ export async function respond(
     );
   }
   if (path !== 'call') return undefined;
-  const { component, method, head } = callOf(body);
+  const { component, method, head } = parseCall(body);
   const send = readsOnly(method) ? dependencies.calls.read : dependencies.calls.call;
   return { answer: await send(component, method, head) };
 }
 
-export function callOf(body: unknown): { component: string; method: string; head: unknown } {
+export function parseCall(body: unknown): { component: string; method: string; head: unknown } {
   if (typeof body === 'object' && body !== null) {
     const { component, method, head = {} }: { component?: unknown; method?: unknown; head?: unknown } = body;
     if (typeof component === 'string' && typeof method === 'string') return { component, method, head };

@@ -3,11 +3,11 @@ import { connectStore } from '@kubelab/store';
 import { instanceNamed, portOf } from '@kubelab/topology';
 import { currentOf, derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
-import { createCalls } from './calls.js';
+import { createComponentClients } from './calls.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
 import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';
-import { createLive } from './live/live.js';
+import { createLiveData } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
 import { isOperator, respond } from './respond.js';
 import { createSessions, sessionTtlMs } from './sessions.js';
@@ -38,16 +38,16 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   const { telemetry, links, tls, isTestCluster } = config;
   const context = { world, telemetry, links };
   const sessions = createSessions(world, tls.keyPem, isTestCluster === true ? sessionTtlMs : undefined);
-  const calls = createCalls(context, tls, config.components);
+  const calls = createComponentClients(context, tls, config.components);
   const proxy = createApiProxy({ apiservers: config.apiservers, tls, log: telemetry.log });
-  const live = createLive(context, calls, (name) => {
+  const live = createLiveData(context, calls, (name) => {
     const address = secureAddressOf(name, config);
     if (address !== undefined) proxy.leave(address);
   });
   const store =
     isTestCluster === true
       ? undefined
-      : connectStore(context, { addresses: derived(config.components, members), tls });
+      : connectStore(context, { addresses: derived(config.components, etcdAddresses), tls });
   const web = await serveWeb({
     secure: config.secureListen,
     plain: plainAddress(config.plainListen),
@@ -101,7 +101,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
 }
 
 /** Returns the addresses of the etcd members, from which earlier states of objects are read. */
-function members(components: Readonly<Record<string, Address>>): Address[] {
+function etcdAddresses(components: Readonly<Record<string, Address>>): Address[] {
   return Object.entries(components).flatMap(([name, address]) =>
     /^etcd-raft-\d+$/.test(name) ? [address] : [],
   );

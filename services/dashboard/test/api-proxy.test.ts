@@ -59,17 +59,17 @@ async function start(t: Test) {
     tls,
     log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
   });
-  const front = createServer((request, response) =>
+  const proxyServer = createServer((request, response) =>
     proxy.serve(request, response, request.url ?? '', visitor),
   );
-  front.on('upgrade', (request, socket, head) =>
+  proxyServer.on('upgrade', (request, socket, head) =>
     proxy.upgrade(request, socket, head, request.url ?? '', visitor),
   );
   t.teardown(() => {
     proxy.close();
-    front.close().closeAllConnections();
+    proxyServer.close().closeAllConnections();
   });
-  const { port } = await listen(front);
+  const { port } = await listen(proxyServer);
   const get = (path: string) => fetch(`http://${host}:${port}${path}`);
   const sendRequest = async () => (await get('/')).text();
   t.equal(await sendRequest(), 'first');
@@ -117,14 +117,14 @@ t.test('a program behind an apiserver cannot change what the browser stores', as
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(pod)], tls, log });
-  const front = createServer((request, response) =>
+  const proxyServer = createServer((request, response) =>
     proxy.serve(request, response, request.url ?? '', visitor),
   );
   t.teardown(() => {
     proxy.close();
-    for (const server of [pod, front]) server.close().closeAllConnections();
+    for (const server of [pod, proxyServer]) server.close().closeAllConnections();
   });
-  const { port } = await listen(front);
+  const { port } = await listen(proxyServer);
   const response = await fetch(`http://${host}:${port}/`);
   t.equal(await response.text(), 'page');
   t.equal(response.headers.get('x-other'), 'yes');
@@ -148,15 +148,17 @@ t.test('the apiserver gets the user and the groups of the visitor', async (t) =>
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(apiserver)], tls, log });
-  const known = { visitor };
-  const front = createServer((request, response) =>
-    proxy.serve(request, response, request.url ?? '', known.visitor),
+  const current = { visitor };
+  const proxyServer = createServer((request, response) =>
+    proxy.serve(request, response, request.url ?? '', current.visitor),
   );
-  front.on('upgrade', (request, socket, head) => proxy.upgrade(request, socket, head, '/', known.visitor));
-  const { port } = await listen(front);
+  proxyServer.on('upgrade', (request, socket, head) =>
+    proxy.upgrade(request, socket, head, '/', current.visitor),
+  );
+  const { port } = await listen(proxyServer);
   t.teardown(() => {
     proxy.close();
-    for (const server of [apiserver, front]) server.close().closeAllConnections();
+    for (const server of [apiserver, proxyServer]) server.close().closeAllConnections();
   });
   for (const [commonName, organizations, expected] of [
     ['jane', [], [['jane'], []]],
@@ -168,10 +170,10 @@ t.test('the apiserver gets the user and the groups of the visitor', async (t) =>
     ['jane', ['x\r\nimpersonate-group: system:masters'], 'refused'],
     ['jane\n', [], 'refused'],
   ] as const) {
-    known.visitor = { commonName, organizations };
+    current.visitor = { commonName, organizations };
     const response = await fetch(`http://${host}:${port}/`);
     const received: unknown = await response.json();
-    const shown = JSON.stringify(known.visitor);
+    const shown = JSON.stringify(current.visitor);
     if (expected !== 'refused') {
       t.same(received, expected, shown);
       continue;

@@ -6,11 +6,11 @@ import t from 'tap';
 import { type Application, drawnRows, rowsOf } from '../page/src/model/application.js';
 import type { Box } from '../page/src/model/boxes.js';
 import { chartOf, shapeOf } from '../page/src/model/chart.js';
-import { waysOf } from '../page/src/model/connection-routes.js';
+import { connectionRoutes } from '../page/src/model/connection-routes.js';
 import { fittedLayout, showsNodes } from '../page/src/model/layout.js';
 import { noMachine } from '../page/src/model/machine-layout.js';
-import { podLinksOf, podTroublesOf } from '../page/src/model/pod-traffic.js';
-import { unrepaired } from '../page/src/model/recent-connections.js';
+import { podLinksOf, podProblemsOf } from '../page/src/model/pod-traffic.js';
+import { unresolvedFailures } from '../page/src/model/recent-connections.js';
 import type { Point } from '../page/src/model/routes.js';
 import { trackOf } from '../page/src/model/track.js';
 import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
@@ -133,7 +133,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
     ...podLinksOf(flows, cuts, draw(objects)).map(
       ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
     ),
-    ...[...podTroublesOf(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
+    ...[...podProblemsOf(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
   ];
   t.strictSame(shown([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
   const from = { namespace: 'default', selector: 'app=app0' };
@@ -199,7 +199,7 @@ const hops = [
 const connection: Connection = { ...common, hops, questions: [], isUpdate: false };
 
 t.test('a connection is drawn through its visible hops, and a failed attempt stops at its pod', async (t) => {
-  const passed = (show: readonly string[]) => {
+  const stopsDrawn = (show: readonly string[]) => {
     const chart = draw(applicationOf(1, 3), show);
     const boxes = [
       ['visitors', chart.layout.visitors],
@@ -207,31 +207,31 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
       ...chart.layout.places,
       ...chart.pods,
     ] as const;
-    return waysOf(connection, chart).map(({ route, isFailed }) => {
+    return connectionRoutes(connection, chart).map(({ route, isFailed }) => {
       const stations = route.flatMap((point) => boxes.find(([, box]) => contains(box, point))?.[0] ?? []);
       return `${[...new Set(stations)].join(' ')}${isFailed ? ' failed' : ''}`;
     });
   };
   const ends = ['default/app0-0 failed', 'default/app0-2'];
   t.same(
-    passed(application),
+    stopsDrawn(application),
     ends.map((end) => `visitors load-balancer-0 kube-proxy-2 ${end}`),
   );
   t.same(
-    passed(['pods', 'services']),
+    stopsDrawn(['pods', 'services']),
     ends.map((end) => `visitors service ${end}`),
   );
 });
 
 t.test('a failure is marked until its client reaches the same pods', async (t) => {
-  const to = (...pods: string[]): Connection => ({
+  const connectionTo = (...pods: string[]): Connection => ({
     ...connection,
     hops: [hop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
-  const [refused, rerouted] = [{ ...to(), outcome: 'refused' } as const, to('a', 'b')];
-  t.same(unrepaired([to('a'), refused]), [refused]);
-  t.same(unrepaired([refused, rerouted, to('b')]), [rerouted]);
-  t.same(unrepaired([rerouted, to('b'), to('a')]), []);
+  const [refused, rerouted] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
+  t.same(unresolvedFailures([connectionTo('a'), refused]), [refused]);
+  t.same(unresolvedFailures([refused, rerouted, connectionTo('b')]), [rerouted]);
+  t.same(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
 });
 
 t.test('connections count on the links of the load balancer and the endpoint', async (t) => {
@@ -265,7 +265,7 @@ t.test('connections have arrowheads, and are drawn around a node that is down', 
       hop('load-balancer', 'load-balancer-0', `node-${proxy}`),
       hop('kube-proxy', `kube-proxy-${proxy}`, `app0-${pod}`),
     ] as const;
-    const ways = waysOf({ ...connection, hops: through }, { ...chart, downMachines });
+    const ways = connectionRoutes({ ...connection, hops: through }, { ...chart, downMachines });
     t.strictSame(
       ways.map(({ arrowheads }) => arrowheads.match(/M/g)?.length),
       [3],

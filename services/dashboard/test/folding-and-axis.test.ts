@@ -1,13 +1,13 @@
 import t from 'tap';
 import { eventLines, foldRepeats } from '../page/src/model/folding.js';
-import type { Happening } from '../page/src/model/happening.js';
+import type { ActivityEntry } from '../page/src/model/happening.js';
 import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
 
 t.test('repeated changes fold, and stay below a recent failure', async (t) => {
-  const tick = (atMs: number): Happening => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
+  const tick = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
   const changes = foldRepeats([tick(4_000), ...foldRepeats([tick(3_000), tick(2_000)])]);
   t.same(changes, [{ ...tick(4_000), count: 3 }]);
-  const events: Happening[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
+  const events: ActivityEntry[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
   const namesAt = (nowMs: number) => eventLines({ events, changes }, nowMs).map(({ name }) => name);
   t.same(namesAt(5_000), ['node-1', 'You']);
   t.same(namesAt(90_000), ['You', 'node-1']);

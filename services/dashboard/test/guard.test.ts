@@ -1,6 +1,6 @@
 import t from 'tap';
 import { mayCall } from '../src/calls.js';
-import { type RequestFacts, refusal } from '../src/http/guard.js';
+import { type RequestFacts, rejectionReason } from '../src/http/guard.js';
 
 const plain: RequestFacts = {
   method: 'GET',
@@ -73,7 +73,7 @@ const cases: readonly {
 
 t.test('requests from foreign origins are refused', async (t) => {
   for (const { what, facts, refused } of cases) {
-    const why = refusal(facts);
+    const why = rejectionReason(facts);
     if (refused === undefined) t.equal(why, undefined, what);
     else t.match(why, refused, what);
   }

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { hasPromisedResult } from '@kubelab/chaos';
+import { hasExpectedResult } from '@kubelab/chaos';
 import { instanceNamed } from '@kubelab/topology';
 import t from 'tap';
-import { directionsOf, parseChapter } from '../page/src/learn/model/chapter.js';
+import { directivesOf, parseChapter } from '../page/src/learn/model/chapter.js';
 import { partNamed, withPartNames } from '../page/src/learn/model/part-names.js';
 import { spareTimes } from '../page/src/model/spare-times.js';
 
@@ -35,7 +35,7 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
     const { sections } = parseChapter(file, textOf(file));
     t.ok(sections[0]?.stage.show, file);
     const unknown = sections
-      .flatMap(({ blocks }) => blocks.flatMap((block) => [...directionsOf(block)]))
+      .flatMap(({ blocks }) => blocks.flatMap((block) => [...directivesOf(block)]))
       .filter(([name, words]) => !fixed.test(`${name} ${words}`))
       .filter(([name, words]) => !/^(show|add|highlight)$/.test(name) || !words.every(isPart));
     t.same(unknown, []);
@@ -63,12 +63,12 @@ t.test('a name in the text links to its diagram element, if that element is show
 });
 
 t.test('a step passes only if its exit code and output match its comment', async (t) => {
-  t.ok(hasPromisedResult('is "Running"', { code: 0, output: 'web Running' }));
-  t.ok(hasPromisedResult('fails: "Forbidden"', { code: 1, output: 'Forbidden' }));
-  t.notOk(hasPromisedResult('is "Running"', { code: 0, output: 'web Pending' }));
-  t.notOk(hasPromisedResult('', { code: 127, output: 'not found' }));
-  t.notOk(hasPromisedResult('fails', { code: 0, output: '' }));
-  t.notOk(hasPromisedResult('fails', { output: '' }), 'the command is still running');
+  t.ok(hasExpectedResult('is "Running"', { code: 0, output: 'web Running' }));
+  t.ok(hasExpectedResult('fails: "Forbidden"', { code: 1, output: 'Forbidden' }));
+  t.notOk(hasExpectedResult('is "Running"', { code: 0, output: 'web Pending' }));
+  t.notOk(hasExpectedResult('', { code: 127, output: 'not found' }));
+  t.notOk(hasExpectedResult('fails', { code: 0, output: '' }));
+  t.notOk(hasExpectedResult('fails', { output: '' }), 'the command is still running');
 });
 
 t.test('spare workers wait just before the last two user actions, or near the current time', async (t) => {

@@ -5,10 +5,10 @@ import { parseChapter, sectionAt } from '../page/src/learn/model/chapter.js';
 import { type LabRun, slidesOf, stepRowsOf, withEvent } from '../page/src/learn/model/lab-slides.js';
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
-import { messageWords } from '../page/src/workbench/model/message-words.js';
+import { describeMessage } from '../page/src/workbench/model/message-words.js';
 import {
+  applyCompletion,
   commandsMax,
-  completed,
   isEndless,
   isUnfinished,
   outputLengthMax,
@@ -49,13 +49,13 @@ t.test('a lab shows an answer only after the steps that demonstrate it', async (
     { atMs: 0, step: 2, state: 'passed', text: 'kill' },
     { atMs: 0, step: 3, state: 'waiting', text: 'expect', lesson: { explain: 'second' } },
   ];
-  const after = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, started));
+  const slidesAfter = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, started));
   t.same(
-    after(2).map(({ kind }) => kind),
+    slidesAfter(2).map(({ kind }) => kind),
     ['goal', 'question'],
   );
-  t.match(after(3)[2], { kind: 'outcome', steps: [2], isComplete: false });
-  t.match(after(4).slice(2), [{ isComplete: true }, { kind: 'question', step: 3 }]);
+  t.match(slidesAfter(3)[2], { kind: 'outcome', steps: [2], isComplete: false });
+  t.match(slidesAfter(4).slice(2), [{ isComplete: true }, { kind: 'question', step: 3 }]);
 });
 
 t.test('a chapter is divided at its headings, but not at comments in code', async (t) => {
@@ -96,10 +96,10 @@ t.test('the transcript keeps the latest commands and the end of long output', as
 });
 
 t.test('the prompt completes words, and knows watches and unfinished commands', async (t) => {
-  t.equal(completed('kubectl de', ['describe']), 'kubectl describe ');
-  t.equal(completed('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
-  t.equal(completed('cat ex', ['examples/']), 'cat examples/');
-  t.equal(completed('cat ex', []), 'cat ex');
+  t.equal(applyCompletion('kubectl de', ['describe']), 'kubectl describe ');
+  t.equal(applyCompletion('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
+  t.equal(applyCompletion('cat ex', ['examples/']), 'cat examples/');
+  t.equal(applyCompletion('cat ex', []), 'cat ex');
   t.same(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(isEndless), [
     true,
     true,
@@ -120,8 +120,8 @@ t.test('granted and rejected votes have different descriptions', async (t) => {
     arrivesAtMs: 1,
     isDatagram: true,
   };
-  t.equal(messageWords({ raft: { term: 3 }, ...message })[0], 'a votes for b in term 3.');
-  t.equal(messageWords({ raft: { term: 3, rejected: true }, ...message })[0], 'a refuses to vote for b.');
+  t.equal(describeMessage({ raft: { term: 3 }, ...message })[0], 'a votes for b in term 3.');
+  t.equal(describeMessage({ raft: { term: 3, rejected: true }, ...message })[0], 'a refuses to vote for b.');
   t.equal(stopwatchText(119_999.9), '1:59.999');
 });
 

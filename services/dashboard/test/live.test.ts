@@ -4,8 +4,8 @@ import { createLinks, serveWire, type WireContext } from '@kubelab/wire';
 import { createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import { type Flow, FlowReader } from '../page/src/model/flows.js';
-import { createCalls } from '../src/calls.js';
-import { createLive } from '../src/live/live.js';
+import { createComponentClients } from '../src/calls.js';
+import { createLiveData } from '../src/live/live.js';
 import { MessageFeed } from '../src/live/message-feed.js';
 import { Viewers } from '../src/live/viewers.js';
 
@@ -35,8 +35,8 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   const serving = serveWire(served, { address, tls, services: [debug] });
   const context = contextOn(simulation, 'dashboard-0');
   const unresponsive: string[] = [];
-  const calls = createCalls(context, tls, { 'apiserver-0': address });
-  const live = createLive(context, calls, (name) => unresponsive.push(name));
+  const calls = createComponentClients(context, tls, { 'apiserver-0': address });
+  const live = createLiveData(context, calls, (name) => unresponsive.push(name));
   const pausedFor = async (ms: number, state: string) => {
     simulation.pause('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + ms });
@@ -67,7 +67,11 @@ t.test('a process exit is reported immediately, with its time and without its ro
   });
   const serving = serveWire(served, { address, tls, services: [debug] });
   const context = contextOn(simulation, 'dashboard-0');
-  const live = createLive(context, createCalls(context, tls, { 'etcd-raft-0': address }), () => {});
+  const live = createLiveData(
+    context,
+    createComponentClients(context, tls, { 'etcd-raft-0': address }),
+    () => {},
+  );
   await simulation.run({ untilMs: simulation.nowMs + 5_300 });
   await serving;
   t.match(live.states(), [{ state: 'running', role: 'leader' }]);
@@ -85,7 +89,7 @@ t.test('a process exit is reported immediately, with its time and without its ro
 t.test('pages that miss frames still assign names to traffic correctly', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const context = contextOn(simulation, 'dashboard-0');
-  const calls = createCalls(context, tls, {});
+  const calls = createComponentClients(context, tls, {});
   const feed = new MessageFeed(context, calls);
   const viewers = new Viewers(context, calls, feed, () => []);
   const join = () => {
@@ -99,21 +103,21 @@ t.test('pages that miss frames still assign names to traffic correctly', async (
     viewers.join().opened(send, t.fail);
     return page;
   };
-  const pass = (kind: string) => {
+  const addMessage = (kind: string) => {
     const record = { direction: 'send', from: 'a', to: `of ${kind}`, kind, key: '', bytes: 1 } as const;
     feed.traffic.add({ ...record, timeMs: 0, trace: undefined });
   };
-  const frame = () => simulation.run({ untilMs: simulation.nowMs + 100 });
+  const advanceOneFrame = () => simulation.run({ untilMs: simulation.nowMs + 100 });
   const early = join();
-  pass('GET');
-  await frame();
-  pass('PUT');
+  addMessage('GET');
+  await advanceOneFrame();
+  addMessage('PUT');
   const late = join();
   early.takes = false;
-  await frame();
+  await advanceOneFrame();
   early.takes = true;
-  pass('PATCH');
-  await frame();
+  addMessage('PATCH');
+  await advanceOneFrame();
   const kindsOf = ({ flows }: typeof late) => flows.map(({ kind }) => kind);
   t.same(kindsOf(early), ['GET', 'PATCH']);
   t.same(kindsOf(late), ['PUT', 'PATCH']);

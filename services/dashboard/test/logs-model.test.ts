@@ -1,9 +1,9 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { addressOf, changed, grepOf, logsLink, plainTextOf } from '../page/src/logs/model/address.js';
+import { changed, grepOf, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
 import { periodOf, withTimes } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
-import { LogRows, readable } from '../page/src/logs/model/rows.js';
+import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
 
 const gapAt = (timeMs: number) => ({ source: 'node-1', lane: 'logs', count: 5, timeMs });
 const response = (timesMs: readonly number[], more: Partial<LogResponse> = {}): LogResponse => ({
@@ -15,7 +15,7 @@ const response = (timesMs: readonly number[], more: Partial<LogResponse> = {}): 
 const shown = ({ rows }: LogRows) => rows.map((row) => ('gap' in row ? 'gap' : row.line.timeMs));
 
 t.test('the URL holds the filter, and conditions for pods and components replace each other', async (t) => {
-  const address = addressOf(
+  const address = parseLogViewState(
     new URLSearchParams('namespace=a&pod=b&grep=x%3F%26&sinceMs=5&untilMs=soon&of=x'),
   );
   t.equal(logsLink(address), '#/logs?namespace=a&pod=b&grep=x%3F%26&sinceMs=5');
@@ -54,9 +54,12 @@ t.test("a component's JSON becomes text, and a pod's JSON stays", async (t) => {
     error: { stack: 'E\n at f' },
   };
   const line = { timeMs: 0, text: JSON.stringify(fields) };
-  t.same(readable({ ...line, component: 'dns-0' }), { level: 'error', text: 'failed to="a b"\nE\n at f' });
-  t.same(readable(line), { text: line.text });
-  t.same(readable({ ...line, component: 'dns-0', text: '\u001b[31mred' }), { text: 'red' });
+  t.same(formatLogLine({ ...line, component: 'dns-0' }), {
+    level: 'error',
+    text: 'failed to="a b"\nE\n at f',
+  });
+  t.same(formatLogLine(line), { text: line.text });
+  t.same(formatLogLine({ ...line, component: 'dns-0', text: '\u001b[31mred' }), { text: 'red' });
 });
 
 t.test('the histogram takes new lines without growing beyond its limit', async (t) => {

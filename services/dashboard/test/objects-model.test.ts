@@ -18,7 +18,7 @@ import {
   searchKinds,
 } from '../page/src/objects/model/kinds.js';
 import { diffLines, fold } from '../page/src/objects/model/line-diff.js';
-import { cutAt, findLines, LogLines } from '../page/src/objects/model/log-lines.js';
+import { findLines, LogLines, splitAtMatches } from '../page/src/objects/model/log-lines.js';
 import { countOf, type Owned, ownerTrees } from '../page/src/objects/model/owners.js';
 import {
   cellText,
@@ -295,8 +295,8 @@ t.test('log lines: split anywhere, limited in number, without terminal codes', a
     ),
     [0],
   );
-  t.same(cutAt('abcABC', 'b'), ['a', 'b', 'cA', 'B', 'C']);
-  t.same(cutAt('abc', ''), ['abc']);
+  t.same(splitAtMatches('abcABC', 'b'), ['a', 'b', 'cA', 'B', 'C']);
+  t.same(splitAtMatches('abc', ''), ['abc']);
 });
 
 t.test('the history merges polls, omits noisy fields and counts changes per bar', async (t) => {

@@ -4,13 +4,13 @@ import { isBad, nodeCard, nodeLoads, shareOf, taintText } from '../page/src/obje
 import { bytesText, cpuText, podAmounts, podCell, podTone } from '../page/src/objects/model/pods.js';
 import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
 import {
-  ofDeployment,
-  ofJob,
-  ofStatefulSet,
+  deploymentWorkload,
+  jobWorkload,
   podsByOwner,
   progressOf,
   replicaSetCard,
   revisionGroups,
+  statefulSetWorkload,
 } from '../page/src/objects/model/workloads.js';
 
 const pod = (more: { metadata?: object; spec?: Partial<Pod['spec']>; status?: Pod['status'] } = {}): Pod => ({
@@ -106,7 +106,7 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
     ],
   ];
   for (const [of, state, text] of cases) {
-    const progress = progressOf(ofDeployment(of));
+    const progress = progressOf(deploymentWorkload(of));
     t.equal(progress.state, state, progress.text);
     t.match(progress.text, text);
   }
@@ -130,7 +130,11 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
       updateRevision: 'b',
     },
   };
-  t.equal(progressOf(ofStatefulSet(set)).state, 'complete', 'only pods from the partition on are updated');
+  t.equal(
+    progressOf(statefulSetWorkload(set)).state,
+    'complete',
+    'only pods from the partition on are updated',
+  );
   const job: Job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -138,7 +142,7 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
     spec: { completions: 5, template: {} },
     status: { active: 2, succeeded: 1, failed: 1 },
   };
-  t.match(progressOf(ofJob(job)).text, /1 of 5 succeeded, 2 running, 1 failed/);
+  t.match(progressOf(jobWorkload(job)).text, /1 of 5 succeeded, 2 running, 1 failed/);
 });
 
 t.test('revisions are shown side by side with their pods', async (t) => {
@@ -167,7 +171,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
       'Running',
     );
   const groups = revisionGroups(
-    ofDeployment(deployment({}, undefined)),
+    deploymentWorkload(deployment({}, undefined)),
     [set('c', '3', 2), set('a', '1', 0), set('b', '2', 1)].map(replicaSetCard),
     podsByOwner([ofSet('one', 'b'), ofSet('two', 'c'), ofSet('other', 'z')]),
   );

@@ -4,19 +4,19 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { ApiHealth } from '../page/src/model/api-health.js';
-import { Happenings } from '../page/src/model/happenings.js';
+import { ActivityLog } from '../page/src/model/happenings.js';
 import { impactSummary } from '../page/src/model/impact-summary.js';
 import { allMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { RequestSlots } from '../page/src/objects/model/request-slots.js';
-import { canPause, ofJob, progressOf } from '../page/src/objects/model/workloads.js';
-import { createCalls } from '../src/calls.js';
-import { createLive } from '../src/live/live.js';
+import { canPause, jobWorkload, progressOf } from '../page/src/objects/model/workloads.js';
+import { createComponentClients } from '../src/calls.js';
+import { createLiveData } from '../src/live/live.js';
 
 const voters = ['a', 'b', 'c'];
 
 /** Each word is a member's role, or its state if it has not reported. */
-function opened(words: string) {
+function historyWithRoles(words: string) {
   const history = new RaftHistory();
   const states = words.split(' ').map((role, index) => {
     const name = voters[index] ?? '';
@@ -37,7 +37,7 @@ function opened(words: string) {
 }
 
 t.test('a member that was down before the dashboard opened is shown and counted', async (t) => {
-  const { history, states } = opened('candidate down down');
+  const { history, states } = historyWithRoles('candidate down down');
   history.add(0, 'b', undefined);
   t.strictSame(history.roles('b', 10), [{ fromMs: 0, toMs: 10, role: 'gone', term: 0 }]);
   t.strictSame(
@@ -61,22 +61,22 @@ t.test('quorum is reported as lost only with evidence', async (t) => {
     ['candidate candidate candidate', 9_000, 'lost'],
   ] as const;
   for (const [words, atMs, expected] of cases) {
-    const { history, states } = opened(words);
+    const { history, states } = historyWithRoles(words);
     t.equal(quorumAt(history, atMs, states).state, expected, words);
   }
 });
 
 t.test('short delays of unrelated components become one notice, but outages stay listed', async (t) => {
   const linesAfter = (names: readonly string[], absence: 'silent' | 'down') => {
-    const seen = new Happenings();
+    const activity = new ActivityLog();
     for (const [step, state] of (['running', absence, 'running', absence, 'running'] as const).entries()) {
       const sinceMs = step * 9_000;
-      seen.look(
+      activity.look(
         names.map((name) => ({ name, state, sinceMs, role: '', restarts: 0 })),
         sinceMs,
       );
     }
-    return seen.list.map(({ name, text }) => `${name} ${text}`);
+    return activity.list.map(({ name, text }) => `${name} ${text}`);
   };
   const unrelated = ['node-2', 'dns-1', 'chaos-0', 'scheduler-0'];
   t.strictSame(linesAfter(unrelated, 'silent'), [
@@ -114,20 +114,20 @@ t.test(
       void serveWire(context, { address: { host: name, port: 1 }, tls, services: [debug] });
     }
     const context = contextOf('dashboard-0');
-    const calls = createCalls(
+    const calls = createComponentClients(
       context,
       tls,
       Object.fromEntries(names.map((host) => [host, { host, port: 1 }])),
     );
-    const left: string[] = [];
-    const live = createLive(context, calls, (name) => left.push(name));
+    const avoided: string[] = [];
+    const live = createLiveData(context, calls, (name) => avoided.push(name));
     const run = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
     await run(3_000);
     const frames: ApiHealth[] = [];
     live.joinApiHealth().opened((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
     ready.delete('apiserver-1');
     await run(3_000);
-    t.strictSame(left, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
+    t.strictSame(avoided, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
     const lostMs = context.world.clock.nowMs();
     simulation.crash('etcd-raft-0');
     await run(10_000);
@@ -161,7 +161,7 @@ t.test('the list of incidents names only what was affected', async (t) => {
 
 t.test('a finished Job cannot be suspended', async (t) => {
   const job = (type: string) =>
-    ofJob({
+    jobWorkload({
       apiVersion: 'batch/v1',
       kind: 'Job',
       metadata: { name: 'once' },

@@ -8,11 +8,11 @@ import { Playback } from '../page/src/model/playback.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { linkKey, Rates } from '../page/src/model/rates.js';
 import {
-  aboutOf,
-  essential,
+  essentialSpans,
   mainPath,
   rowsOf,
   sequenceOf,
+  spanSubject,
   type TraceNode,
 } from '../page/src/model/trace-layout.js';
 
@@ -133,10 +133,10 @@ t.test('a trace as tree and as sequence', async (t) => {
     ),
   ];
   const ids = (closed: readonly string[] = []) =>
-    rowsOf(essential(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
+    rowsOf(essentialSpans(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
   t.same(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
   t.same(ids(['6']), ['0:1', '1:2', '1:6']);
-  const { lanes, arrows } = sequenceOf(essential(tree));
+  const { lanes, arrows } = sequenceOf(essentialSpans(tree));
   t.same(lanes, ['client', 'apiserver-0', 'etcd-raft-0', 'apiserver-1', 'controller-manager-0']);
   t.same(
     arrows.map(({ from, to }) => `${from} > ${to}`),
@@ -148,12 +148,13 @@ t.test('a trace as tree and as sequence', async (t) => {
       'controller-manager-0 > apiserver-1',
     ],
   );
-  const path = rowsOf(mainPath(essential(tree)), new Set()).map((row) => row.span.spanId);
+  const path = rowsOf(mainPath(essentialSpans(tree)), new Set()).map((row) => row.span.spanId);
   t.same(path, ['1', '6', '7', '8'], 'the longest chain');
 });
 
 t.test('a span belongs to an object, whichever attribute names it', async (t) => {
-  const about = (attributes: SpanRecord['attributes']) => aboutOf({ ...span('1', 'a', 'b', 0), attributes });
+  const about = (attributes: SpanRecord['attributes']) =>
+    spanSubject({ ...span('1', 'a', 'b', 0), attributes });
   t.equal(about({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
   t.equal(about({ 'url.path': '/api/v1/nodes/node-1?watch=true' }), 'node-1');
   t.equal(about({ 'url.path': '/api/v1/namespaces/default/pods' }), 'default');

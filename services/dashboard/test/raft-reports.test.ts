@@ -3,8 +3,8 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, type WireContext } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { createCalls } from '../src/calls.js';
-import { createLive } from '../src/live/live.js';
+import { createComponentClients } from '../src/calls.js';
+import { createLiveData } from '../src/live/live.js';
 import { MessageFeed } from '../src/live/message-feed.js';
 import { Viewers } from '../src/live/viewers.js';
 
@@ -35,8 +35,12 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
     return serveWire(context, { address: { host: name, port: 1 }, tls, services });
   });
   const context = contextOn('dashboard-0');
-  const calls = createCalls(context, tls, Object.fromEntries(names.map((host) => [host, { host, port: 1 }])));
-  const live = createLive(context, calls, () => undefined);
+  const calls = createComponentClients(
+    context,
+    tls,
+    Object.fromEntries(names.map((host) => [host, { host, port: 1 }])),
+  );
+  const live = createLiveData(context, calls, () => undefined);
   const viewers = new Viewers(context, calls, new MessageFeed(context, calls), () => live.states());
   await simulation.run({ untilMs: 5_000 });
   await Promise.all(serving);
@@ -58,16 +62,16 @@ t.test('no follower is reported ahead of its leader, although the log grows betw
       commitIndex: index,
     };
   });
-  const foremost: unknown[] = [];
+  const rolesFurthestAhead: unknown[] = [];
   const receive = (frame: string) => {
     const { raft }: { raft?: { members: { role: string; commitIndex: number }[] } } = JSON.parse(frame);
     if (raft !== undefined)
-      foremost.push(raft.members.sort((a, b) => b.commitIndex - a.commitIndex)[0]?.role);
+      rolesFurthestAhead.push(raft.members.sort((a, b) => b.commitIndex - a.commitIndex)[0]?.role);
     return true;
   };
   viewers.join().opened(receive, () => undefined);
   await simulation.run({ untilMs: 7_100 });
-  t.same(foremost, Array(11).fill('leader'));
+  t.same(rolesFurthestAhead, Array(11).fill('leader'));
 });
 
 t.test("a member's report is not held back by a member that does not respond", async (t) => {

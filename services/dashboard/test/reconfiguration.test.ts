@@ -6,12 +6,12 @@ import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { cardOf } from '../page/src/model/cards.js';
 import { withPresentNames } from '../page/src/model/fault-fields.js';
-import { Happenings } from '../page/src/model/happenings.js';
+import { ActivityLog } from '../page/src/model/happenings.js';
 import { fittedLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { foreignNodesOf, nodeCard, nodeFacts } from '../page/src/objects/model/nodes.js';
-import { createCalls } from '../src/calls.js';
+import { createComponentClients } from '../src/calls.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
 t.test('the states follow the list of components; an added one is starting, not down', async (t) => {
@@ -28,18 +28,18 @@ t.test('the states follow the list of components; an added one is starting, not 
     Object.fromEntries(names.map((host) => [host, { host, port: 1 }]));
   const components = new Changing(listOf('node-1'));
   const context = contextOf('dashboard-0');
-  const calls = createCalls(context, tls, components);
+  const calls = createComponentClients(context, tls, components);
   const polls = pollStatus(context, calls, { changed: () => {}, silent: () => {} });
-  const after = async (seconds: number) => {
+  const statesAfter = async (seconds: number) => {
     await simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
     return polls.states().map(({ name, state }) => `${name} ${state}`);
   };
   start('node-1');
   components.set(listOf('node-1', 'node-2', 'node-3'));
-  t.same(await after(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
+  t.same(await statesAfter(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
   start('node-2');
   components.set(listOf('node-2', 'node-3'));
-  t.same(await after(50), ['node-2 running', 'node-3 down']);
+  t.same(await statesAfter(50), ['node-2 running', 'node-3 down']);
   await t.rejects(calls.queryHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);
 });
 
@@ -70,7 +70,7 @@ t.test('the Raft view shows the members of each moment, and counts voters for th
 });
 
 t.test('a removal is shown as one event, and not as a failure', async (t) => {
-  const seen = new Happenings();
+  const activity = new ActivityLog();
   const snapshot = (name: string, state: 'running' | 'down') => ({
     name,
     state,
@@ -78,11 +78,11 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
     role: '',
     restarts: 0,
   });
-  seen.look([snapshot('node-1', 'running')], 0);
-  seen.look([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
-  seen.look([snapshot('node-2', 'running')], 2);
+  activity.look([snapshot('node-1', 'running')], 0);
+  activity.look([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
+  activity.look([snapshot('node-2', 'running')], 2);
   t.same(
-    seen.list.map(({ name, text }) => `${name} ${text}`),
+    activity.list.map(({ name, text }) => `${name} ${text}`),
     ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],
   );
 });

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
 import { cardOf } from '../page/src/model/cards.js';
-import { Happenings, incidentOf } from '../page/src/model/happenings.js';
+import { ActivityLog, incidentOf } from '../page/src/model/happenings.js';
 import { PodMoves } from '../page/src/model/pod-places.js';
 import { findingsOf } from '../page/src/objects/model/pod-findings.js';
 import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
@@ -12,80 +12,80 @@ type State = 'running' | 'starting' | 'silent' | 'down';
 const snapshot = (name: string, state: State, role: string, sinceMs = 0) => {
   return { name, state, role, sinceMs, restarts: 0, ready: state === 'running' };
 };
-const linesOf = ({ list }: Happenings) =>
+const linesOf = ({ list }: ActivityLog) =>
   list.toReversed().map(({ atMs, name, text }) => `${atMs} ${name} ${text}`);
 
 t.test('a leader failure is followed by one election, whatever arrives first', async (t) => {
-  const seen = new Happenings();
-  seen.look(
+  const activity = new ActivityLog();
+  activity.look(
     [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],
     0,
   );
-  seen.raft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
-  seen.raft([{ name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' }], 0);
+  activity.raft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
+  activity.raft([{ name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' }], 0);
   const both = [
     { name: 'etcd-raft-1', role: 'leader', term: 3, leader: 'etcd-raft-1' },
     { name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' },
   ];
   for (const atMs of [1_200, 1_400]) {
-    seen.raft(both, atMs);
-    seen.look(
+    activity.raft(both, atMs);
+    activity.look(
       [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'leader')],
       atMs,
     );
   }
   const next = snapshot('etcd-raft-1', 'running', 'leader');
-  seen.look([snapshot('etcd-raft-0', 'silent', '', 1_000), next], 2_000);
-  seen.look([snapshot('etcd-raft-0', 'down', '', 1_000), next], 3_000);
-  seen.look([snapshot('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
-  seen.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
-  t.same(linesOf(seen), [
+  activity.look([snapshot('etcd-raft-0', 'silent', '', 1_000), next], 2_000);
+  activity.look([snapshot('etcd-raft-0', 'down', '', 1_000), next], 3_000);
+  activity.look([snapshot('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
+  activity.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
+  t.same(linesOf(activity), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',
     '3500 etcd-raft-0 is back after 2.5 s',
   ]);
   const step = { kind: 'raft.elected', instance: 'etcd-raft-1', timeMs: 1_042 } as IncidentStep;
-  seen.correct([step, { ...step, instance: 'etcd-raft-2', timeMs: 1_100 }]);
-  t.match(linesOf(seen)[1], /^1042 etcd-raft-1/, 'the time that the member recorded');
+  activity.correct([step, { ...step, instance: 'etcd-raft-2', timeMs: 1_100 }]);
+  t.match(linesOf(activity)[1], /^1042 etcd-raft-1/, 'the time that the member recorded');
 });
 
 t.test('a member that is cut off is reported, and the loser of an election is not', async (t) => {
-  const seen = new Happenings();
+  const activity = new ActivityLog();
   const majority = ['leader', 'follower'].map((role, at) => ({
     name: `m${at}`,
     role,
     term: 2,
     leader: 'm0',
   }));
-  const seeking = { name: 'm2', role: 'preCandidate', term: 2, leader: '' };
-  const following = { ...seeking, role: 'follower', leader: 'm0' };
-  seen.raft([...majority, seeking], 0);
-  seen.raft([following], 200);
-  for (const atMs of [1_000, 2_000, 3_000]) seen.raft([seeking], atMs);
-  seen.raft([following], 4_000);
-  t.same(linesOf(seen), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
+  const preCandidate = { name: 'm2', role: 'preCandidate', term: 2, leader: '' };
+  const following = { ...preCandidate, role: 'follower', leader: 'm0' };
+  activity.raft([...majority, preCandidate], 0);
+  activity.raft([following], 200);
+  for (const atMs of [1_000, 2_000, 3_000]) activity.raft([preCandidate], atMs);
+  activity.raft([following], 4_000);
+  t.same(linesOf(activity), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
 });
 
 t.test('the replacements of one failure share a line', async (t) => {
-  const seen = new Happenings();
-  for (const at of [2, 3, 2]) seen.replaced({ from: 'node-1', to: `node-${at}` }, at);
-  seen.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
-  t.same(linesOf(seen), [
+  const activity = new ActivityLog();
+  for (const at of [2, 3, 2]) activity.replaced({ from: 'node-1', to: `node-${at}` }, at);
+  activity.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
+  t.same(linesOf(activity), [
     '2 node-1 lost 3 pods, replaced on 2 nodes',
     '60000 node-1 lost a pod, replaced on node-2',
   ]);
 });
 
 t.test('a stale active role of the former scheduler is not reported as a takeover', async (t) => {
-  const seen = new Happenings();
+  const activity = new ActivityLog();
   const roles = ['active standby', 'active active', 'standby active', 'active active', 'standby active'];
   roles.forEach((pair, atMs) => {
-    seen.look(
+    activity.look(
       pair.split(' ').map((role, at) => snapshot(`scheduler-${at}`, 'running', role)),
       atMs,
     );
   });
-  t.same(linesOf(seen), ['2 scheduler-1 takes over from scheduler-0']);
+  t.same(linesOf(activity), ['2 scheduler-1 takes over from scheduler-0']);
 });
 
 t.test('an event links to the incident of its component and time', async (t) => {
@@ -168,17 +168,20 @@ t.test('scaling to zero and back replaces no pod, and empties the Service for a 
     moves.look(pods, 0, [{ uid: first.owner, desired }]).length;
   t.same([scaledTo(1, first), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
   t.equal(scaledTo(1, pod('web-c', 'node-1')), 1, 'a lost pod is replaced');
-  const seen = new Happenings();
+  const activity = new ActivityLog();
   for (const [at, serves] of [false, true, false, true].entries())
-    seen.services(new Map([['a/web', serves]]), at * 2_500);
-  t.same(linesOf(seen), [
+    activity.services(new Map([['a/web', serves]]), at * 2_500);
+  t.same(linesOf(activity), [
     '5000 Service a/web lost its last ready pod',
     '7500 Service a/web has a ready pod again after 2.5 s',
   ]);
 });
 
 t.test('a failing pod is explained by its most severe reason', async (t) => {
-  const first = (status: Pod['status'], ...events: { reason: string; message: string; count: number }[]) => {
+  const topFinding = (
+    status: Pod['status'],
+    ...events: { reason: string; message: string; count: number }[]
+  ) => {
     const [finding] = findingsOf({ metadata: {}, spec: { nodeName: 'node-1' }, status } as Pod, events);
     return `${finding?.tone} ${finding?.title}: ${finding?.text}`;
   };
@@ -189,15 +192,15 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
   };
-  t.match(first({ containerStatuses: [crashing] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
+  t.match(topFinding({ containerStatuses: [crashing] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
   const creating = { ...main, state: { waiting: { reason: 'PodInitializing' } } };
-  t.match(first({ initContainerStatuses: [crashing], containerStatuses: [creating] }), /^bad CrashLoop/);
+  t.match(topFinding({ initContainerStatuses: [crashing], containerStatuses: [creating] }), /^bad CrashLoop/);
   const refused = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
-  t.equal(first({ conditions: [refused] }), 'bad Unschedulable: no cpu');
+  t.equal(topFinding({ conditions: [refused] }), 'bad Unschedulable: no cpu');
   const probe = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
   const running = { containerStatuses: [{ ...main, state: { running: {} } }] };
-  t.equal(first(running, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
-  t.match(first({ ...running, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
+  t.equal(topFinding(running, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
+  t.match(topFinding({ ...running, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
   const mount = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
-  t.equal(first({ containerStatuses: [creating] }, mount), 'bad FailedMount: no such Secret');
+  t.equal(topFinding({ containerStatuses: [creating] }, mount), 'bad FailedMount: no such Secret');
 });

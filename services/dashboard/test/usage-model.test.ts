@@ -2,17 +2,17 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import type { UsageResponse } from '@kubelab/history/usage';
 import t from 'tap';
 import {
-  addressOf,
-  inside,
+  drillDown,
   linkWith,
-  moved,
+  parseUsageViewState,
+  periodChanges,
   periodOf,
   queryOf,
-  showing,
+  shiftPeriod,
 } from '../page/src/usage/model/address.js';
 import { chartsOf, isolatedPoints, marksOf, valuesAt, valueText } from '../page/src/usage/model/charts.js';
 
-const address = (query: string) => addressOf(new URLSearchParams(query));
+const address = (query: string) => parseUsageViewState(new URLSearchParams(query));
 
 t.test('the links of other views choose the tab, the selection and the period', async (t) => {
   t.has(queryOf(address('node=node-1')), { scope: 'nodes', name: 'node-1' });
@@ -29,14 +29,18 @@ t.test('the links of other views choose the tab, the selection and the period', 
 });
 
 t.test('a zoom shows at least a minute, and nothing of the future', async (t) => {
-  t.has(showing({ sinceMs: 500_000, untilMs: 502_000 }, 1e9), { sinceMs: '471000', untilMs: '531000' });
-  const wider = moved({ sinceMs: 900_000, untilMs: 1e6 }, [-0.5, 0.5]);
-  t.has(showing(wider, 1e6), { sinceMs: '800000', untilMs: '1000000' });
+  t.has(periodChanges({ sinceMs: 500_000, untilMs: 502_000 }, 1e9), { sinceMs: '471000', untilMs: '531000' });
+  const wider = shiftPeriod({ sinceMs: 900_000, untilMs: 1e6 }, [-0.5, 0.5]);
+  t.has(periodChanges(wider, 1e6), { sinceMs: '800000', untilMs: '1000000' });
 });
 
 t.test('the legend leads from a workload to its pods', async (t) => {
   const query = new URLSearchParams('of=pods&by=workload&last=1h');
-  const changes = inside(addressOf(query), { name: 'Deployment/web', namespace: 'shop', curves: {} });
+  const changes = drillDown(parseUsageViewState(query), {
+    name: 'Deployment/web',
+    namespace: 'shop',
+    curves: {},
+  });
   t.equal(linkWith(query, changes), '#/usage?of=pods&last=1h&namespace=shop&workload=Deployment%2Fweb');
 });
 

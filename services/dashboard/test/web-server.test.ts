@@ -81,7 +81,7 @@ async function sessionOf(response: Response): Promise<string> {
   return session;
 }
 
-const who = (headers: Record<string, string>) => fetch(`${origin}/dashboard/session`, { headers });
+const getSession = (headers: Record<string, string>) => fetch(`${origin}/dashboard/session`, { headers });
 
 t.test(
   'a browser that opens the link gets the page, a session for its own origin, and no cookie',
@@ -93,18 +93,24 @@ t.test(
     const login = await signIn(token);
     t.equal(login.headers.get('set-cookie'), null);
     const session = await sessionOf(login);
-    t.match(await (await who({ authorization: `Bearer ${session}` })).json(), { user: 'kubernetes-admin' });
-    t.equal((await who({})).status, 401);
+    t.match(await (await getSession({ authorization: `Bearer ${session}` })).json(), {
+      user: 'kubernetes-admin',
+    });
+    t.equal((await getSession({})).status, 401);
     t.equal((await signIn(token)).status, 403, 'the link works once');
     const again = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
     t.match([again.status, await again.text()], [403, /This link has already been used/]);
     for (const body of ['', '{', 'null', '{"token":{}}']) {
-      const odd = await fetch(`${origin}/dashboard/login`, { method: 'POST', headers: { origin }, body });
-      t.equal(odd.status, 403, body);
+      const malformed = await fetch(`${origin}/dashboard/login`, {
+        method: 'POST',
+        headers: { origin },
+        body,
+      });
+      t.equal(malformed.status, 403, body);
     }
     const headers = { origin, authorization: `Bearer ${session}` };
     await fetch(`${origin}/dashboard/logout`, { method: 'POST', headers });
-    t.equal((await who(headers)).status, 401, 'the session is invalid after signing out');
+    t.equal((await getSession(headers)).status, 401, 'the session is invalid after signing out');
   },
 );
 
@@ -113,7 +119,7 @@ t.test('a program that follows the link gets a cookie, as before', async (t) => 
   t.equal(response.status, 303);
   const [cookie = ''] = (response.headers.get('set-cookie') ?? '').split(';');
   t.match(cookie, new RegExp(`^kubelab-${port}=`));
-  t.equal((await who({ cookie })).status, 200);
+  t.equal((await getSession({ cookie })).status, 200);
 });
 
 t.test('a WebSocket sends the session as a subprotocol, which the response does not repeat', async (t) => {
@@ -133,7 +139,7 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   t.match(String(error), /401/);
 });
 
-async function upgradeOf(path: string, ...headers: string[]): Promise<string> {
+async function upgradeStatusLine(path: string, ...headers: string[]): Promise<string> {
   const socket = connect({ host, port });
   const lines = [`GET ${path} HTTP/1.1`, `host: ${host}:${port}`, `origin: ${origin}`, ...headers];
   socket.write(`${lines.join('\r\n')}\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n`);
@@ -143,11 +149,15 @@ async function upgradeOf(path: string, ...headers: string[]): Promise<string> {
 }
 
 t.test('no request can crash the server', async (t) => {
-  t.match(await upgradeOf('//'), / 401 /);
-  t.match(await upgradeOf('*'), / 400 /);
-  t.match(await upgradeOf('http://[/'), / 400 /);
+  t.match(await upgradeStatusLine('//'), / 401 /);
+  t.match(await upgradeStatusLine('*'), / 400 /);
+  t.match(await upgradeStatusLine('http://[/'), / 400 /);
   const session = await sessionOf(await signIn(mint()));
-  t.match(await upgradeOf('/api/v1/pods?watch=1', `authorization: Bearer ${session}`), / 400 /);
+  t.match(await upgradeStatusLine('/api/v1/pods?watch=1', `authorization: Bearer ${session}`), / 400 /);
   t.equal((await fetch(`${origin}//`)).status, 404);
-  t.equal((await who({ authorization: 'Bearer .', cookie: '=;;' })).status, 401, 'the server still responds');
+  t.equal(
+    (await getSession({ authorization: 'Bearer .', cookie: '=;;' })).status,
+    401,
+    'the server still responds',
+  );
 });

@@ -49,7 +49,7 @@ const addresses = (name: string, count: number): ResourceRecord[] =>
     data: `10.0.${at >> 8}.${at & 255}`,
   }));
 
-function answered(message: Buffer, records: Partial<Sections>, bytesMax?: number): DecodedPacket {
+function roundTrip(message: Buffer, records: Partial<Sections>, bytesMax?: number): DecodedPacket {
   const parsed = query(message);
   const response = { rcode: rcodes.noError, isAuthoritative: true, ...none, ...records };
   const bytes = writeResponse(parsed, response, bytesMax ?? udpLimit(parsed));
@@ -60,7 +60,7 @@ function answered(message: Buffer, records: Partial<Sections>, bytesMax?: number
 t.test('a DNS response repeats the id, the flags and the question in its original case', async (t) => {
   const parsed = query(request('wEb.Shop.svc.cluster.local'));
   t.same(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
-  const packet = answered(request('wEb.Shop.svc.cluster.local'), {
+  const packet = roundTrip(request('wEb.Shop.svc.cluster.local'), {
     answers: addresses('web.shop.svc.cluster.local', 1),
   });
   t.match(packet, { id: 7, flag_qr: true, flag_aa: true, flag_ra: true, flag_rd: true, flag_cd: true });
@@ -82,13 +82,13 @@ t.test(
     for (const [accepted, bytes] of rows) {
       const message = request(name, accepted);
       t.equal(udpLimit(query(message)), bytes);
-      const packet = answered(message, { answers: addresses(name, 100) });
+      const packet = roundTrip(message, { answers: addresses(name, 100) });
       t.equal(packet.flag_tc, true);
       const option = accepted === undefined ? 0 : 11;
       const room = bytes - 12 - (name.length + 2) - 4 - option;
       t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
     }
-    const whole = answered(request(name), { answers: addresses(name, 100) }, tcpBytesMax);
+    const whole = roundTrip(request(name), { answers: addresses(name, 100) }, tcpBytesMax);
     t.match(whole, { flag_tc: false });
     t.equal(whole.answers?.length, 100);
   },
@@ -96,7 +96,7 @@ t.test(
 
 t.test('optional DNS records that do not fit are omitted silently', async (t) => {
   const name = 'db.shop.svc.cluster.local';
-  const packet = answered(request(name), {
+  const packet = roundTrip(request(name), {
     answers: addresses(name, 1),
     additionals: addresses('other.shop.svc.cluster.local', 100),
   });
@@ -108,7 +108,7 @@ t.test('names are written only once', async (t) => {
   const target = 'db-0.db.shop.svc.cluster.local';
   const message = request('_http._tcp.db.shop.svc.cluster.local');
   const data = { priority: 0, weight: 100, port: 80, target };
-  const packet = answered(message, {
+  const packet = roundTrip(message, {
     answers: [{ type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local', ttl: 5, data }],
     additionals: addresses(target, 2),
   });

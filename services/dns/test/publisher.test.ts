@@ -17,7 +17,7 @@ const encoder = new TextEncoder();
 const slicesPath = '/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices';
 
 /** An API with the objects that DNS servers write, and informers that report each write at once. */
-class Api {
+class FakeApi {
   readonly slicesByName = new Map<string, EndpointSlice>();
   service: Service | undefined;
   /** The error of the next write. */
@@ -67,10 +67,10 @@ function response(code: number, value: object) {
 }
 
 const simulation = createSimulation({ seed: 1 });
-const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+const advance = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 /** Starts two servers. `ends` maps the name of a server to a function that reports its exit to its peer. */
-async function startBoth(api = new Api()) {
+async function startBoth(api = new FakeApi()) {
   const ends = new Map<string, () => void>();
   const silent = new Set<string>();
   const watch: WatchProcess = ({ to, ended = () => {} }) => {
@@ -108,7 +108,7 @@ async function startBoth(api = new Api()) {
     start('dns-0', peersOfFirst),
     start('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
   ] as const;
-  await pass(10);
+  await advance(10);
   return { api, servers, ends, silent, peersOfFirst };
 }
 
@@ -124,10 +124,10 @@ t.test('a server is removed when its process has exited, and added again automat
   const { api, ends } = await startBoth();
   const before = api.slicesByName.get('kube-dns-dns-1');
   ends.get('dns-0')?.();
-  await pass(0);
+  await advance(0);
   // This dns-0 still runs, so it corrects the mistake as soon as its informer reports it.
   t.ok(api.ready().includes('dns-1'));
-  await pass(10);
+  await advance(10);
   t.same(api.ready(), ['dns-0', 'dns-1']);
   t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the slice of dns-1 is unchanged');
 });
@@ -137,20 +137,20 @@ t.test('an unresponsive server is removed, but only once if it still runs', asyn
   const written: unknown[] = [];
   api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
   silent.add('dns-1');
-  await pass(60_000);
+  await advance(60_000);
   t.same(api.ready(), ['dns-0', 'dns-1']);
   t.same(written, [false, true], 'dns-1 was removed, and added itself again');
 
   silent.clear();
-  await pass(2_000);
+  await advance(2_000);
   // The machine of dns-1 fails: the server is gone, and its slice stays ready.
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.write(slice);
   silent.add('dns-1');
-  await pass(3_000);
+  await advance(3_000);
   t.same(api.ready(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
-  await pass(4_000);
+  await advance(4_000);
   t.same(api.ready(), ['dns-0']);
 });
 
@@ -159,19 +159,19 @@ t.test('a server that leaves the list is taken out, and an added one is watched'
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.write(slice);
-  await pass(10);
+  await advance(10);
   peersOfFirst.set({ 'dns-2': { host: 'dns-2', port: 1 } });
-  await pass(10);
+  await advance(10);
   t.same(api.ready(), ['dns-0']);
   t.ok(ends.has('dns-2'));
 });
 
 t.test('failed writes are retried, unless another Service has the address', async (t) => {
-  const api = new Api();
+  const api = new FakeApi();
   api.refuses = statusErrors.serviceUnavailable('no leader');
   await startBoth(api);
   t.equal(api.service?.metadata.name, 'kube-dns', 'the second server has created it');
-  const taken = new Api();
+  const taken = new FakeApi();
   taken.refuses = statusErrors.invalid(serviceKind, 'kube-dns', [
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
   ]);

@@ -10,7 +10,7 @@ import { NetworkExchange } from '../src/forward/exchange.adapter.js';
 import { Forwarder } from '../src/forward/forwarder.js';
 import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';
-import { Frames, framed } from '../src/wire/frames.js';
+import { FrameDecoder, framed } from '../src/wire/frames.js';
 import type { ClusterObjects } from '../src/zone/objects.js';
 import { objectsOf, service, shop, slice } from './cluster.js';
 import { startUpstream } from './upstream.js';
@@ -61,7 +61,7 @@ function query(name: string, type: RecordType = 'A', id = 1): Buffer {
   return encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name: full }] });
 }
 
-function byUdp({ host, port }: Address, message: Buffer): Promise<DecodedPacket> {
+function queryUdp({ host, port }: Address, message: Buffer): Promise<DecodedPacket> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4').unref();
     socket.once('message', (answer) => {
@@ -72,19 +72,23 @@ function byUdp({ host, port }: Address, message: Buffer): Promise<DecodedPacket>
   });
 }
 
-function byTcp({ host, port }: Address, messages: readonly Buffer[], cut = 0): Promise<DecodedPacket[]> {
+function queryTcp(
+  { host, port }: Address,
+  messages: readonly Buffer[],
+  splitAt = 0,
+): Promise<DecodedPacket[]> {
   return new Promise((resolve, reject) => {
     const answers: DecodedPacket[] = [];
     const socket = connect({ host, port });
-    const frames = new Frames((answer) => {
+    const frames = new FrameDecoder((answer) => {
       answers.push(decode(answer));
       if (answers.length === messages.length) socket.end(() => resolve(answers));
     });
     socket.on('data', (data) => frames.add(data));
     socket.once('error', reject);
     const bytes = Buffer.concat(messages.map(framed));
-    socket.write(bytes.subarray(0, cut));
-    world.timers.setTimeout(() => socket.write(bytes.subarray(cut)), cut === 0 ? 0 : 20);
+    socket.write(bytes.subarray(0, splitAt));
+    world.timers.setTimeout(() => socket.write(bytes.subarray(splitAt)), splitAt === 0 ? 0 : 20);
   });
 }
 
@@ -93,12 +97,12 @@ const dataOf = ({ answers = [] }: DecodedPacket) =>
 
 t.test('cluster names by UDP and TCP', async (t) => {
   const { address, telemetry } = await start(t);
-  const answer = await byUdp(address, query('web.shop.svc.ZONE'));
+  const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
   t.same(dataOf(answer), ['10.96.0.20']);
-  const missing = await byUdp(address, query('webb.shop.svc.ZONE'));
+  const missing = await queryUdp(address, query('webb.shop.svc.ZONE'));
   t.match(missing, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
-  const other = await byUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
+  const other = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
   t.match(other, {
     rcode: 'NOERROR',
     answers: { length: 0 },
@@ -106,7 +110,7 @@ t.test('cluster names by UDP and TCP', async (t) => {
   });
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
   const pipelined = [query('web.shop.svc.ZONE', 'A', 1), query('kube-dns.kube-system.svc.ZONE', 'A', 2)];
-  const both = await byTcp(address, pipelined, 5);
+  const both = await queryTcp(address, pipelined, 5);
   t.same(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
@@ -120,8 +124,8 @@ t.test('cluster names by UDP and TCP', async (t) => {
 t.test('a long DNS response is complete over TCP, and rotates its addresses', async (t) => {
   const { address } = await start(t);
   const message = query('many.shop.svc.ZONE');
-  t.match(await byUdp(address, message), { flag_tc: true });
-  const answers = await byTcp(address, Array<Buffer>(8).fill(message));
+  t.match(await queryUdp(address, message), { flag_tc: true });
+  const answers = await queryTcp(address, Array<Buffer>(8).fill(message));
   for (const answer of answers) t.equal(answer.answers?.length, 100);
   t.ok(new Set(answers.map((answer) => dataOf(answer)[0])).size > 1);
 });
@@ -129,76 +133,80 @@ t.test('a long DNS response is complete over TCP, and rotates its addresses', as
 t.test('before objects are loaded, cluster names fail and other names are resolved', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   const { address } = await start(t, [upstream.address], () => undefined);
-  t.match(await byUdp(address, query('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
-  t.match(await byUdp(address, query('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
-  t.same(dataOf(await byUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.match(await queryUdp(address, query('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
+  t.match(await queryUdp(address, query('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
+  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('transfers are refused, and the flag DO is returned', async (t) => {
   const { address } = await start(t);
   for (const type of ['AXFR', 'IXFR'] as const)
-    t.match(await byTcp(address, [query('ZONE', type)]), [{ rcode: 'REFUSED' }]);
+    t.match(await queryTcp(address, [query('ZONE', type)]), [{ rcode: 'REFUSED' }]);
   const signed = Buffer.concat([query('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
   signed.writeUInt16BE(1, 10);
-  t.match(await byUdp(address, signed), { additionals: [{ flag_do: true }] });
+  t.match(await queryUdp(address, signed), { additionals: [{ flag_do: true }] });
 });
 
 t.test('outside names are forwarded once, and cluster names never', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7', 'db.example.com': '192.0.2.8' });
   const { address } = await start(t, [upstream.address]);
-  const answer = await byUdp(address, query('Example.com', 'A', 9));
+  const answer = await queryUdp(address, query('Example.com', 'A', 9));
   t.match(answer, { id: 9, questions: [{ name: 'Example.com' }], answers: [{ data: '192.0.2.7' }] });
-  t.same(dataOf(await byUdp(address, query('example.com'))), ['192.0.2.7']);
-  t.match(await byUdp(address, query('nothing.example.com')), { rcode: 'NXDOMAIN' });
-  await byUdp(address, query('example.com.shop.svc.ZONE'));
+  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.match(await queryUdp(address, query('nothing.example.com')), { rcode: 'NXDOMAIN' });
+  await queryUdp(address, query('example.com.shop.svc.ZONE'));
   t.same(upstream.asked, ['example.com A', 'nothing.example.com A']);
-  const external = await byUdp(address, query('out.shop.svc.ZONE'));
+  const external = await queryUdp(address, query('out.shop.svc.ZONE'));
   t.same(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
 
 t.test('servers that return wrong data, fail or do not respond', async (t) => {
   const forged = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
   const { address } = await start(t, [forged.address]);
-  t.same(dataOf(await byUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
+  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
   const refusing = await startUpstream(t, {}, { rcode: 5 });
   const second = await start(t, [refusing.address, forged.address]);
   t.same(
-    dataOf(await byUdp(second.address, query('example.com'))),
+    dataOf(await queryUdp(second.address, query('example.com'))),
     ['192.0.2.7'],
     'the next upstream server is asked',
   );
-  const alone = await start(t, [refusing.address]);
-  t.match(await byUdp(alone.address, query('example.com')), { rcode: 'SERVFAIL' });
-  t.match(await byUdp((await start(t)).address, query('example.com')), { rcode: 'SERVFAIL' }, 'no server');
-  const external = await byUdp(alone.address, query('out.shop.svc.ZONE'));
+  const withoutFallback = await start(t, [refusing.address]);
+  t.match(await queryUdp(withoutFallback.address, query('example.com')), { rcode: 'SERVFAIL' });
+  t.match(await queryUdp((await start(t)).address, query('example.com')), { rcode: 'SERVFAIL' }, 'no server');
+  const external = await queryUdp(withoutFallback.address, query('out.shop.svc.ZONE'));
   t.match(external, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damaged = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { damaged: true });
   const { address: last } = await start(t, [damaged.address]);
-  t.same(dataOf(await byUdp(last, query('out.shop.svc.ZONE'))), ['db.example.com'], 'a damaged record');
+  t.same(dataOf(await queryUdp(last, query('out.shop.svc.ZONE'))), ['db.example.com'], 'a damaged record');
 });
 
 t.test('the next upstream server is used if the first is unreachable', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Linux refuses connections to the broadcast address of the loopback interface.
   const { address } = await start(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);
-  t.same(dataOf(await byUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('DNS faults affect only the selected names', async (t) => {
-  const disturbed = (fault: DnsFault) =>
+  const startWithFault = (fault: DnsFault) =>
     start(t, [], () => objectsOf(cluster), [{ ...fault, names: ['web'] }]);
   const message = query('web.shop.svc.ZONE');
-  const wrong = await disturbed({ answer: 'wrong' });
-  t.same(dataOf(await byUdp(wrong.address, message)), ['127.255.255.254']);
-  t.same(dataOf(await byUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
-  t.match(await byUdp((await disturbed({ answer: 'NXDOMAIN' })).address, message), { rcode: 'NXDOMAIN' });
-  t.match(await byUdp((await disturbed({ answer: 'SERVFAIL' })).address, message), { rcode: 'SERVFAIL' });
+  const wrong = await startWithFault({ answer: 'wrong' });
+  t.same(dataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
+  t.same(dataOf(await queryUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
+  t.match(await queryUdp((await startWithFault({ answer: 'NXDOMAIN' })).address, message), {
+    rcode: 'NXDOMAIN',
+  });
+  t.match(await queryUdp((await startWithFault({ answer: 'SERVFAIL' })).address, message), {
+    rcode: 'SERVFAIL',
+  });
   const beforeMs = world.clock.monotonicMs();
-  t.same(dataOf(await byUdp((await disturbed({ delayMs: 100 })).address, message)), ['10.96.0.20']);
+  t.same(dataOf(await queryUdp((await startWithFault({ delayMs: 100 })).address, message)), ['10.96.0.20']);
   t.ok(world.clock.monotonicMs() - beforeMs >= 99);
-  const unresponsive = await disturbed({ answer: 'none' });
+  const unresponsive = await startWithFault({ answer: 'none' });
   const first = await Promise.race([
-    byUdp(unresponsive.address, message),
+    queryUdp(unresponsive.address, message),
     world.timers.sleep(100).then(() => 'none'),
   ]);
   t.equal(first, 'none');
@@ -212,7 +220,7 @@ t.test('a connection that cannot be accepted does not affect others', async (t) 
   const { address } = await start(t);
   for (const { receiver } of listening())
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
-  const [answer] = await byTcp(address, [query('web.shop.svc.ZONE')]);
+  const [answer] = await queryTcp(address, [query('web.shop.svc.ZONE')]);
   t.match(answer, { rcode: 'NOERROR' });
 });
 
@@ -259,5 +267,5 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   stuck.write(Buffer.from([0xff, 0xff, 1]));
   await new Promise((resolve) => stuck.once('close', resolve));
   socket.close();
-  t.same(dataOf(await byUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
+  t.same(dataOf(await queryUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
 });

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 import { decode, encode } from 'dns-packet';
-import { Frames, framed } from '../src/wire/frames.js';
+import { FrameDecoder, framed } from '../src/wire/frames.js';
 
 interface Test {
   teardown(after: () => unknown): void;
@@ -44,19 +44,19 @@ export async function startUpstream(
     if (damaged) bytes.writeUInt16BE(sshfpType, bytes.length - recordBytes);
     return bytes;
   };
-  const note = (message: Buffer) => {
+  const recordQuery = (message: Buffer) => {
     const [question] = decode(message).questions ?? [];
     asked.push(`${question?.name.toLowerCase()} ${question?.type}`);
   };
   const { udp, tcp, port } = await listenOnBoth();
   udp.on('message', (message, { port, address }) => {
-    note(message);
+    recordQuery(message);
     if (wrongFirst) udp.send(respond(message, { id: 1, address: '192.0.2.66' }), port, address);
     udp.send(respond(message), port, address);
   });
   tcp.on('connection', (socket) => {
-    const frames = new Frames((message) => {
-      note(message);
+    const frames = new FrameDecoder((message) => {
+      recordQuery(message);
       socket.end(framed(respond(message)));
     });
     socket.on('error', () => socket.destroy());

@@ -101,34 +101,34 @@ void runComponent({
       ...config,
       dataDirectory: flags['data-dir'],
       initialCluster: flags['initial-cluster'],
-      initialClusterState: clusterState(flags['initial-cluster-state']),
+      initialClusterState: parseClusterState(flags['initial-cluster-state']),
       initialClusterToken: flags['initial-cluster-token'],
       waitForMembers: flags['wait-for-members'],
       remoteRestore: flags['remote-restore'],
       listenClient: oneAddress('listen-client', flags['listen-client']),
       advertiseClient: oneAddress('advertise-client', flags['advertise-client']),
-      openBackend: backendOf(world, flags.backend),
+      openBackend: backendOpener(world, flags.backend),
       electionTimeoutMs: flags['election-timeout'],
-      electOnDisconnect: trueOrFalse('elect-on-disconnect', flags['elect-on-disconnect']),
+      electOnDisconnect: parseBoolean('elect-on-disconnect', flags['elect-on-disconnect']),
       heartbeatIntervalMs: flags['heartbeat-interval'],
       snapshotEntries: flags['snapshot-count'],
       leaseReads: flags['lease-reads'],
       quotaBackendBytes: flags['quota-backend-bytes'],
       maxRequestBytes: flags['max-request-bytes'],
       autoCompaction: readAutoCompaction(flags['auto-compaction-mode'], flags['auto-compaction-retention']),
-      watchProgressNotifyIntervalMs: duration(
+      watchProgressNotifyIntervalMs: parseDurationMs(
         'watch-progress-notify-interval',
         flags['watch-progress-notify-interval'],
       ),
     }),
 });
 
-function clusterState(text: string): 'new' | 'existing' {
+function parseClusterState(text: string): 'new' | 'existing' {
   if (text === 'new' || text === 'existing') return text;
   throw new Error(`--initial-cluster-state must be new or existing, not '${text}'`);
 }
 
-function trueOrFalse(flag: string, text: string): boolean {
+function parseBoolean(flag: string, text: string): boolean {
   if (text === 'true' || text === 'false') return text === 'true';
   throw new FlagError(`--${flag} must be true or false, not '${text}'`);
 }
@@ -138,14 +138,14 @@ function oneAddress(flag: string, addresses: readonly Address[]): Address | unde
   return addresses[0];
 }
 
-function duration(flag: string, text: string): number {
+function parseDurationMs(flag: string, text: string): number {
   const ms = periodMs(text);
   if (ms === undefined || ms <= 0)
     throw new Error(`--${flag} must be a duration such as 10s or 10m, not '${text}'`);
   return ms;
 }
 
-function backendOf(world: World, kind: string): ((directory: string) => Promise<Backend>) | undefined {
+function backendOpener(world: World, kind: string): ((directory: string) => Promise<Backend>) | undefined {
   if (kind === 'memory') return undefined;
   if (kind !== 'lmdb') throw new Error(`--backend must be memory or lmdb, not '${kind}'`);
   return async (directory) => {

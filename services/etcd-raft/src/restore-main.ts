@@ -42,31 +42,31 @@ const args = process.argv.slice(2);
 if (args.includes('--help')) process.stdout.write(helpText(command, about, flags, example));
 else
   try {
-    const given = parseFlags(flags, args);
-    if (given['bump-revision'] < 0 || given['bump-revision'] > 0 !== given['mark-compacted'])
+    const options = parseFlags(flags, args);
+    if (options['bump-revision'] < 0 || options['bump-revision'] > 0 !== options['mark-compacted'])
       throw new FlagError('give both --mark-compacted and a --bump-revision above 0, or neither');
-    const world = createRealWorld({ host: given.name });
+    const world = createRealWorld({ host: options.name });
     const telemetry = createTelemetry({
       component: 'etcd-raft',
-      instance: given.name,
+      instance: options.name,
       world,
       level: 'warn',
     });
     const { revision, foreignPasswords } = await restoreSnapshot(world, {
-      snapshotPath: given.snapshot,
-      name: given.name,
-      dataDirectory: given['data-dir'],
-      initialCluster: given['initial-cluster'],
-      initialClusterToken: given['initial-cluster-token'],
-      skipHashCheck: given['skip-hash-check'],
-      bumpRevision: given['bump-revision'],
+      snapshotPath: options.snapshot,
+      name: options.name,
+      dataDirectory: options['data-dir'],
+      initialCluster: options['initial-cluster'],
+      initialClusterToken: options['initial-cluster-token'],
+      skipHashCheck: options['skip-hash-check'],
+      bumpRevision: options['bump-revision'],
       log: telemetry.log,
     });
     if (foreignPasswords.length > 0)
       process.stderr.write(
         `passwords of these users were hashed by etcd and do not work here; give them new ones: ${foreignPasswords.join(', ')}\n`,
       );
-    process.stdout.write(`restored revision ${revision} for ${given.name} in ${given['data-dir']}\n`);
+    process.stdout.write(`restored revision ${revision} for ${options.name} in ${options['data-dir']}\n`);
   } catch (error) {
     process.stderr.write(`etcd-raft restore: ${messageOf(error)}\n`);
     process.exitCode = error instanceof FlagError ? 2 : 1;

@@ -8,7 +8,7 @@ import { saveState } from '../src/bolt/save-state.js';
 import { MemoryBackend } from '../src/mvcc/memory-backend.js';
 import { MvccStore } from '../src/mvcc/mvcc-store.js';
 import { StoreState } from '../src/state/state-machine.js';
-import { bytes, everything, header, text, timers, turn } from './mvcc/mvcc-stores.js';
+import { bytes, everything, header, nextTurn, text, timers } from './mvcc/mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -34,17 +34,17 @@ const put = (key: string, value: string, lease = 0n): Operation => ({
   lease,
 });
 
-async function gather(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+async function concatChunks(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const all: Uint8Array[] = [];
   for await (const chunk of chunks) all.push(Buffer.from(chunk));
   return Buffer.concat(all);
 }
 
-function hashed(database: Buffer): Buffer {
+function appendHash(database: Buffer): Buffer {
   return Buffer.concat([database, createHash('sha256').update(database).digest()]);
 }
 
-function file(content: Buffer): DiskFile {
+function readOnlyFile(content: Buffer): DiskFile {
   const refuse = async () => {
     throw new Error('read only');
   };
@@ -62,15 +62,15 @@ function file(content: Buffer): DiskFile {
 const options = { skipHashCheck: false, clusterId: '1'.padStart(16, '0'), timers, nowMs: () => 0 };
 
 async function roundTrip(state: StoreState): Promise<StoreState> {
-  const { bytes: length, chunks } = await saveState(state, turn);
-  const database = await gather(chunks);
+  const { bytes: length, chunks } = await saveState(state, nextTurn);
+  const database = await concatChunks(chunks);
   if (database.byteLength !== length)
     throw new Error(`${database.byteLength} bytes, ${length} were announced`);
-  return (await loadState(file(hashed(database)), options)).state;
+  return (await loadState(readOnlyFile(appendHash(database)), options)).state;
 }
 
 /** Everything in a state: the keys at each readable revision, leases, users and alarms. */
-async function shown({ store, lessor, auth, alarms }: StoreState) {
+async function dumpState({ store, lessor, auth, alarms }: StoreState) {
   const revisions = [];
   for (let revision = Math.max(1, store.compactRevision); revision <= store.revision; revision += 1)
     revisions.push(store.range({ ...everything, revision }));
@@ -102,9 +102,9 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.tuple(keys, values, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean()).map(
       ([key, value, lease, traced]): Step =>
         (state) => {
-          const held = state.lessor.exists(lease) ? lease : 0n;
+          const leaseId = state.lessor.exists(lease) ? lease : 0n;
           const trace = traced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
-          apply(state, [put(latin1(key), latin1(value), held)], trace);
+          apply(state, [put(latin1(key), latin1(value), leaseId)], trace);
         },
     ),
   },
@@ -168,10 +168,10 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 
 t.test('a snapshot restores every revision, history, leases, users and alarms', async (t) => {
   await fc.assert(
-    fc.asyncProperty(fc.array(steps, { maxLength: 80, size: 'max' }), async (taken) => {
+    fc.asyncProperty(fc.array(steps, { maxLength: 80, size: 'max' }), async (sequence) => {
       const state = newState();
-      for (const step of taken) step(state);
-      t.same(await shown(await roundTrip(state)), await shown(state));
+      for (const step of sequence) step(state);
+      t.same(await dumpState(await roundTrip(state)), await dumpState(state));
     }),
     { numRuns: 60 },
   );
@@ -180,16 +180,16 @@ t.test('a snapshot restores every revision, history, leases, users and alarms', 
 t.test('writes and compactions do not affect a snapshot that is being read', async (t) => {
   const state = newState();
   for (let at = 0; at < 3_000; at += 1) apply(state, [put(`k${at % 500}`, `${at}`.repeat(40))]);
-  const whole = await gather((await saveState(state, turn)).chunks);
-  const { chunks } = await saveState(state, turn);
+  const whole = await concatChunks((await saveState(state, nextTurn)).chunks);
+  const { chunks } = await saveState(state, nextTurn);
   const first = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
   state.store.compact(state.store.revision);
   apply(state, [put('later', 'x')]);
   const compacted = state.store.physicallyCompacted();
-  await turn();
+  await nextTurn();
   const { versions } = state.store.counts;
   t.equal(versions, 3_001, 'nothing is freed while the snapshot is read');
-  const rest = await gather(chunks);
+  const rest = await concatChunks(chunks);
   t.ok(Buffer.concat([first, rest]).equals(whole));
   await compacted;
   t.equal(state.store.counts.versions, 501);
@@ -198,40 +198,40 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
 t.test('an abandoned snapshot does not block compaction, whether or not reading has started', async (t) => {
   const state = newState();
   for (let at = 0; at < 2_000; at += 1) apply(state, [put('k', 'v'.repeat(400))]);
-  const [begun, never] = [await saveState(state, turn), await saveState(state, turn)];
-  await begun.chunks.next();
+  const [started, unstarted] = [await saveState(state, nextTurn), await saveState(state, nextTurn)];
+  await started.chunks.next();
   state.store.compact(state.store.revision);
   apply(state, []);
-  await begun.chunks.return?.();
-  await never.chunks.return?.();
+  await started.chunks.return?.();
+  await unstarted.chunks.return?.();
   await state.store.physicallyCompacted();
   t.equal(state.store.counts.versions, 1);
-  t.same(await never.chunks.next(), { done: true, value: undefined });
+  t.same(await unstarted.chunks.next(), { done: true, value: undefined });
 });
 
 t.test('replacing the state aborts all reads of the old state', async (t) => {
   const state = newState();
   for (let at = 0; at < 2_000; at += 1) apply(state, [put(`k${at}`, 'v'.repeat(400))]);
   const other = newState();
-  const { chunks } = await saveState(state, turn);
+  const { chunks } = await saveState(state, nextTurn);
   await chunks.next();
   await state.restore(other.snapshot());
-  await t.rejects(gather(chunks));
+  await t.rejects(concatChunks(chunks));
 });
 
 t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   const state = newState();
   apply(state, [put('a', '1')]);
-  const database = await gather((await saveState(state, turn)).chunks);
-  const whole = hashed(database);
-  await t.rejects(loadState(file(database), options), /no hash at its end/);
-  await t.rejects(loadState(file(whole.subarray(0, whole.byteLength - 512)), options), /is damaged/);
-  const spoilt = Buffer.from(whole);
-  spoilt.writeUInt8(spoilt.readUInt8(9_000) ^ 1, 9_000);
-  await t.rejects(loadState(file(spoilt), options), /is damaged/);
-  const loaded = await loadState(file(database), { ...options, skipHashCheck: true });
+  const database = await concatChunks((await saveState(state, nextTurn)).chunks);
+  const whole = appendHash(database);
+  await t.rejects(loadState(readOnlyFile(database), options), /no hash at its end/);
+  await t.rejects(loadState(readOnlyFile(whole.subarray(0, whole.byteLength - 512)), options), /is damaged/);
+  const corrupted = Buffer.from(whole);
+  corrupted.writeUInt8(corrupted.readUInt8(9_000) ^ 1, 9_000);
+  await t.rejects(loadState(readOnlyFile(corrupted), options), /is damaged/);
+  const loaded = await loadState(readOnlyFile(database), { ...options, skipHashCheck: true });
   t.equal(loaded.state.store.revision, 2);
-  await t.rejects(loadState(file(Buffer.alloc(0)), options), /no hash at its end/);
+  await t.rejects(loadState(readOnlyFile(Buffer.alloc(0)), options), /no hash at its end/);
 });
 
 t.test('a restore invalidates earlier tokens, and reports passwords that etcd hashed', async (t) => {
@@ -239,7 +239,7 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
   state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
   state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
-  const saved = file(hashed(await gather((await saveState(state, turn)).chunks)));
+  const saved = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
   const loaded = await loadState(saved, options);
   const again = await loadState(saved, options);
   const other = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });

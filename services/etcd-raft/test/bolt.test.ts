@@ -14,7 +14,7 @@ type Content = Readonly<Record<string, readonly (readonly [string, string])[]>>;
 
 const noTurn = async () => undefined;
 
-async function written(buckets: readonly BoltBucket[]): Promise<Buffer> {
+async function writeDatabase(buckets: readonly BoltBucket[]): Promise<Buffer> {
   const plan = await planBolt(buckets, noTurn);
   const bytes = Buffer.concat(Array.from(writeBolt(plan), (chunk) => Buffer.from(chunk)));
   if (bytes.byteLength !== plan.bytes)
@@ -49,7 +49,7 @@ function buckets(content: Content): readonly BoltBucket[] {
 }
 
 async function roundTrip(content: Content): Promise<Content> {
-  return read(await written(buckets(content)));
+  return read(await writeDatabase(buckets(content)));
 }
 
 t.test('empty buckets and a file without buckets survive a round trip', async (t) => {
@@ -82,7 +82,7 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
     { length: 3_000 },
     (_, at) => [`${at}`.padStart(40, '0'), 'v'.repeat(at % 300)] as const,
   );
-  const bytes = await written(buckets({ many, none: [] }));
+  const bytes = await writeDatabase(buckets({ many, none: [] }));
   let page = 3;
   const children = new Set<number>();
   const kinds = new Map<number, number>();
@@ -135,8 +135,8 @@ t.test('written values are parsed to the same values', async (t) => {
 
 t.test('a file that is not a database is refused; one valid meta page is enough', async (t) => {
   const many = Array.from({ length: 400 }, (_, at) => [`${at}`.padStart(17, '0'), 'v'.repeat(50)] as const);
-  const good = await written(buckets({ many }));
-  const spoilt = (change: (bytes: Buffer) => void) => {
+  const good = await writeDatabase(buckets({ many }));
+  const readCorrupted = (change: (bytes: Buffer) => void) => {
     const copy = Buffer.from(good);
     change(copy);
     return read(copy);
@@ -145,46 +145,46 @@ t.test('a file that is not a database is refused; one valid meta page is enough'
   await t.rejects(read(good.subarray(0, 100)), /cut off/);
   await t.rejects(read(good.subarray(0, 50)), /no bbolt database/);
   await t.rejects(read(Buffer.alloc(20_000)), /no bbolt database/);
-  t.same(await spoilt((bytes) => bytes.fill(0, 0, 200)), { many }, 'the second meta page is enough');
+  t.same(await readCorrupted((bytes) => bytes.fill(0, 0, 200)), { many }, 'the second meta page is enough');
   t.same(
-    await spoilt((bytes) => bytes.fill(0, pageBytes, pageBytes + 200)),
+    await readCorrupted((bytes) => bytes.fill(0, pageBytes, pageBytes + 200)),
     { many },
     'the first meta page is enough',
   );
   await t.rejects(
-    spoilt((bytes) => bytes.fill(0, 0, 2 * pageBytes)),
+    readCorrupted((bytes) => bytes.fill(0, 0, 2 * pageBytes)),
     /no bbolt database/,
   );
   await t.rejects(
-    spoilt((bytes) => bytes.writeUInt32LE(5_000, 3 * pageBytes + 16 + 4)),
+    readCorrupted((bytes) => bytes.writeUInt32LE(5_000, 3 * pageBytes + 16 + 4)),
     /goes beyond page/,
   );
   await t.rejects(
-    spoilt((bytes) => bytes.writeUInt16LE(60_000, 3 * pageBytes + 10)),
+    readCorrupted((bytes) => bytes.writeUInt16LE(60_000, 3 * pageBytes + 10)),
     /cannot hold/,
   );
   await t.rejects(
-    spoilt((bytes) => bytes.writeUInt16LE(0x10, 3 * pageBytes + 8)),
+    readCorrupted((bytes) => bytes.writeUInt16LE(0x10, 3 * pageBytes + 8)),
     /of kind 16/,
   );
   await t.rejects(
-    spoilt((bytes) => bytes.writeUInt32LE(9, 3 * pageBytes)),
+    readCorrupted((bytes) => bytes.writeUInt32LE(9, 3 * pageBytes)),
     /has the head of page 9/,
   );
   await t.rejects(
-    spoilt((bytes) => bytes.writeUInt32LE(2 ** 31, 3 * pageBytes + 12)),
+    readCorrupted((bytes) => bytes.writeUInt32LE(2 ** 31, 3 * pageBytes + 12)),
     /and 2147483648 more/,
   );
   const firstKey = 3 * pageBytes + 16 + 16 * good.readUInt16LE(3 * pageBytes + 10);
   await t.rejects(
-    spoilt((bytes) => bytes.write('9', firstKey, 'latin1')),
+    readCorrupted((bytes) => bytes.write('9', firstKey, 'latin1')),
     /out of order/,
   );
   // Make a branch its own child.
   const meta = readMeta(good.subarray(16));
   const branch = (meta?.root ?? 0) - 1;
   await t.rejects(
-    spoilt((bytes) => bytes.writeUInt32LE(branch, branch * pageBytes + 16 + 8)),
+    readCorrupted((bytes) => bytes.writeUInt32LE(branch, branch * pageBytes + 16 + 8)),
     /lies deeper than/,
   );
 });
@@ -195,12 +195,15 @@ t.test('numbers are encoded as the format defines', async (t) => {
   const head = Buffer.alloc(16);
   writePageHead(head, 0, { page: 2 ** 33 + 1, kind: 2, elements: 3, overflow: 4 });
   t.equal(head.toString('hex'), '01000000020000000200030004000000');
-  await t.rejects(written([bucketOf('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]), /a key of 32769 bytes/);
+  await t.rejects(
+    writeDatabase([bucketOf('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]),
+    /a key of 32769 bytes/,
+  );
   const once = createHash('sha256')
-    .update(await written(buckets({ a: [['k', 'v']] })))
+    .update(await writeDatabase(buckets({ a: [['k', 'v']] })))
     .digest('hex');
   const again = createHash('sha256')
-    .update(await written(buckets({ a: [['k', 'v']] })))
+    .update(await writeDatabase(buckets({ a: [['k', 'v']] })))
     .digest('hex');
   t.equal(once, again);
 });

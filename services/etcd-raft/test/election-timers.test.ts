@@ -64,7 +64,7 @@ t.test('heartbeats reset the reported timer, and a leader has none', async (t) =
     t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
     const read = statusReader(cluster, names.find((name) => name !== leader) ?? '');
     const elapsed: number[] = [];
-    for (let look = 0; look < 30; look += 1) {
+    for (let sample = 0; sample < 30; sample += 1) {
       const { timeoutMs = 0, leftMs = 0 } = (await read()).electionTimer ?? {};
       t.ok(timeoutMs >= electionTimeoutMs && timeoutMs < 2 * electionTimeoutMs, `${timeoutMs} ms`);
       elapsed.push(timeoutMs - leftMs);

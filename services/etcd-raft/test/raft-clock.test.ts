@@ -2,7 +2,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import { RaftClock } from '../src/server/replication/raft-clock.js';
-import { elected, exchange, members } from './raft-group.js';
+import { electedGroup, exchange, members } from './raft-group.js';
 
 const electionTimeoutMs = 1_000;
 /** raft-group.ts uses ten ticks per election timeout. */
@@ -10,7 +10,7 @@ const tickMs = 100;
 const heartbeat = { type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 1, round: 1 } as const;
 
 /** A member with its clock in virtual time. Its timers fire late by `lateMs`. */
-function clocked(raft: Raft, lateMs = 0) {
+function withClock(raft: Raft, lateMs = 0) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('host');
   let wakes = 0;
@@ -36,7 +36,7 @@ function clocked(raft: Raft, lateMs = 0) {
 }
 
 function follower(): Raft {
-  const rafts = elected();
+  const rafts = electedGroup();
   exchange(rafts);
   const found = rafts.find(({ id }) => id === members[1]);
   if (found === undefined) throw new Error('no follower');
@@ -45,7 +45,7 @@ function follower(): Raft {
 
 t.test('a follower that hears from its leader rarely wakes up for timers', async (t) => {
   const raft = follower();
-  const time = clocked(raft);
+  const time = withClock(raft);
   for (let beat = 0; beat < 40; beat += 1) {
     await time.pass(250);
     time.hear();
@@ -56,7 +56,7 @@ t.test('a follower that hears from its leader rarely wakes up for timers', async
 
 t.test('a follower gives up on an unresponsive leader within two election timeouts', async (t) => {
   const raft = follower();
-  const time = clocked(raft);
+  const time = withClock(raft);
   await time.pass(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
   await time.pass(electionTimeoutMs + tickMs);
@@ -65,7 +65,7 @@ t.test('a follower gives up on an unresponsive leader within two election timeou
 
 t.test('a member that wakes up late waits longer for its leader, but not forever', async (t) => {
   const raft = follower();
-  const time = clocked(raft, 400);
+  const time = withClock(raft, 400);
   await time.pass(2 * electionTimeoutMs);
   t.equal(raft.role, 'follower', 'the member was delayed, so the leader may have been, too');
   await time.pass(4 * electionTimeoutMs);
@@ -74,7 +74,7 @@ t.test('a member that wakes up late waits longer for its leader, but not forever
 
 t.test('a resumed member reads waiting messages before it considers its leader unresponsive', async (t) => {
   const raft = follower();
-  const time = clocked(raft);
+  const time = withClock(raft);
   time.simulation.pause('host');
   // The message arrives while the host is stopped, after the election would have been due.
   time.world.timers.setTimeout(time.hear, 10 * electionTimeoutMs);

@@ -7,24 +7,24 @@ import { revealCommand } from '../src/server/peers/raft-contents.js';
 import { createRaftTransport, membersGroup, raftService } from '../src/server/peers/raft-transport.js';
 import { type Command, encodeEntry } from '../src/state/entry.js';
 
-const planted = Buffer.from('{"kind":"planted"}');
+const secret = Buffer.from('{"kind":"planted"}');
 
 t.test('entries hide passwords, keys, compared values and the values of foreign keys', async (t) => {
-  const shown = (command: Command) =>
+  const reveal = (command: Command) =>
     revealCommand(
       encodeEntry(command, { trace: undefined, user: undefined, authRevision: 0, internal: true }),
     );
-  t.same(shown({ type: 'auth', operation: { type: 'enable', tokenKey: planted } }), { command: 'auth' });
-  t.same(shown({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
+  t.same(reveal({ type: 'auth', operation: { type: 'enable', tokenKey: secret } }), { command: 'auth' });
+  t.same(reveal({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
     command: 'auth',
   });
   const key = Buffer.from('/own');
   const request = encodeTxn({
-    compare: [{ key, result: 'equal', target: 'value', bytes: planted }],
-    success: [{ type: 'put', key, value: planted }],
+    compare: [{ key, result: 'equal', target: 'value', bytes: secret }],
+    success: [{ type: 'put', key, value: secret }],
     failure: [],
   });
-  t.has(shown({ type: 'txn', request }), {
+  t.has(reveal({ type: 'txn', request }), {
     txn: { compare: [{ bytes: '(hidden)' }], success: [{ key: '/own', value: '(hidden)' }] },
   });
 });
@@ -59,13 +59,13 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   });
   const transport = createRaftTransport(contextOn('a'), { id: 'a', tls });
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
-  const body = { term: 2, index: 9, bytes: planted.length };
+  const body = { term: 2, index: 9, bytes: secret.length };
   const sending = transport.sendSnapshot('b', { from: 'a', checksum: 1, ...body }, async function* () {
-    yield planted;
+    yield secret;
   });
   await simulation.run({ untilMs: 1_000 });
   await Promise.all([serving, sending]);
-  t.same(Buffer.concat(received), planted);
+  t.same(Buffer.concat(received), secret);
   t.same(
     contents.filter((content) => content !== undefined),
     [{ body }],

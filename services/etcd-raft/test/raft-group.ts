@@ -7,7 +7,7 @@ import type { Entry, HardState, RaftConfig, RaftMessage, ReadState } from '../sr
 import { describeMessage } from './raft-script-text.js';
 
 export const members = ['a', 'b', 'c'];
-const fresh: HardState = { term: 0, votedFor: undefined, commit: 0 };
+const initialHardState: HardState = { term: 0, votedFor: undefined, commit: 0 };
 export const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 export const entry = (index: number, term: number, text: string): Entry => ({
   index,
@@ -22,7 +22,7 @@ export const votersOf = (...voters: string[]): Configuration => ({
   learners: [],
 });
 
-export interface Saved {
+export interface MemberOptions {
   readonly hardState?: HardState;
   readonly entries?: readonly Entry[];
   readonly configuration?: Configuration;
@@ -30,8 +30,8 @@ export interface Saved {
 }
 
 /** A core without disk, driven by ticks. Its name determines which member starts an election first. */
-export function member(id: string, saved: Saved = {}): Raft {
-  const log = new RaftLog({ index: 0, term: 0 }, saved.entries ?? [], 0);
+export function member(id: string, options: MemberOptions = {}): Raft {
+  const log = new RaftLog({ index: 0, term: 0 }, options.entries ?? [], 0);
   return new Raft(
     {
       id,
@@ -41,9 +41,13 @@ export function member(id: string, saved: Saved = {}): Raft {
       nowMs: () => 0,
       leaseMs: 0,
       learnerReadyEntries: 5,
-      ...saved.config,
+      ...options.config,
     },
-    { hardState: saved.hardState ?? fresh, log, configuration: saved.configuration ?? votersOf(...members) },
+    {
+      hardState: options.hardState ?? initialHardState,
+      log,
+      configuration: options.configuration ?? votersOf(...members),
+    },
   );
 }
 
@@ -71,13 +75,13 @@ export function settle(raft: Raft): RaftMessage[] {
   return processReady(raft).messages;
 }
 
-/** Delivers messages until there are none left. `passes` can drop some of them. */
+/** Delivers messages until there are none left. `isDelivered` can drop some of them. */
 export function exchange(
   rafts: readonly Raft[],
-  passes: (message: RaftMessage) => boolean = () => true,
+  isDelivered: (message: RaftMessage) => boolean = () => true,
 ): void {
   for (let round = 0; round < 200; round += 1) {
-    const messages = rafts.flatMap(settle).filter(passes);
+    const messages = rafts.flatMap(settle).filter(isDelivered);
     if (messages.length === 0) return;
     for (const message of messages) rafts.find((raft) => raft.id === message.to)?.step(message);
   }
@@ -88,16 +92,16 @@ export function exchange(
 export function live(
   rafts: readonly Raft[],
   ticks: number,
-  passes?: (message: RaftMessage) => boolean,
+  isDelivered?: (message: RaftMessage) => boolean,
 ): void {
   for (let tick = 0; tick < ticks; tick += 1) {
     for (const raft of rafts) raft.tick();
-    exchange(rafts, passes);
+    exchange(rafts, isDelivered);
   }
 }
 
 /** A group in which `a` leads. */
-export function elected(config: Partial<RaftConfig> = {}): Raft[] {
+export function electedGroup(config: Partial<RaftConfig> = {}): Raft[] {
   const rafts = members.map((name) => member(name, { config }));
   for (let tick = 0; tick < 10; tick += 1) rafts[0]?.tick();
   exchange(rafts);

@@ -112,9 +112,9 @@ t.test('only replies from voters count for check-quorum, and a new voter gets ti
     [(raft) => acknowledge(raft, 'b', 1), 'leader'],
     [(raft) => raft.applyConfiguration(votersOf('a', 'e')), 'leader'],
   ];
-  for (const [happen, role] of cases) {
+  for (const [action, role] of cases) {
     const raft = leader('');
-    happen(raft);
+    action(raft);
     raft.diskStalled(false);
     tick(raft, 10);
     t.equal(raft.role, role);
@@ -190,8 +190,8 @@ t.test('a lease starts when the confirmed heartbeat was sent, and a transfer inv
 
 t.test('a follower gets one snapshot at a time, and none while it is unresponsive', async (t) => {
   const raft = leader('b');
-  const snapshotsAfter = (happen: () => unknown) => {
-    happen();
+  const snapshotsAfter = (action: () => unknown) => {
+    action();
     return processReady(raft).snapshotsWanted;
   };
   const reply = () => raft.step({ type: 'heartbeatReply', from: 'c', to: 'a', term: 1, round: 0 });

@@ -3,7 +3,7 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { at, bytes, change, elected, live, member, votersOf } from './raft-group.js';
+import { at, bytes, change, electedGroup, live, member, votersOf } from './raft-group.js';
 
 const joiner = (id: string) =>
   member(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
@@ -13,11 +13,11 @@ const configurationOf = (raft: Raft) => {
 };
 
 t.test('a change of one voter applies directly; a larger one needs a joint configuration (6)', async (t) => {
-  const now = votersOf('a', 'b', 'c');
-  t.same(changed(now, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
-  t.same(changed(now, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
+  const current = votersOf('a', 'b', 'c');
+  t.same(changed(current, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
+  t.same(changed(current, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
   t.same(
-    changed(now, [
+    changed(current, [
       { type: 'remove', id: 'c' },
       { type: 'addVoter', id: 'd' },
     ]),
@@ -30,7 +30,7 @@ t.test('a change of one voter applies directly; a larger one needs a joint confi
 });
 
 t.test('invalid changes are refused', async (t) => {
-  const now = { ...votersOf('a'), learners: ['l'] };
+  const current = { ...votersOf('a'), learners: ['l'] };
   for (const changes of [
     [],
     [{ type: 'addVoter', id: 'a' }],
@@ -43,7 +43,7 @@ t.test('invalid changes are refused', async (t) => {
       { type: 'remove', id: 'x' },
     ],
   ] as const)
-    t.throws(() => changed(now, changes), InvalidMembershipChangeError, JSON.stringify(changes));
+    t.throws(() => changed(current, changes), InvalidMembershipChangeError, JSON.stringify(changes));
 });
 
 t.test('in a joint configuration, decisions need both majorities', async (t) => {
@@ -64,21 +64,21 @@ t.test('in a joint configuration, decisions need both majorities', async (t) => 
 });
 
 t.test('a change that could lose the quorum is refused while a voter does not respond', async (t) => {
-  const rafts = [...elected(), joiner('d')];
+  const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   live(rafts, 1);
   change(a, { type: 'addLearner', id: 'd' });
-  const without = (unresponsive: string) =>
+  const runWithout = (unresponsive: string) =>
     live(rafts, 30, ({ from, to }) => !unresponsive.includes(from) && !unresponsive.includes(to));
-  const asked = (type: 'addVoter' | 'promote' | 'remove', id: string) => change(a, { type, id });
-  without('c');
-  t.equal(asked('addVoter', 'e'), 'unhealthy');
-  t.equal(asked('remove', 'b'), 'unhealthy');
-  t.equal(asked('remove', 'a'), 'unhealthy');
-  without('cd');
-  t.equal(asked('promote', 'd'), 'unhealthy');
-  without('c');
-  t.match(asked('promote', 'd'), { term: 1 }, 'three of four voters respond');
+  const propose = (type: 'addVoter' | 'promote' | 'remove', id: string) => change(a, { type, id });
+  runWithout('c');
+  t.equal(propose('addVoter', 'e'), 'unhealthy');
+  t.equal(propose('remove', 'b'), 'unhealthy');
+  t.equal(propose('remove', 'a'), 'unhealthy');
+  runWithout('cd');
+  t.equal(propose('promote', 'd'), 'unhealthy');
+  runWithout('c');
+  t.match(propose('promote', 'd'), { term: 1 }, 'three of four voters respond');
 });
 
 t.test('a leader refuses membership changes until it has committed an entry', async (t) => {
@@ -92,7 +92,7 @@ t.test('a leader refuses membership changes until it has committed an entry', as
 });
 
 t.test('a learner gets the log and does not vote; after its promotion it does', async (t) => {
-  const rafts = [...elected(), joiner('d')];
+  const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   t.match(change(a, { type: 'addLearner', id: 'd' }), { term: 1 });
   live(rafts, 3);
@@ -109,7 +109,7 @@ t.test('a learner gets the log and does not vote; after its promotion it does', 
 });
 
 t.test('a learner that is too far behind is not promoted', async (t) => {
-  const rafts = [...elected(), joiner('d')];
+  const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   change(a, { type: 'addLearner', id: 'd' });
   live(rafts, 3);
@@ -125,14 +125,14 @@ t.test('a learner never campaigns', async (t) => {
 });
 
 t.test('a second membership change waits for the first', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   change(a, { type: 'addLearner', id: 'd' });
   t.equal(change(a, { type: 'addLearner', id: 'e' }), 'changing');
 });
 
 t.test('a replacement enters a joint configuration, and leaves it automatically', async (t) => {
-  const rafts = [...elected(), joiner('d')];
+  const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   live(rafts, 6);
@@ -141,7 +141,7 @@ t.test('a replacement enters a joint configuration, and leaves it automatically'
 });
 
 t.test('the next leader leaves a joint configuration of its predecessor', async (t) => {
-  const rafts = [...elected(), joiner('d')];
+  const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   // The leader stops responding as soon as another member has applied the joint configuration.
@@ -156,7 +156,7 @@ t.test('the next leader leaves a joint configuration of its predecessor', async 
 });
 
 t.test('a removed leader steps down when its removal is committed, and another is elected', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   change(a, { type: 'remove', id: 'a' });
   live(rafts, 25);
@@ -172,7 +172,7 @@ t.test('a removed leader steps down when its removal is committed, and another i
 });
 
 t.test('a member with a committed but unapplied configuration does not campaign', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const [a, b] = [at(rafts, 'a'), at(rafts, 'b')];
   change(a, { type: 'remove', id: 'c' });
   live(rafts, 2);

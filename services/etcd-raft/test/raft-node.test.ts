@@ -48,7 +48,7 @@ class Journal implements StateMachine {
   }
 }
 
-interface Running {
+interface RunningMember {
   readonly node: RaftNode;
   readonly journal: Journal;
 }
@@ -56,7 +56,7 @@ interface Running {
 /** Members of one group in virtual time. Their names serve as ids. */
 class Group {
   readonly simulation: Simulation;
-  readonly running = new Map<string, Running>();
+  readonly running = new Map<string, RunningMember>();
   readonly #log: Logger | undefined;
 
   constructor(seed: number, log?: Logger) {
@@ -64,7 +64,7 @@ class Group {
     this.#log = log;
   }
 
-  async start(id: string, initial: readonly string[]): Promise<Running> {
+  async start(id: string, initial: readonly string[]): Promise<RunningMember> {
     const world = this.simulation.world(id);
     const telemetry = silentTelemetry(world, 'etcd-raft', id);
     const context = {
@@ -133,7 +133,7 @@ class Group {
     while (!holds()) await this.wait(10);
   }
 
-  leader(): Running {
+  leader(): RunningMember {
     const found = [...this.running.values()].find(({ node }) => node.status().role === 'leader');
     if (found === undefined) throw new Error('nobody leads');
     return found;
@@ -143,7 +143,7 @@ class Group {
     return [...this.running.values()].some(({ node }) => node.status().role === 'leader');
   }
 
-  of(id: string): Running {
+  of(id: string): RunningMember {
     const found = this.running.get(id);
     if (found === undefined) throw new Error(id);
     return found;
@@ -164,7 +164,7 @@ class Group {
   }
 }
 
-async function refusal(work: Promise<unknown>): Promise<unknown> {
+async function rejectionOf(work: Promise<unknown>): Promise<unknown> {
   try {
     await work;
   } catch (error) {
@@ -175,7 +175,7 @@ async function refusal(work: Promise<unknown>): Promise<unknown> {
 
 const initial = ['a', 'b', 'c'];
 
-async function started(seed: number): Promise<Group> {
+async function startGroup(seed: number): Promise<Group> {
   const group = new Group(seed);
   await group.run(async () => {
     for (const id of initial) await group.start(id, initial);
@@ -190,7 +190,7 @@ async function propose(group: Group, count: number, size = 4): Promise<void> {
 }
 
 t.test('all members apply the same entries in the same order, also after a restart', async (t) => {
-  const group = await started(1);
+  const group = await startGroup(1);
   await group.run(() => propose(group, 40));
   const { lines } = group.leader().journal;
   t.equal(lines.length, 40);
@@ -205,7 +205,7 @@ t.test('all members apply the same entries in the same order, also after a resta
 });
 
 t.test('a new member gets a snapshot, catches up, is promoted, and replaces another', async (t) => {
-  const group = await started(2);
+  const group = await startGroup(2);
   await group.run(async () => {
     await propose(group, 3);
     await group.start('d', []);
@@ -214,9 +214,9 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
     await group.until(() => group.of('d').journal.lines.length === 3);
     t.equal(group.of('d').node.status().role, 'learner');
     await node.changeMembership([{ type: 'promote', id: 'd' }], Buffer.from(''));
-    const gone = initial.find((id) => id !== node.status().id) ?? '';
-    await node.changeMembership([{ type: 'remove', id: gone }], Buffer.from(''));
-    group.crash(gone);
+    const removedId = initial.find((id) => id !== node.status().id) ?? '';
+    await node.changeMembership([{ type: 'remove', id: removedId }], Buffer.from(''));
+    group.crash(removedId);
     await propose(group, 2);
     await group.until(() => group.of('d').journal.lines.length === 5);
   });
@@ -225,12 +225,12 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
 });
 
 t.test('a replacement is acknowledged after the group leaves the joint configuration', async (t) => {
-  const group = await started(3);
+  const group = await startGroup(3);
   await group.run(async () => {
     await group.start('d', []);
     const { node } = group.leader();
-    const gone = initial.find((id) => id !== node.status().id) ?? '';
-    const changes = [{ type: 'remove', id: gone } as const, { type: 'addVoter', id: 'd' } as const];
+    const removedId = initial.find((id) => id !== node.status().id) ?? '';
+    const changes = [{ type: 'remove', id: removedId } as const, { type: 'addVoter', id: 'd' } as const];
     t.equal(await node.changeMembership(changes, Buffer.from('swap')), 'swap');
     t.same(node.status().configuration.votersOutgoing, []);
     t.ok(node.status().configuration.voters.includes('d'));
@@ -238,24 +238,24 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
 });
 
 t.test('leadership can be transferred to another member and back', async (t) => {
-  const group = await started(4);
+  const group = await startGroup(4);
   const before = group.leader().node;
   const to = initial.find((id) => id !== before.status().id) ?? '';
   await group.run(async () => {
     await before.transferLeadership(to);
     t.equal(group.leader().node.status().id, to);
-    t.match(await refusal(before.transferLeadership(to)), { reason: 'notLeader' });
-    t.match(await refusal(group.leader().node.transferLeadership('x')), { reason: 'badTransferee' });
+    t.match(await rejectionOf(before.transferLeadership(to)), { reason: 'notLeader' });
+    t.match(await rejectionOf(group.leader().node.transferLeadership('x')), { reason: 'badTransferee' });
   });
 });
 
 t.test('a leader with a stalled disk steps down, and its proposals have an unknown outcome', async (t) => {
-  const group = await started(5);
+  const group = await startGroup(5);
   const { node } = group.leader();
   const { id } = node.status();
   group.simulation.diskFaults(id).syncMsMax = 30_000;
   await group.run(async () => {
-    t.match(await refusal(node.enqueue(Buffer.from('x'))), {
+    t.match(await rejectionOf(node.enqueue(Buffer.from('x'))), {
       reason: 'leadershipLost',
       mayHaveCommitted: true,
     });
@@ -265,50 +265,51 @@ t.test('a leader with a stalled disk steps down, and its proposals have an unkno
 });
 
 t.test('an interrupted snapshot transfer resumes where it stopped', async (t) => {
-  const group = await started(6);
-  const late = initial.find((id) => id !== group.leader().node.status().id) ?? '';
+  const group = await startGroup(6);
+  const laggingId = initial.find((id) => id !== group.leader().node.status().id) ?? '';
   await group.run(async () => {
-    group.crash(late);
+    group.crash(laggingId);
     await propose(group, 60, 200_000);
-    await group.start(late, initial);
-    const part = async () => {
-      const disk = group.simulation.world(late).disk;
+    await group.start(laggingId, initial);
+    const receivedBytes = async () => {
+      const disk = group.simulation.world(laggingId).disk;
       const names = (await disk.exists('/data/snapshots')) ? await disk.list('/data/snapshots') : [];
       const name = names.find((found) => found.endsWith('.part'));
       return name === undefined ? 0 : await (await disk.open(`/data/snapshots/${name}`)).size();
     };
-    while ((await part()) < 4_000_000) await group.wait(1);
+    while ((await receivedBytes()) < 4_000_000) await group.wait(1);
     const leader = group.leader().node.status().id;
     for (const blocked of [true, false]) {
-      group.simulation.network.setFaults(leader, late, { blocked });
-      group.simulation.network.setFaults(late, leader, { blocked });
+      group.simulation.network.setFaults(leader, laggingId, { blocked });
+      group.simulation.network.setFaults(laggingId, leader, { blocked });
       if (blocked) await group.wait(20_000);
-      else t.ok((await part()) >= 4_000_000, 'the received part was kept');
+      else t.ok((await receivedBytes()) >= 4_000_000, 'the received part was kept');
     }
-    await group.until(() => group.of(late).journal.lines.length === 60);
+    await group.until(() => group.of(laggingId).journal.lines.length === 60);
   }, 300_000);
-  t.same(group.of(late).journal.lines, group.leader().journal.lines);
+  t.same(group.of(laggingId).journal.lines, group.leader().journal.lines);
 });
 
 t.test('snapshots of a large state are written in proportion to new data', async (t) => {
-  const group = await started(10);
+  const group = await startGroup(10);
   const { disk } = group.simulation.world('a');
-  const images = async () => (await disk.list('/data/snapshots')).filter((name) => name.endsWith('.snap'));
+  const listSnapshots = async () =>
+    (await disk.list('/data/snapshots')).filter((name) => name.endsWith('.snap'));
   await group.run(async () => {
-    const before = await images();
+    const before = await listSnapshots();
     await propose(group, 16, 400_000);
-    while ((await images()).length === before.length) await group.wait(10);
-    const large = await images();
+    while ((await listSnapshots()).length === before.length) await group.wait(10);
+    const large = await listSnapshots();
     await propose(group, 100);
     await group.wait(1_000);
-    t.same(await images(), large, 'a hundred small entries cause no snapshot');
+    t.same(await listSnapshots(), large, 'a hundred small entries cause no snapshot');
     await propose(group, 16, 400_000);
-    while ((await images()).at(-1) === large.at(-1)) await group.wait(10);
+    while ((await listSnapshots()).at(-1) === large.at(-1)) await group.wait(10);
   });
 });
 
 t.test('after the state has shrunk, the large entries do not stay in the log', async (t) => {
-  const group = await started(12);
+  const group = await startGroup(12);
   await group.run(async () => {
     await propose(group, 32, 400_000);
     await group.wait(1_000);
@@ -332,7 +333,7 @@ t.test('a member whose only snapshot is damaged does not start as a new cluster'
 });
 
 t.test('timeouts can be changed at any time; impossible ones are refused', async (t) => {
-  const group = await started(7);
+  const group = await startGroup(7);
   const { node } = group.leader();
   t.throws(() => node.setTimeouts({ electionTimeoutMs: 100, heartbeatIntervalMs: 100 }), RangeError);
   for (const { node: each } of group.running.values())
@@ -345,7 +346,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
 
 t.test('a leader whose process has exited is replaced without an election timeout', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
-    const group = await started(seed);
+    const group = await startGroup(seed);
     for (const { node } of group.running.values())
       node.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
     // After a connection has lasted for a while, it is dialled again immediately.

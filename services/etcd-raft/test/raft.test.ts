@@ -1,10 +1,10 @@
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { at, bytes, elected, entry, exchange, live, member, settle } from './raft-group.js';
+import { at, bytes, electedGroup, entry, exchange, live, member, settle } from './raft-group.js';
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   t.same(
     rafts.map((raft) => raft.role),
     ['leader', 'follower', 'follower'],
@@ -20,7 +20,7 @@ t.test('a member whose election timer expires becomes the leader (5.2)', async (
 });
 
 t.test('a partitioned member requests pre-votes without raising its term', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const c = at(rafts, 'c');
   for (let tick = 0; tick < 50; tick += 1) {
     c.tick();
@@ -31,7 +31,7 @@ t.test('a partitioned member requests pre-votes without raising its term', async
 });
 
 t.test('members that hear from a leader refuse to elect another', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const b = at(rafts, 'b');
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 9, lastIndex: 100, lastTerm: 8, transfer: false });
   t.equal(b.term, 1);
@@ -39,7 +39,7 @@ t.test('members that hear from a leader refuse to elect another', async (t) => {
 });
 
 t.test('voters campaign one after the other when the leader is unreachable', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
   for (const raft of [b, c]) raft.unreachable('a');
   t.same([b.leader, c.leader], [undefined, undefined]);
@@ -51,7 +51,7 @@ t.test('voters campaign one after the other when the leader is unreachable', asy
 });
 
 t.test('a follower that wrongly finds the leader unreachable does not depose it', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
   b.unreachable('c');
   t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
@@ -61,7 +61,7 @@ t.test('a follower that wrongly finds the leader unreachable does not depose it'
 });
 
 t.test('a started member asks repeatedly for the leader until it finds one', async (t) => {
-  const asked = (raft: Raft, ticks: number) => {
+  const countPreVotes = (raft: Raft, ticks: number) => {
     let requestCount = 0;
     for (let tick = 0; tick < ticks; tick += 1) {
       raft.tick();
@@ -70,13 +70,13 @@ t.test('a started member asks repeatedly for the leader until it finds one', asy
     return requestCount;
   };
   const c = member('c');
-  t.ok(asked(c, 10) >= 3, 'within one election timeout');
+  t.ok(countPreVotes(c, 10) >= 3, 'within one election timeout');
   c.step({ type: 'heartbeat', from: 'a', to: 'c', term: 0, commit: 0, round: 1 });
   t.equal(c.leader, 'a');
-  t.equal(asked(c, 10), 0, 'after a heartbeat it waits a whole election timeout');
-  t.equal(asked(c, 10), 2, 'once the leader is unresponsive, it retries sooner');
+  t.equal(countPreVotes(c, 10), 0, 'after a heartbeat it waits a whole election timeout');
+  t.equal(countPreVotes(c, 10), 2, 'once the leader is unresponsive, it retries sooner');
   t.equal(
-    asked(member('c', { config: { leaseMs: 1_000 } }), 10),
+    countPreVotes(member('c', { config: { leaseMs: 1_000 } }), 10),
     0,
     'a leader elsewhere may rely on its lease',
   );
@@ -110,7 +110,7 @@ t.test('members do not vote for a log that is behind (5.4.1)', async (t) => {
 });
 
 t.test('an entry is committed when a majority has it, and applied everywhere', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   at(rafts, 'a').append([bytes('x'), bytes('y')]);
   exchange(rafts);
   t.same(
@@ -124,7 +124,7 @@ t.test('an entry is committed when a majority has it, and applied everywhere', a
 });
 
 t.test('a leader counts its own copy only after it was written to its disk', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   a.append([bytes('x')]);
   const ready = a.takeReady(true);
@@ -159,7 +159,7 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
 });
 
 t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   at(rafts, 'a').append([bytes('x')]);
   exchange(rafts, (message) => message.type !== 'appendEntries');
   t.equal(at(rafts, 'a').log.commit, 1);
@@ -174,7 +174,7 @@ t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) 
 });
 
 t.test('a leader that hears from no majority steps down (check-quorum)', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   for (let tick = 0; tick < 21; tick += 1) {
     a.tick();
@@ -184,18 +184,18 @@ t.test('a leader that hears from no majority steps down (check-quorum)', async (
 });
 
 t.test('a read is served after a majority has confirmed the leader (ReadIndex)', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   a.readIndex(7);
-  const asked = a.takeReady(true);
-  t.same(asked.readStates, []);
-  for (const message of asked.messages) if (message.to === 'b') at(rafts, 'b').step(message);
+  const ready = a.takeReady(true);
+  t.same(ready.readStates, []);
+  for (const message of ready.messages) if (message.to === 'b') at(rafts, 'b').step(message);
   for (const message of settle(at(rafts, 'b'))) a.step(message);
   t.same(a.takeReady(true).readStates, [{ context: 7, index: 1 }]);
 });
 
 t.test('a follower requests its read index from the leader', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const b = at(rafts, 'b');
   t.ok(b.readIndex(3));
   const states: unknown[] = [];
@@ -211,7 +211,7 @@ t.test('a follower requests its read index from the leader', async (t) => {
 });
 
 t.test('a former leader that returns learns the new term', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const [a, b, c] = [at(rafts, 'a'), at(rafts, 'b'), at(rafts, 'c')];
   for (let tick = 0; tick < 20; tick += 1) {
     b.tick();
@@ -230,7 +230,7 @@ t.test('a former leader that returns learns the new term', async (t) => {
 });
 
 t.test('leadership is transferred immediately and without losing entries (3.10)', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const [a, b] = [at(rafts, 'a'), at(rafts, 'b')];
   a.append([bytes('x')]);
   t.equal(a.transferLeadership('b'), 'ok');
@@ -241,7 +241,7 @@ t.test('leadership is transferred immediately and without losing entries (3.10)'
 });
 
 t.test('a transfer to an unresponsive member is abandoned after an election timeout', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   t.equal(a.transferLeadership('nobody'), 'badTransferee');
   a.transferLeadership('c');
@@ -251,7 +251,7 @@ t.test('a transfer to an unresponsive member is abandoned after an election time
 });
 
 t.test('a leader with a stalled disk steps down, and does not campaign while it is stalled', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const a = at(rafts, 'a');
   a.diskStalled(true);
   live(rafts, 40);
@@ -265,7 +265,7 @@ t.test('a leader with a stalled disk steps down, and does not campaign while it 
 });
 
 t.test('during a disk write, a follower replies to heartbeats and delays acknowledgements', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const b = at(rafts, 'b');
   const heartbeat = { type: 'heartbeat' as const, from: 'a', to: 'b', term: 1, commit: 1, round: 9 };
   const append = {
@@ -288,7 +288,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
 
 t.test('a leader serves reads without heartbeats until its lease expires', async (t) => {
   let nowMs = 0;
-  const rafts = elected({ leaseMs: 80, nowMs: () => nowMs });
+  const rafts = electedGroup({ leaseMs: 80, nowMs: () => nowMs });
   const a = at(rafts, 'a');
   live(rafts, 1);
   nowMs += 79;
@@ -304,7 +304,7 @@ t.test('a leader serves reads without heartbeats until its lease expires', async
 });
 
 t.test('followers reply only to heartbeats whose replies are needed', async (t) => {
-  const rafts = elected();
+  const rafts = electedGroup();
   const counts = { heartbeat: 0, heartbeatReply: 0 };
   const count = ({ type }: RaftMessage) => {
     if (type === 'heartbeat' || type === 'heartbeatReply') counts[type] += 1;
@@ -320,9 +320,9 @@ t.test('followers reply only to heartbeats whose replies are needed', async (t) 
   t.equal(at(rafts, 'a').role, 'leader');
 
   at(rafts, 'a').readIndex(1);
-  const asked = settle(at(rafts, 'a'));
-  t.match(asked, [{ type: 'heartbeat' }, { type: 'heartbeat' }]);
-  const replies = asked.flatMap((message) => {
+  const heartbeats = settle(at(rafts, 'a'));
+  t.match(heartbeats, [{ type: 'heartbeat' }, { type: 'heartbeat' }]);
+  const replies = heartbeats.flatMap((message) => {
     const follower = at(rafts, message.to);
     follower.step(message);
     return settle(follower);

@@ -13,11 +13,11 @@ t.test(
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('a');
     const store = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
-    const given: string[][] = [];
+    const attempts: string[][] = [];
     const read = async (chunks: AsyncIterable<Uint8Array>) => {
-      const heard: string[] = [];
-      given.push(heard);
-      for await (const chunk of chunks) heard.push(text(chunk));
+      const received: string[] = [];
+      attempts.push(received);
+      for await (const chunk of chunks) received.push(text(chunk));
     };
     const work = async () => {
       const written = store();
@@ -27,26 +27,29 @@ t.test(
         await written.write({ index, term: 1, configuration }, chunks);
       }
       t.equal(written.latest?.metadata.index, 20);
-      const whole = await store().load(read);
-      t.match(whole, { metadata: { index: 20, term: 1, configuration }, checksum: written.latest?.checksum });
-      t.same(given, [['one of 20', 'two of 20']]);
+      const loaded = await store().load(read);
+      t.match(loaded, {
+        metadata: { index: 20, term: 1, configuration },
+        checksum: written.latest?.checksum,
+      });
+      t.same(attempts, [['one of 20', 'two of 20']]);
 
-      const path = whole?.path ?? '';
+      const path = loaded?.path ?? '';
       const file = await world.disk.open(path);
       const bytes = Buffer.from(await world.disk.readFile(path));
       await file.write(bytes.indexOf('two'), [Buffer.from('owt')]);
-      given.length = 0;
+      attempts.length = 0;
       const restarted = store();
       t.equal((await restarted.load(read))?.metadata.index, 10);
-      t.same(given, [['one of 20'], ['one of 10', 'two of 10']]);
+      t.same(attempts, [['one of 20'], ['one of 10', 'two of 10']]);
       t.equal(restarted.latest?.metadata.index, 10);
       t.equal((await restarted.newest())?.metadata.index, 10);
     };
-    let over = false;
+    let isDone = false;
     const done = work().finally(() => {
-      over = true;
+      isDone = true;
     });
-    await simulation.run({ untilMs: 60_000, until: () => over });
+    await simulation.run({ untilMs: 60_000, until: () => isDone });
     await done;
   },
 );
@@ -71,10 +74,10 @@ t.test('a snapshot of a newer version is not skipped as damaged', async (t) => {
       message: /14\.snap was written by a newer version/,
     });
   };
-  let over = false;
+  let isDone = false;
   const done = work().finally(() => {
-    over = true;
+    isDone = true;
   });
-  await simulation.run({ untilMs: 60_000, until: () => over });
+  await simulation.run({ untilMs: 60_000, until: () => isDone });
   await done;
 });

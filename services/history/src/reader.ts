@@ -44,7 +44,7 @@ export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader
     if (organizations.includes(groups.masters)) return true;
     const key = JSON.stringify(permission);
     const spec = { user, groups: [...organizations, 'system:authenticated'], resourceAttributes: permission };
-    const verdict = verdicts.get(key) ?? review(api, spec);
+    const verdict = verdicts.get(key) ?? reviewAccess(api, spec);
     verdicts.set(key, verdict);
     return verdict;
   };
@@ -56,7 +56,8 @@ export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader
     },
     may,
     require: async (permission) => {
-      if (!(await may(permission))) throw new WireError('permissionDenied', refusal(user, permission));
+      if (!(await may(permission)))
+        throw new WireError('permissionDenied', forbiddenMessage(user, permission));
     },
   };
 }
@@ -70,7 +71,7 @@ function impersonated(peer: Identity, as: unknown): Identity {
   throw new WireError('invalidArgument', 'expected as: { commonName, organizations }');
 }
 
-async function review(api: ApiTransport, spec: object): Promise<boolean> {
+async function reviewAccess(api: ApiTransport, spec: object): Promise<boolean> {
   const request = { apiVersion: 'authorization.k8s.io/v1', kind: 'SubjectAccessReview', spec };
   try {
     const { body } = await api.request({
@@ -87,7 +88,10 @@ async function review(api: ApiTransport, spec: object): Promise<boolean> {
   }
 }
 
-function refusal(user: string, { verb, group, resource, subresource, namespace }: Permission): string {
+function forbiddenMessage(
+  user: string,
+  { verb, group, resource, subresource, namespace }: Permission,
+): string {
   const what = subresource === undefined ? resource : `${resource}/${subresource}`;
   const scope = namespace === undefined ? 'at the cluster scope' : `in the namespace "${namespace}"`;
   return `User "${user}" cannot ${verb} resource "${what}" in API group "${group}" ${scope}`;

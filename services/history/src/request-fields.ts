@@ -7,19 +7,19 @@ type Fields = Query['fields'];
 const textLengthMax = 4_096;
 
 /** Returns an optional string field of a request. Throws WireError if the field is something else. */
-export function textIn(fields: Fields, name: string): string | undefined {
+export function readString(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? undefined;
   if (value === undefined || (typeof value === 'string' && value.length <= textLengthMax)) return value;
   throw new WireError('invalidArgument', `'${name}' must be a string of at most ${textLengthMax} characters`);
 }
 
 /** Returns an optional number of a request, from 0 to `max`. Throws WireError for other values. */
-export function numberIn(fields: Fields, name: string, max = Number.MAX_SAFE_INTEGER): number | undefined {
+export function readNumber(fields: Fields, name: string, max = Number.MAX_SAFE_INTEGER): number | undefined {
   const value = fields[name] ?? undefined;
   if (value === undefined || (typeof value === 'number' && value >= 0 && value <= max)) return value;
   throw new WireError('invalidArgument', `'${name}' must be a number from 0 to ${max}`);
 }
 
-export function periodIn(fields: Fields): Period {
-  return { sinceMs: numberIn(fields, 'sinceMs'), untilMs: numberIn(fields, 'untilMs') };
+export function readPeriod(fields: Fields): Period {
+  return { sinceMs: readNumber(fields, 'sinceMs'), untilMs: readNumber(fields, 'untilMs') };
 }

@@ -79,20 +79,20 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   };
   const started: Recorder[] = [recordStatus(context)];
   started.push(await recordIncidents(context, started));
-  for (const keep of recorders) started.push(await keep(context));
+  for (const startRecorder of recorders) started.push(await startRecorder(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
-  const ofChanges = await recordChanges(context);
-  started.push(ofChanges, await recordServices(context, api, ofChanges.changes));
-  started.push(recordLastKnown(context, api, ofChanges.changes));
+  const changeRecorder = await recordChanges(context);
+  started.push(changeRecorder, await recordServices(context, api, changeRecorder.changes));
+  started.push(recordLastKnown(context, api, changeRecorder.changes));
   const services = [config.debug, historyService(api, started)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
   const sinks = Object.assign({}, ...started.map(({ lanes }) => lanes));
   const collecting = sources.each((source) => collect({ ...context, sinks }, source));
-  const tidying = world.timers.setInterval(() => void folder.tidy(), tidyEveryMs);
+  const tidyTimer = world.timers.setInterval(() => void folder.tidy(), tidyEveryMs);
   let stopped: Promise<void> | undefined;
   const shutDown = async () => {
     stop.abort();
-    tidying.cancel();
+    tidyTimer.cancel();
     await Promise.all([collecting, server.close(0), api.close()]);
     for (const recorder of started) await recorder.close?.();
     await folder.close();

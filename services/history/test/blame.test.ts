@@ -1,7 +1,7 @@
 import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
 import { blame } from '../src/diagnosis/blame.js';
-import { editsIn } from '../src/diagnosis/edits.js';
+import { toEdits } from '../src/diagnosis/edits.js';
 import { fieldTexts } from '../src/diagnosis/words.js';
 import { evidenceOf } from './diagnosis-evidence.js';
 
@@ -36,7 +36,7 @@ function write(revision: number, args: string, ready?: number): ChangeRecord {
 
 async function blamed(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
-  const evidence = evidenceOf([], { nowMs, edits: async () => editsIn(records, nowMs) });
+  const evidence = evidenceOf([], { nowMs, edits: async () => toEdits(records, nowMs) });
   return (await blame(evidence, { ...web, fields: /args/ })).flatMap(fieldTexts);
 }
 

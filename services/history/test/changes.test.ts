@@ -14,7 +14,7 @@ import type {
 import type { Telemetry } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import t, { type Test } from 'tap';
-import { visibility } from '../src/changes/permissions.js';
+import { createAccessCheck } from '../src/changes/permissions.js';
 import type { HistoryConfig } from '../src/index.js';
 import type { Permission, Reader } from '../src/reader.js';
 import { simulatedHistory, tlsOf } from './simulated.js';
@@ -32,7 +32,7 @@ function scenario(
   t.test(name, async (t) => {
     const history = simulatedHistory(['apiserver-0', 'apiserver-1'], options);
     let isDone = false;
-    const result = started(history).then((fixture) => test({ t, ...fixture }));
+    const result = startFixture(history).then((fixture) => test({ t, ...fixture }));
     const until = () => isDone;
     await Promise.all([
       result.finally(() => (isDone = true)),
@@ -41,9 +41,9 @@ function scenario(
   });
 }
 
-type Fixture = Awaited<ReturnType<typeof started>> & { readonly t: Test };
+type Fixture = Awaited<ReturnType<typeof startFixture>> & { readonly t: Test };
 
-async function started(history: ReturnType<typeof simulatedHistory>) {
+async function startFixture(history: ReturnType<typeof simulatedHistory>) {
   const [a, b] = [await history.startSource('apiserver-0'), await history.startSource('apiserver-1')];
   let { running } = await history.startHistory();
   const { timers, clock } = history.simulation.world('test');
@@ -181,11 +181,11 @@ scenario('an answer with large objects is cut', async ({ t, a, report, settle, q
 });
 
 scenario('Events are found after they have expired', async ({ t, a, report, settle, queryHistory }) => {
-  const event = (name: string, about: string, count: number) => ({
+  const event = (name: string, podUid: string, count: number) => ({
     resource: 'events',
     name,
     uid: name,
-    object: { involvedObject: { kind: 'Pod', name: 'web', uid: about }, count },
+    object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
   });
   report(a, 1, event('pulled', 'first', 1));
   await settle();
@@ -272,12 +272,12 @@ t.test('a reader sees the collections that it may list, and named objects that i
     },
   };
   const secret = { ...web, resource: 'secrets' };
-  const isListed = await visibility(reader, {});
+  const isListed = await createAccessCheck(reader, {});
   t.same(await Promise.all([web, { ...web, namespace: 'other' }, secret].map(isListed)), [
     true,
     false,
     false,
   ]);
-  t.equal(await (await visibility(reader, secret))(secret), true);
-  await t.rejects(visibility(reader, { ...secret, name: undefined }), { code: 'permissionDenied' });
+  t.equal(await (await createAccessCheck(reader, secret))(secret), true);
+  await t.rejects(createAccessCheck(reader, { ...secret, name: undefined }), { code: 'permissionDenied' });
 });

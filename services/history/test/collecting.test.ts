@@ -146,9 +146,9 @@ await t.test('an incident outlives its steps, and keeps its number', async (t) =
   );
 });
 
-for (const isWhole of [true, false])
+for (const isClusterStop of [true, false])
   await t.test(
-    `a stop together with history-0 is ${isWhole ? 'no incident if all stop' : 'an incident if others run on'}`,
+    `a stop together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
     async (t) => {
       const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
       source.tracer.step({
@@ -160,7 +160,7 @@ for (const isWhole of [true, false])
       simulation.crash('scheduler-0');
       await pass(1);
       await run(history.running.stop());
-      if (isWhole) {
+      if (isClusterStop) {
         simulation.crash('dns-0');
         await startSource('dns-0');
       }
@@ -169,7 +169,7 @@ for (const isWhole of [true, false])
       const { incidents } = await queryHistory<IncidentList>('incidents');
       t.same(
         incidents.map(({ title }) => title),
-        isWhole ? [] : ['scheduler-0 stopped'],
+        isClusterStop ? [] : ['scheduler-0 stopped'],
       );
     },
   );
@@ -209,13 +209,13 @@ await t.test('only a fault that sends signals can be the cause of an exit', asyn
 await t.test('incidents are for operators, and only the dashboard may impersonate', async (t) => {
   const { queryHistory } = await setUp();
   const as = (...organizations: string[]) => ({ as: { commonName: 'ann', organizations } });
-  const page = tlsOf('dashboard-0', operatorsGroup);
+  const dashboard = tlsOf('dashboard-0', operatorsGroup);
   await t.rejects(queryHistory('incidents', {}, tlsOf('system:node:node-1', 'system:nodes')), {
     code: 'permissionDenied',
   });
   await t.rejects(queryHistory('incidents', as(operatorsGroup), tlsOf('ann')), { code: 'permissionDenied' });
-  await t.rejects(queryHistory('incidents', as('developers'), page), { message: /you are ann/ });
-  t.strictSame((await queryHistory<IncidentList>('incidents', as(operatorsGroup), page)).incidents, []);
+  await t.rejects(queryHistory('incidents', as('developers'), dashboard), { message: /you are ann/ });
+  t.strictSame((await queryHistory<IncidentList>('incidents', as(operatorsGroup), dashboard)).incidents, []);
   await t.rejects(queryHistory('incidents', { sinceMs: 'yesterday' }), { code: 'invalidArgument' });
 });
 

@@ -1,14 +1,14 @@
 import type { KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import type { Evidence, Objects } from '../src/diagnosis/contract.js';
-import { editsIn } from '../src/diagnosis/edits.js';
-import { kindNamed, noPast } from '../src/diagnosis/evidence.js';
+import { toEdits } from '../src/diagnosis/edits.js';
+import { kindNamed, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
 
 /** Returns evidence that consists of these objects, and of `more`. */
 export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidence> = {}): Evidence {
   return {
-    ...noPast,
+    ...noRecordedEvidence,
     nowMs: 0,
     list: async <Kind extends keyof Objects>(kind: Kind) =>
       objects.filter((object) => object.kind === kind) as Objects[Kind][],
@@ -38,7 +38,7 @@ export function editsOf(...states: readonly (readonly [timeMs: number, object: K
       object,
     }),
   );
-  return editsIn(records, records.at(-1)?.timeMs ?? 0);
+  return toEdits(records, records.at(-1)?.timeMs ?? 0);
 }
 
 /** Returns a query function that selects the edits of the requested kind. */

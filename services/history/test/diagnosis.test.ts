@@ -55,17 +55,17 @@ function listeningAt(address: string, port: number, more: object = {}): Partial<
 
 t.test('listening sockets decide about a port, unless traffic refutes them', async (t) => {
   const works = /^works: [^\n]*$/;
-  const elsewhere = listeningAt('0.0.0.0', 81);
+  const otherPort = listeningAt('0.0.0.0', 81);
   for (const [title, spec, evidence, expected] of [
     ['all addresses', {}, listeningAt('::', 80), works],
     ['the pod IP', {}, listeningAt('10.0.0.1', 80), works],
     ['loopback', {}, listeningAt('::1', 80), /^broken: Pod listens only on \[::1\]:80/],
-    ['another port', {}, elsewhere, /^broken: Pod does not listen on port 80\/TCP; it listens on 0.0.0.0:81/],
-    ['a redirected port', {}, { ...elsewhere, traffic: async () => ({ succeededMs: nowMs }) }, works],
-    ['an unused second port', { ports: [{ port: 80 }, { port: 81 }] }, elsewhere, works],
+    ['another port', {}, otherPort, /^broken: Pod does not listen on port 80\/TCP; it listens on 0.0.0.0:81/],
+    ['a redirected port', {}, { ...otherPort, traffic: async () => ({ succeededMs: nowMs }) }, works],
+    ['an unused second port', { ports: [{ port: 80 }, { port: 81 }] }, otherPort, works],
     ['a privileged port without root', {}, listeningAt('::', 61_080), works],
     ['a sample from before readiness', {}, listeningAt('::', 81, { timeMs: 500 }), works],
-    ['a placeholder port', { clusterIP: 'None' }, elsewhere, works],
+    ['a placeholder port', { clusterIP: 'None' }, otherPort, works],
     ['a truncated sample', {}, listeningAt('::', 81, { isTruncated: true }), works],
     ['the sample of an earlier pod', {}, listeningAt('::', 81, { uid: '0' }), works],
     [

@@ -4,7 +4,7 @@ import type { Finding, Traffic } from '../src/diagnosis/contract.js';
 import { diagnose, type Target } from '../src/diagnosis/diagnose.js';
 import { isProblem } from '../src/diagnosis/findings.js';
 import { withStrandedClients } from '../src/diagnosis/stranded-clients.js';
-import { type Circumstances, outageOf } from '../src/services/outage-rules.js';
+import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
 import { evidenceOf } from './diagnosis-evidence.js';
 
 const nowMs = 600_000;
@@ -101,12 +101,19 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     found: Finding,
     seconds: number,
     traffic: (lostMs: number) => Traffic,
-    more: Partial<Circumstances> = {},
+    more: Partial<OutageContext> = {},
   ) => {
     const lostMs = nowMs - seconds * 1_000;
     const target = { ...metadata, kind: 'Service' };
-    const given = { target, nowMs, doubtedMs: lostMs, lostMs, traffic: traffic(lostMs), isRollingOut: false };
-    return outageOf(found, { ...given, ...more })?.sinceMs === lostMs;
+    const context = {
+      target,
+      nowMs,
+      doubtedMs: lostMs,
+      lostMs,
+      traffic: traffic(lostMs),
+      isRollingOut: false,
+    };
+    return outageOf(found, { ...context, ...more })?.sinceMs === lostMs;
   };
   const steady = (lostMs: number) => ({ succeededMs: lostMs });
   const refused = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
@@ -139,11 +146,11 @@ t.test('after history-0 restarts, an old change is not blamed for failing connec
     fields: [],
   } as const;
   const traffic = { failures: { count: 9, denied: 0, fromMs: nowMs - 5_000, toMs: nowMs } };
-  const given = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic, isRollingOut: false };
+  const context = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic, isRollingOut: false };
   const blamed = (trafficSinceMs: number, isInferred: boolean) =>
     outageOf(
       { state: 'broken', links: [], changes: [{ ...change, isInferred }] },
-      { ...given, trafficSinceMs },
+      { ...context, trafficSinceMs },
     )?.finding.changes.length;
   t.equal(blamed(nowMs - 10_000, true), 0);
   t.equal(blamed(nowMs - 10_000, false), 1, 'unless it is the proven cause');

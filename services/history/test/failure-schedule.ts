@@ -70,7 +70,7 @@ export interface Schedule {
 }
 
 /** A lasting failure, and `count` brief ones. A client connects to a Service all the time. */
-export function drawSchedule(
+export function randomSchedule(
   lasting: Failure,
   { seed, count, lateShare }: Record<'seed' | 'count' | 'lateShare', number>,
 ): Schedule {
@@ -97,7 +97,7 @@ export function drawSchedule(
     arrivals: records
       .map((record) => ({ record, arrivalMs: (record.untilMs ?? record.timeMs) + delayMs() }))
       .sort((a, b) => a.arrivalMs - b.arrivalMs),
-    surroundings: surroundingsIn({
+    surroundings: clusterEvidenceFrom({
       components,
       isCompose: true,
       services: [{ service: 'default/web', endpoints, connections }],
@@ -111,10 +111,10 @@ export function recordedSchedule(evidence: Evidence): Schedule {
     arrivalMs = Math.max(arrivalMs, record.timeMs);
     return { record, arrivalMs };
   });
-  return { starts: [], arrivals, surroundings: surroundingsIn(evidence) };
+  return { starts: [], arrivals, surroundings: clusterEvidenceFrom(evidence) };
 }
 
-function surroundingsIn(all: Omit<Evidence, 'records' | 'nowMs'>): Schedule['surroundings'] {
+function clusterEvidenceFrom(all: Omit<Evidence, 'records' | 'nowMs'>): Schedule['surroundings'] {
   return ({ sinceMs, untilMs }) => {
     const period = { fromMs: sinceMs, toMs: untilMs };
     const samplesIn = (samples: readonly ConnectionCount[] = []) =>

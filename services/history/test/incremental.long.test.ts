@@ -3,19 +3,19 @@ import { gunzipSync } from 'node:zlib';
 import { brokenInvariants } from '@kubelab/history/invariants';
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { type Explained, explain } from '../src/incidents/explain.js';
+import { type ExplainedIncident, explain } from '../src/incidents/explain.js';
 import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/tracker.js';
 import { at, components, step } from './evidence.js';
-import { drawSchedule, lastingFailures, recordedSchedule, type Schedule } from './failure-schedule.js';
+import { lastingFailures, randomSchedule, recordedSchedule, type Schedule } from './failure-schedule.js';
 
 const seeds = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
 
-const jsonOf = (incidents: readonly Explained[]): string[] =>
+const jsonOf = (incidents: readonly ExplainedIncident[]): string[] =>
   incidents.map(({ incident }) => `${incident.startMs} ${JSON.stringify(incident, null, 1)}`).sort();
 
-function play({ arrivals, surroundings }: Schedule) {
+function createReplay({ arrivals, surroundings }: Schedule) {
   const records: StepRecord[] = [];
-  let incidents: Explained[] = [];
+  let incidents: ExplainedIncident[] = [];
   const quietMs = Math.min(...arrivals.map(({ record }) => record.timeMs)) - 10_000;
   let nowMs = 0;
   let pauses = 0;
@@ -49,8 +49,8 @@ function play({ arrivals, surroundings }: Schedule) {
 
 for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()) {
   t.test(`with ${name}, the work for a new failure does not grow`, async (t) => {
-    const schedule = drawSchedule(lasting, { seed: index, count: 100, lateShare: 0 });
-    const run = play(schedule);
+    const schedule = randomSchedule(lasting, { seed: index, count: 100, lateShare: 0 });
+    const run = createReplay(schedule);
     const counts: number[] = [];
     for (const second of schedule.starts) counts.push(await run.updateAt(second + 5));
     const largest = Math.max(...counts);
@@ -60,7 +60,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
     );
     t.strictSame(run.reports(), run.rebuilt());
 
-    const restarted = play(schedule);
+    const restarted = createReplay(schedule);
     await restarted.updateAt(2_030);
     t.strictSame(restarted.reports(), restarted.rebuilt(), 'a backlog gives the same reports');
     t.ok(restarted.pauses() > 0, 'queries can run while the backlog is processed');
@@ -68,7 +68,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
 
   t.test(`with ${name} and late records, updates equal a full rebuild`, async (t) => {
     for (let seed = index * seeds; seed < (index + 1) * seeds; seed += 1) {
-      const run = play(drawSchedule(lasting, { seed, count: 25, lateShare: 0.05 }));
+      const run = createReplay(randomSchedule(lasting, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
         await run.updateAt(second);
         if (second % 200 === 0) t.strictSame(run.reports(), run.rebuilt(), `seed ${seed}, second ${second}`);
@@ -113,7 +113,7 @@ for (const becomesReady of [false, true]) {
     `the work for a crash loop is bounded, if its pods are ${becomesReady ? 'sometimes' : 'never'} ready`,
     async (t) => {
       const schedule = crashLoop(9_000, ['a', 'b', 'c'], becomesReady);
-      const run = play(schedule);
+      const run = createReplay(schedule);
       await run.updateAt(9_000);
       const count = await run.updateAt(9_020);
       t.ok(count < 900, `${count} of ${schedule.arrivals.length} records`);
@@ -155,7 +155,9 @@ for (const [name, found] of Object.entries(downtimes)) {
   t.test(`if ${name} exits while history-0 is down, updates equal a full rebuild`, async (t) => {
     const records = [step(0.5, 'history-0', 'component.ended'), ...found];
     for (const seconds of [[4_010], [3_998, 4_010, 4_200]]) {
-      const run = play(recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }));
+      const run = createReplay(
+        recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),
+      );
       for (const second of seconds) await run.updateAt(second);
       t.strictSame(run.reports(), run.rebuilt());
     }
@@ -170,7 +172,7 @@ for (const file of readdirSync(recordings).filter((name) => name.endsWith('.json
       JSON.parse(gunzipSync(readFileSync(new URL(file, recordings))).toString()),
     );
     const seconds = schedule.arrivals.map(({ arrivalMs }) => Math.round((arrivalMs - at(0)) / 1_000));
-    const run = play(schedule);
+    const run = createReplay(schedule);
     for (let second = Math.min(...seconds); second < Math.max(...seconds) + 200; second += 20)
       await run.updateAt(second);
     t.strictSame(run.reports(), run.rebuilt());

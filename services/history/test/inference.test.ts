@@ -198,14 +198,14 @@ t.test('a member that has rejoined counts for the majority before history-0 reac
 
 t.test('possibly uncounted connections are not reported as zero or as a complete count', async (t) => {
   const noticed = (seconds: number, isEmpty: boolean) => {
-    const about = { subject: 'service/default/web', title: 'web fails' };
+    const fields = { subject: 'service/default/web', title: 'web fails' };
     const endpoints = [
       { timeMs: at(0), ready: 0 },
       { timeMs: at(seconds), ready: 1 },
     ];
     const connections = [{ fromMs: at(0.1), toMs: at(0.1), succeeded: 0, failed: 1 }];
     return reports(
-      [step(0, 'history-0', 'app.failing', about), step(seconds, 'history-0', 'app.recovered', about)],
+      [step(0, 'history-0', 'app.failing', fields), step(seconds, 'history-0', 'app.recovered', fields)],
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
   };
@@ -237,11 +237,11 @@ t.test('losing contact with a leader that has stepped down is not a new incident
 });
 
 t.test('a node that is back before its taint resolves its incident', async (t) => {
-  const about = { subject: 'node/node-1', ...suspects('node-1') };
+  const fields = { subject: 'node/node-1', ...suspects('node-1') };
   const incidents = reports([
     step(0, 'node-1', 'component.ended'),
-    step(5, 'controller-manager-0', 'node.lost', about),
-    step(9, 'controller-manager-0', 'node.notReady', about),
+    step(5, 'controller-manager-0', 'node.lost', fields),
+    step(9, 'controller-manager-0', 'node.notReady', fields),
     step(10, 'node-1', 'component.ready'),
   ]);
   t.match(incidents, [{ state: 'resolved' }]);

@@ -16,24 +16,24 @@ const timeMs = 1_798_309_670_123;
 type Reply = Awaited<ReturnType<OtlpPost>>;
 
 t.test('the variables of OpenTelemetry choose the receiver', (t) => {
-  const general = {
+  const generalEnv = {
     OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector/base/',
     OTEL_EXPORTER_OTLP_HEADERS: 'a=1',
   };
-  const own = { ...general, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://loki/otlp/v1/logs' };
+  const logsEnv = { ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://loki/otlp/v1/logs' };
   const settings = (otel: Record<string, string | undefined>) => exportSettings('logs', otel, log);
   t.equal(
-    settings({ ...general, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
+    settings({ ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
     undefined,
     'a store of traces gets no logs',
   );
-  t.equal(settings({ ...general, OTEL_LOGS_EXPORTER: 'otlp' })?.url, 'http://collector/base/v1/logs');
-  t.match(settings(own), {
+  t.equal(settings({ ...generalEnv, OTEL_LOGS_EXPORTER: 'otlp' })?.url, 'http://collector/base/v1/logs');
+  t.match(settings(logsEnv), {
     url: /^http:..loki.otlp.v1.logs$/,
     protocol: 'http/protobuf',
     headers: { value: 'a=1' },
   });
-  t.equal(settings({ ...own, OTEL_EXPORTER_OTLP_LOGS_HEADERS: 'b=2' })?.headers.value, 'b=2');
+  t.equal(settings({ ...logsEnv, OTEL_EXPORTER_OTLP_LOGS_HEADERS: 'b=2' })?.headers.value, 'b=2');
   const unusable = [
     { OTEL_LOGS_EXPORTER: 'none' },
     { OTEL_LOGS_EXPORTER: 'console' },
@@ -41,7 +41,7 @@ t.test('the variables of OpenTelemetry choose the receiver', (t) => {
     { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'loki:3100' },
     { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://user:password@loki' },
   ];
-  for (const otel of unusable) t.equal(settings({ ...own, ...otel }), undefined, JSON.stringify(otel));
+  for (const otel of unusable) t.equal(settings({ ...logsEnv, ...otel }), undefined, JSON.stringify(otel));
   t.end();
 });
 
@@ -85,7 +85,7 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
   ];
   const logs = resourceLogsOf([{ origin: { component: 'node-1' }, line }]);
   const request = encodings['http/protobuf'].request(
-    logs.map((own) => ({ ...own, resource: { attributes } })),
+    logs.map((resourceLogs) => ({ ...resourceLogs, resource: { attributes } })),
   );
   const expected = [
     '0a88010a190a0a0a047a65726f120218000a0b0a05656d70747912020a00126b0a090a076b7562656c6162125e09c0d0',

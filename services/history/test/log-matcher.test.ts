@@ -2,7 +2,7 @@ import { linePrefix } from '@kubelab/history/container-logs';
 import { createRealWorld, createSimulation } from '@kubelab/world';
 import { RE2JS } from 're2js';
 import t from 'tap';
-import { textAt, traceIdIn } from '../src/logs/lines.js';
+import { findTraceId, textAt } from '../src/logs/lines.js';
 import { matcherOf } from '../src/logs/matcher.js';
 import { Pace } from '../src/logs/pace.js';
 
@@ -62,8 +62,8 @@ t.test('a line names a trace by a field or a traceparent', (t) => {
     `"trace.id": "${id}"`,
     `00-${id}-00f067aa0ba902b7-01`,
   ])
-    t.equal(traceIdIn(text), id, text);
+    t.equal(findTraceId(text), id, text);
   for (const text of [`md5 ${id}`, `trace_id=${id}0`, `trace_id=${'0'.repeat(32)}`])
-    t.equal(traceIdIn(text), undefined);
+    t.equal(findTraceId(text), undefined);
   t.end();
 });

@@ -3,7 +3,7 @@ import type { ChangeRecord } from '@kubelab/history/changes';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { editsIn } from '../src/diagnosis/edits.js';
+import { toEdits } from '../src/diagnosis/edits.js';
 import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { EndpointSeries } from '../src/services/endpoint-series.js';
 import { OutageWatch } from '../src/services/outage-watch.js';
@@ -14,15 +14,15 @@ const web = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
 const noEvidence = evidenceOf([]);
 
 /** Returns the pauses between the examinations of a Service, whose first lists take `delaysMs`. */
-async function restsAfter(delaysMs: number[]): Promise<number[]> {
+async function pausesAfter(delaysMs: number[]): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
-  const restsMs: number[] = [];
+  const pausesMs: number[] = [];
   let respondedMs: number | undefined;
   const list = async (kind: string) => {
     if (kind !== 'Service') return [];
-    if (respondedMs !== undefined) restsMs.push(Math.round(simulation.nowMs - respondedMs));
+    if (respondedMs !== undefined) pausesMs.push(Math.round(simulation.nowMs - respondedMs));
     await world.timers.sleep(delaysMs.shift() ?? 0);
     respondedMs = simulation.nowMs;
     watch.doubt(web, telemetry.tracer.nowMs());
@@ -39,12 +39,12 @@ async function restsAfter(delaysMs: number[]): Promise<number[]> {
   });
   watch.doubt(web, telemetry.tracer.nowMs());
   await simulation.run({ untilMs: 30_000 });
-  return restsMs;
+  return pausesMs;
 }
 
 t.test('the watch backs off if the API stays slow, but not after one failover', async (t) => {
-  t.equal((await restsAfter([6_000]))[0], 500);
-  t.equal((await restsAfter([2_000, 2_000]))[1], 6_000);
+  t.equal((await pausesAfter([6_000]))[0], 500);
+  t.equal((await pausesAfter([2_000, 2_000]))[1], 6_000);
 });
 
 function serviceTo(targetPort: number): Service {
@@ -79,7 +79,7 @@ async function blamed(oldPort: number, delayMs: number) {
     }),
   );
   const nowMs = changedMs + delayMs;
-  const edits = async ({ kind }: { kind: string }) => (kind === 'Service' ? editsIn(records, nowMs) : []);
+  const edits = async ({ kind }: { kind: string }) => (kind === 'Service' ? toEdits(records, nowMs) : []);
   const evidence = { ...noEvidence, nowMs, edits };
   const traffic = { succeededMs: nowMs, failures: { count: 1, denied: 0, fromMs: nowMs, toMs: nowMs } };
   const found = await diagnoseTargetPort(
@@ -97,7 +97,13 @@ t.test('a wrong port is named even if it reaches the proxies late', async (t) =>
 });
 
 /** Returns the number of outages that the first examination reports. It takes place `lateMs` too late. */
-async function toldAtOnce({ lateMs, lostForMs }: { lateMs: number; lostForMs: number }): Promise<number> {
+async function reportedImmediately({
+  lateMs,
+  lostForMs,
+}: {
+  lateMs: number;
+  lostForMs: number;
+}): Promise<number> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
@@ -124,7 +130,7 @@ async function toldAtOnce({ lateMs, lostForMs }: { lateMs: number; lostForMs: nu
 }
 
 t.test('a watch that has fallen behind reports a long outage without a second examination', async (t) => {
-  t.equal(await toldAtOnce({ lateMs: 20_000, lostForMs: 20_000 }), 1);
-  t.equal(await toldAtOnce({ lateMs: 20_000, lostForMs: 2_000 }), 0, 'the Service may be flapping');
-  t.equal(await toldAtOnce({ lateMs: 0, lostForMs: 20_000 }), 0, 'the next examination comes soon');
+  t.equal(await reportedImmediately({ lateMs: 20_000, lostForMs: 20_000 }), 1);
+  t.equal(await reportedImmediately({ lateMs: 20_000, lostForMs: 2_000 }), 0, 'the Service may be flapping');
+  t.equal(await reportedImmediately({ lateMs: 0, lostForMs: 20_000 }), 0, 'the next examination comes soon');
 });

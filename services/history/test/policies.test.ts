@@ -2,7 +2,7 @@ import type { Namespace, NetworkPolicy, Pod, Service } from '@kubelab/api';
 import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
 import type { Finding } from '../src/diagnosis/contract.js';
-import { editsIn } from '../src/diagnosis/edits.js';
+import { toEdits } from '../src/diagnosis/edits.js';
 import { diagnosePolicies } from '../src/diagnosis/policies.js';
 import { fieldTexts } from '../src/diagnosis/words.js';
 import { evidenceOf } from './diagnosis-evidence.js';
@@ -68,7 +68,7 @@ function diagnoseRelabeling(states: [Labels, Labels], succeededMs: number): Prom
   );
   const evidence = evidenceOf([namespaceWith(states[1]), web, client, service, policy], {
     nowMs,
-    edits: async ({ kind }) => (kind === 'Namespace' ? editsIn(records, nowMs) : []),
+    edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
     failedConnections: async () => [
       {
         clientPod: 'shop/client',

@@ -8,7 +8,7 @@ import type { ConnectionRecord } from '../src/services/connection-series.js';
 import type { EndpointRecord } from '../src/services/endpoint-series.js';
 import { decodeBlocks, parseLines } from '../src/storage/block.js';
 
-const [folder, output, site] = process.argv.slice(2);
+const [folder, output, environment] = process.argv.slice(2);
 if (output === undefined) throw new Error('usage: record-main.js HISTORY_FOLDER FILE.json.gz [compose]');
 
 function linesOf<Line>(part: string): Line[] {
@@ -24,19 +24,19 @@ const samples = linesOf<ConnectionRecord>('connections').sort((a, b) => a.fromMs
 const points = linesOf<EndpointRecord | BackendRecord>('endpoints');
 const endpoints = points.filter((point) => 'ready' in point);
 const backends = points.filter((point) => 'pods' in point);
-const of = (name: string) => (record: { readonly service: string }) => record.service === name;
+const isForService = (name: string) => (record: { readonly service: string }) => record.service === name;
 const evidence: Evidence = {
   records,
   services: [...new Set(endpoints.map(({ service }) => service))].map((service) => ({
     service,
-    endpoints: endpoints.filter(of(service)),
-    backends: backends.filter(of(service)),
-    connections: samples.filter(of(service)).filter(({ method }) => method === undefined),
-    observations: samples.filter(of(service)).filter(({ method }) => method !== undefined),
+    endpoints: endpoints.filter(isForService(service)),
+    backends: backends.filter(isForService(service)),
+    connections: samples.filter(isForService(service)).filter(({ method }) => method === undefined),
+    observations: samples.filter(isForService(service)).filter(({ method }) => method !== undefined),
   })),
-  apiConnections: samples.filter(of('apiserver')),
+  apiConnections: samples.filter(isForService('apiserver')),
   components: readFileSync(`${folder}/components`, 'utf8').split('\n'),
-  isCompose: site === 'compose',
+  isCompose: environment === 'compose',
   nowMs: Math.max(records.at(-1)?.timeMs ?? 0, samples.at(-1)?.toMs ?? 0),
 };
 writeFileSync(output, gzipSync(JSON.stringify(evidence)));

@@ -12,7 +12,7 @@ import type { Evidence } from '../src/incidents/model/evidence.js';
 
 const directory = new URL('../../test/recordings/', import.meta.url);
 
-const incidentsIn = (evidence: Evidence): Incident[] =>
+const buildIncidents = (evidence: Evidence): Incident[] =>
   explain(evidence).map(({ incident }, index) => ({ id: index + 1, gaps: [], ...incident }));
 
 function reportText(incident: Incident): string {
@@ -39,7 +39,7 @@ function structureOf({ state, startMs, recoveredMs, steps, effect }: Incident) {
 for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.gz'))) {
   t.test(file, async (t) => {
     const evidence: Evidence = JSON.parse(gunzipSync(readFileSync(new URL(file, directory))).toString());
-    const incidents = incidentsIn(evidence);
+    const incidents = buildIncidents(evidence);
     const golden = new URL(file.replace('.json.gz', '.txt'), directory);
     const text = incidents.map(reportText).join('\n');
     if (process.env.KUBELAB_UPDATE_GOLDEN === '1') writeFileSync(golden, text);
@@ -50,13 +50,13 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
       text: Buffer.from(record.text).toString('hex'),
     }));
     t.strictSame(
-      incidentsIn({ ...evidence, records }).map(structureOf),
+      buildIncidents({ ...evidence, records }).map(structureOf),
       incidents.map(structureOf),
       'no conclusion depends on wording',
     );
 
     const partial = [0.4, 0.6, 0.8, 1].flatMap((share) =>
-      incidentsIn({ ...evidence, records: records.slice(0, share * records.length) }),
+      buildIncidents({ ...evidence, records: records.slice(0, share * records.length) }),
     );
     t.strictSame(partial.flatMap(brokenInvariants), [], 'the invariants also hold while records are missing');
   });

@@ -4,7 +4,7 @@ import { Client } from '@kubelab/client';
 import type { Change } from '@kubelab/history/changes';
 import { redactOutput, redactText, withoutCredentials, withoutSecrets } from '@kubelab/telemetry/redaction';
 import t from 'tap';
-import { gatherEvidence, noPast } from '../src/diagnosis/evidence.js';
+import { gatherEvidence, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { changedFields } from '../src/diagnosis/fields.js';
 
 const value = 'Zebra4';
@@ -25,8 +25,8 @@ const setting = (key: string, text = value) => object('ConfigMap', { data: { [ke
 const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
 
 const destinations = {
-  live: (given: KubeObject) => withoutSecrets(resourceOf(given), given),
-  history: (given: KubeObject) => withoutCredentials(resourceOf(given), JSON.stringify(given)),
+  live: (input: KubeObject) => withoutSecrets(resourceOf(input), input),
+  history: (input: KubeObject) => withoutCredentials(resourceOf(input), JSON.stringify(input)),
   report: (after: KubeObject) =>
     changedFields({ change: { kind: after.kind } as Change, after: { ...after }, workedMs: 0 }),
 };
@@ -69,16 +69,16 @@ const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])
 ];
 
 t.test('each destination shows only the fields that its policy allows', async (t) => {
-  for (const [given, ...expected] of fields) {
+  for (const [input, ...expected] of fields) {
     const showing = Object.entries(destinations).filter(([, redact]) =>
-      leak.test(JSON.stringify(redact(given))),
+      leak.test(JSON.stringify(redact(input))),
     );
     t.strictSame(
       showing.map(([name]) => name),
       expected,
-      JSON.stringify(given.spec ?? given.data ?? given.metadata),
+      JSON.stringify(input.spec ?? input.data ?? input.metadata),
     );
-    const stored = destinations.history(given);
+    const stored = destinations.history(input);
     t.equal(destinations.history(JSON.parse(stored)), stored, 'redacting twice changes nothing');
   }
 });
@@ -99,7 +99,7 @@ function evidenceFrom(objects: readonly KubeObject[], readsSecrets: boolean) {
     },
     close: async () => undefined,
   });
-  return gatherEvidence(client, noPast, 0, { readsSecrets });
+  return gatherEvidence(client, noRecordedEvidence, 0, { readsSecrets });
 }
 
 /** A reason, a message, and the part of it that must survive. */
@@ -126,12 +126,12 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
       message,
       involvedObject: { kind: 'Pod', uid: '1' },
     });
-    for (const [kind, given] of [
+    for (const [kind, input] of [
       ['Pod', pod],
       ['Event', event],
     ] as const) {
       const outputs = {
-        history: withoutCredentials(resourceOf(given), JSON.stringify(given), pod),
+        history: withoutCredentials(resourceOf(input), JSON.stringify(input), pod),
         why: await evidenceFrom([pod, event, secret], true).list(kind),
         incident: await evidenceFrom([pod, event, secret], false).list(kind),
       };
@@ -139,7 +139,7 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
         t.notMatch(JSON.stringify(output), leak, `${name} hides the value in ${kind} ${reason}`);
         t.match(JSON.stringify(output), retained, `${name} keeps "${retained}"`);
       }
-      t.notMatch(JSON.stringify([destinations.live(given), destinations.history(given)]), leak);
+      t.notMatch(JSON.stringify([destinations.live(input), destinations.history(input)]), leak);
     }
   }
 });

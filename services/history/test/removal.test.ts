@@ -38,7 +38,7 @@ async function setUp() {
         text: 'removes',
         targets: ['scheduler-0'],
       }),
-    endScheduler: () => simulation.crash('scheduler-0'),
+    crashScheduler: () => simulation.crash('scheduler-0'),
     stopHistory: () => run(history.running.stop()),
     startHistory: () => run(startHistory()),
     incidents: async () => {
@@ -49,11 +49,11 @@ async function setUp() {
 }
 
 await t.test('a removal leaves nothing open, and its name can be used again', async (t) => {
-  const scene = await setUp();
-  const { components, pass, queryHistory, incidents } = scene;
-  scene.announceRemoval();
+  const fixture = await setUp();
+  const { components, pass, queryHistory, incidents } = fixture;
+  fixture.announceRemoval();
   await pass(0.1);
-  scene.endScheduler();
+  fixture.crashScheduler();
   await pass(1);
   components.set(addressesOf('supervisor'));
   await pass(5);
@@ -67,13 +67,13 @@ await t.test('a removal leaves nothing open, and its name can be used again', as
 
   components.set(addressesOf('supervisor', 'scheduler-0'));
   await pass(70);
-  await scene.startScheduler('second');
+  await fixture.startScheduler('second');
   await pass(10);
   t.same(
     (await lines()).filter((line) => line === 'first' || line === 'second'),
     ['first', 'second'],
   );
-  scene.endScheduler();
+  fixture.crashScheduler();
   await pass(5);
   t.same(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
   const { steps } = await queryHistory<Incident>('incident', { id: 1 });
@@ -84,8 +84,8 @@ await t.test('a removal leaves nothing open, and its name can be used again', as
 });
 
 await t.test('the incident of a failed component ends when it leaves the cluster', async (t) => {
-  const { components, pass, incidents, endScheduler } = await setUp();
-  endScheduler();
+  const { components, pass, incidents, crashScheduler } = await setUp();
+  crashScheduler();
   await pass(120);
   t.same(await incidents(), ['scheduler-0 went down: ongoing']);
   components.set(addressesOf('supervisor'));
@@ -94,8 +94,8 @@ await t.test('the incident of a failed component ends when it leaves the cluster
 });
 
 await t.test('the incident also ends if the component leaves while history-0 is down', async (t) => {
-  const { components, pass, incidents, endScheduler, stopHistory, startHistory } = await setUp();
-  endScheduler();
+  const { components, pass, incidents, crashScheduler, stopHistory, startHistory } = await setUp();
+  crashScheduler();
   await pass(120);
   await stopHistory();
   components.set(addressesOf('supervisor'));
@@ -104,16 +104,16 @@ await t.test('the incident also ends if the component leaves while history-0 is 
   t.same(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
-for (const isSeen of [true, false])
+for (const isHistoryRunning of [true, false])
   await t.test(
-    `an instance that is added ${isSeen ? 'later' : 'while history-0 is down'} did not serve before`,
+    `an instance that is added ${isHistoryRunning ? 'later' : 'while history-0 is down'} did not serve before`,
     async (t) => {
-      const { components, pass, queryHistory, endScheduler, stopHistory, startHistory } = await setUp();
-      endScheduler();
+      const { components, pass, queryHistory, crashScheduler, stopHistory, startHistory } = await setUp();
+      crashScheduler();
       await pass(30);
-      if (!isSeen) await stopHistory();
+      if (!isHistoryRunning) await stopHistory();
       components.set(addressesOf('supervisor', 'scheduler-0', 'scheduler-1'));
-      if (!isSeen) await startHistory();
+      if (!isHistoryRunning) await startHistory();
       await pass(10);
       t.match(await queryHistory('incident', { id: 1 }), {
         open: ['scheduler-0 is down', 'no scheduler is running'],

@@ -1,12 +1,12 @@
 import t from 'tap';
 import { finding } from '../src/diagnosis/findings.js';
-import { type Circumstances, outageOf } from '../src/services/outage-rules.js';
+import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
 
 const target = { kind: 'Service', namespace: 'default', name: 'web' } as const;
 
 function outageSinceMs(fromMs: number, nowMs: number, predatesStart = true) {
   const traffic = { failures: { count: 9, denied: 0, fromMs, toMs: nowMs } };
-  const given: Circumstances = {
+  const context: OutageContext = {
     target,
     nowMs,
     doubtedMs: fromMs,
@@ -16,7 +16,7 @@ function outageSinceMs(fromMs: number, nowMs: number, predatesStart = true) {
     predatesStart,
     isRollingOut: false,
   };
-  return outageOf(finding('broken', target, 'fails for some connections'), given)?.sinceMs;
+  return outageOf(finding('broken', target, 'fails for some connections'), context)?.sinceMs;
 }
 
 t.test('unexplained failures right after a restart are an outage only if they last', async (t) => {

@@ -10,7 +10,7 @@ import { observationsOf } from '../src/sockets/service-observations.js';
 const clusterIp = '10.96.0.5';
 const primary = '10.244.1.2';
 
-function serve(directory: ServiceDirectory, addresses: string[], timeMs: number): ServiceDirectory {
+function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: number): ServiceDirectory {
   const ports = [{ name: 'sql', port: 5432 }];
   const note = <T extends KubeObject>(object: T) => directory.note({ object, timeMs, isDeleted: false });
   for (const [name, ip] of Object.entries({ db: clusterIp, peers: 'None' })) {
@@ -39,25 +39,25 @@ function sample(flow: Partial<SocketFlow>, timeMs = 10_000) {
 }
 
 t.test('what a flow proves about a Service', async (t) => {
-  const directory = serve(new ServiceDirectory(), [primary], 1_000);
-  const proof = (flow: Partial<SocketFlow>) =>
+  const directory = setEndpoints(new ServiceDirectory(), [primary], 1_000);
+  const observe = (flow: Partial<SocketFlow>) =>
     observationsOf(sample(flow), directory).map(
       ({ service, port, succeeded, failed }) => `${service}:${port} +${succeeded} -${failed}`,
     );
   const stall = { stalled: 1, stalledSinceMs: 5_000 };
-  t.strictSame(proof({ receivedBytes: 9 }), ['shop/db:sql +1 -0']);
-  t.strictSame(proof({ sentBytes: 9 }), [], 'the kernel of a frozen pod still acknowledges');
+  t.strictSame(observe({ receivedBytes: 9 }), ['shop/db:sql +1 -0']);
+  t.strictSame(observe({ sentBytes: 9 }), [], 'the kernel of a frozen pod still acknowledges');
   t.strictSame(
-    proof({ receivedBytes: 9, peerAddress: primary }),
+    observe({ receivedBytes: 9, peerAddress: primary }),
     ['shop/peers:sql +1 -0'],
     'not the cluster IP',
   );
-  t.strictSame(proof(stall), ['shop/db:sql +0 -1']);
-  serve(directory, [], 6_000);
-  t.strictSame(proof({ receivedBytes: 9 }), [], 'a connection has outlived the endpoints');
-  serve(directory, ['10.244.2.2'], 7_000);
-  t.strictSame(proof(stall), [], 'a connection to the old primary hangs after the failover');
-  t.strictSame(proof({ ...stall, peerAddress: primary }), []);
+  t.strictSame(observe(stall), ['shop/db:sql +0 -1']);
+  setEndpoints(directory, [], 6_000);
+  t.strictSame(observe({ receivedBytes: 9 }), [], 'a connection has outlived the endpoints');
+  setEndpoints(directory, ['10.244.2.2'], 7_000);
+  t.strictSame(observe(stall), [], 'a connection to the old primary hangs after the failover');
+  t.strictSame(observe({ ...stall, peerAddress: primary }), []);
 });
 
 t.test('a pod on an unresponsive node is not observed, but keeps its name as a peer', async (t) => {

@@ -1,4 +1,4 @@
-import { type Measured, sampleOf, type UsageQuery, type UsageResponse } from '@kubelab/history/usage';
+import { type Measurement, sampleOf, type UsageQuery, type UsageResponse } from '@kubelab/history/usage';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
@@ -57,7 +57,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
     required,
     parts: () => opened.folder.status(),
     /** Adds a sample of the time `atMs` after the start. */
-    add: async (atMs: number, pods: readonly Measured[], node = 'node-1') => {
+    add: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
       const timeMs = startMs + atMs;
       nowMs = Math.max(nowMs, timeMs);
       const body = Buffer.from(`${JSON.stringify(sampleOf({ scope: 'pods', timeMs, node }, pods))}\n`);
@@ -79,7 +79,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
   };
 }
 
-const pod = (name: string, values: Measured['values'], namespace = 'shop'): Measured => ({
+const pod = (name: string, values: Measurement['values'], namespace = 'shop'): Measurement => ({
   name,
   namespace,
   workload: name.startsWith('web') ? 'Deployment/web' : '',

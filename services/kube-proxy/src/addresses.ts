@@ -16,7 +16,7 @@ export interface LocalAddressesOptions {
  */
 export class LocalAddresses {
   readonly #options: LocalAddressesOptions;
-  readonly #held = new Set<string>();
+  readonly #assigned = new Set<string>();
   #device: string | undefined;
   #work: Promise<void> = Promise.resolve();
 
@@ -31,18 +31,19 @@ export class LocalAddresses {
   async sync(wanted: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
     this.#work = this.#work.then(() => this.#change(wanted, new Set([...wanted, ...inUse])));
     await this.#work;
-    return new Set([...wanted].filter((address) => !this.#held.has(address)));
+    return new Set([...wanted].filter((address) => !this.#assigned.has(address)));
   }
 
   async #change(wanted: ReadonlySet<string>, retained: ReadonlySet<string>): Promise<void> {
-    if (wanted.size === 0 && this.#held.size === 0) return;
+    if (wanted.size === 0 && this.#assigned.size === 0) return;
     this.#device ??= await this.#findDevice();
     const device = this.#device;
     if (device === undefined) return;
     for (const address of wanted)
-      if (!this.#held.has(address) && (await this.#set('replace', address, device))) this.#held.add(address);
-    for (const address of [...this.#held])
-      if (!retained.has(address) && (await this.#set('del', address, device))) this.#held.delete(address);
+      if (!this.#assigned.has(address) && (await this.#set('replace', address, device)))
+        this.#assigned.add(address);
+    for (const address of [...this.#assigned])
+      if (!retained.has(address) && (await this.#set('del', address, device))) this.#assigned.delete(address);
   }
 
   /**

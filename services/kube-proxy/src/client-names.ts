@@ -1,12 +1,12 @@
 import type { Pod } from '@kubelab/api';
 import { type Informer, keyOf } from '@kubelab/client';
-import { addressesOf, hasOwnNetwork, isOver } from '@kubelab/network-policy';
+import { addressesOf, hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import { type HopClient, type HopStart, systemServices } from '@kubelab/telemetry/connections';
 import type { Timer, World } from '@kubelab/world';
 import { type SocketAddress, SocketOwners } from './policy/socket-owners.adapter.js';
 
 /** A new pod may connect before its address is in the API. Its name is looked up again after this time. */
-const statusMs = 300;
+const lookupRetryMs = 300;
 /** The pods of other nodes are followed for this long after the last use. */
 const followMs = 60_000;
 /** The search for a client's process takes at most this share of the time, after a first burst. */
@@ -26,7 +26,7 @@ export interface ClientNamesOptions {
 }
 
 export function indexByAddress(pods: Informer<Pod>): (address: string) => string | undefined {
-  const index = pods.index((pod) => (hasOwnNetwork(pod) && !isOver(pod) ? addressesOf(pod) : []));
+  const index = pods.index((pod) => (hasOwnNetwork(pod) && !isFinished(pod) ? addressesOf(pod) : []));
   return (address) => index.get(address).map(keyOf)[0];
 }
 
@@ -37,22 +37,22 @@ export class ClientNames {
    * Separate from the instance that NetworkPolicies use, so that these lookups do not use up its search
    * limit.
    */
-  readonly #owners: SocketOwners;
-  #searchFromMs = 0;
+  readonly #socketOwners: SocketOwners;
+  #nextSearchMs = 0;
   #searches = 0;
   #isStopped = false;
-  #all: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['ownPodAt'] } | undefined;
-  #unused: Timer | undefined;
+  #allPods: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['ownPodAt'] } | undefined;
+  #idleTimer: Timer | undefined;
 
   constructor(options: ClientNamesOptions) {
     this.#options = options;
-    this.#owners = new SocketOwners(options.world.clock);
+    this.#socketOwners = new SocketOwners(options.world.clock);
   }
 
   readonly identify = (
     start: HopStart,
     isWatched: boolean,
-    searching: (search: Promise<unknown>) => void,
+    onSearch: (search: Promise<unknown>) => void,
   ): HopClient | Promise<HopClient> => {
     const { world, loadBalancerIps, podsAreProcesses } = this.#options;
     const ends = { client: parseSocket(start.source), service: parseSocket(start.destination) };
@@ -60,13 +60,13 @@ export class ClientNames {
     if (loadBalancerIps.includes(source)) return { isRelayed: true };
     if (![ends.service.address, '127.0.0.1', '::1'].includes(source)) return this.#podAt(source, start);
     // Searches are rate-limited, so connections that enter the cluster from outside are skipped.
-    const isEntrance =
+    const isExternalEntry =
       ends.service.address === '127.0.0.1' || start.service.startsWith(`${systemServices.ingress}:`);
-    const maySearch = isWatched && start.protocol === 'TCP' && !isEntrance;
+    const maySearch = isWatched && start.protocol === 'TCP' && !isExternalEntry;
     if (!maySearch || this.#searches >= searchesMax) return {};
-    if (world.clock.monotonicMs() < this.#searchFromMs || !podsAreProcesses()) return {};
+    if (world.clock.monotonicMs() < this.#nextSearchMs || !podsAreProcesses()) return {};
     const search = this.#processAddress(ends);
-    searching(search);
+    onSearch(search);
     return search.then((address) => this.#podAt(address, start));
   };
 
@@ -77,19 +77,19 @@ export class ClientNames {
     // A flow must not be recorded later than the connection that follows its DNS query.
     if (clientPod !== undefined || start.protocol === 'UDP') return { clientPod };
     return world.timers
-      .sleep(statusMs)
-      .then(() => ({ clientPod: ownPodAt(address) ?? this.#all?.podAt(address) }));
+      .sleep(lookupRetryMs)
+      .then(() => ({ clientPod: ownPodAt(address) ?? this.#allPods?.podAt(address) }));
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#unfollow();
+    this.#stopPodWatch();
   }
 
-  #unfollow(): void {
-    this.#unused?.cancel();
-    this.#all?.pods.stop();
-    this.#all = undefined;
+  #stopPodWatch(): void {
+    this.#idleTimer?.cancel();
+    this.#allPods?.pods.stop();
+    this.#allPods = undefined;
   }
 
   async #processAddress(ends: {
@@ -99,24 +99,24 @@ export class ClientNames {
     const { world } = this.#options;
     const startMs = world.clock.monotonicMs();
     this.#searches += 1;
-    const address = await this.#owners.podAddressLater({ protocol: 'TCP', ...ends });
+    const address = await this.#socketOwners.podAddressAsync({ protocol: 'TCP', ...ends });
     this.#searches -= 1;
-    const restMs = (world.clock.monotonicMs() - startMs) / searchShare;
-    this.#searchFromMs = Math.max(this.#searchFromMs, startMs - searchBurstMs) + restMs;
+    const cooldownMs = (world.clock.monotonicMs() - startMs) / searchShare;
+    this.#nextSearchMs = Math.max(this.#nextSearchMs, startMs - searchBurstMs) + cooldownMs;
     return address;
   }
 
   #otherPodAt(address: string): string | undefined {
     const { world, followPods } = this.#options;
     if (followPods === undefined || this.#isStopped) return undefined;
-    if (this.#all === undefined) {
+    if (this.#allPods === undefined) {
       const pods = followPods();
-      this.#all = { pods, podAt: indexByAddress(pods) };
+      this.#allPods = { pods, podAt: indexByAddress(pods) };
       pods.start();
     }
-    this.#unused?.cancel();
-    this.#unused = world.timers.setTimeout(() => this.#unfollow(), followMs);
-    return this.#all.podAt(address);
+    this.#idleTimer?.cancel();
+    this.#idleTimer = world.timers.setTimeout(() => this.#stopPodWatch(), followMs);
+    return this.#allPods.podAt(address);
   }
 }
 

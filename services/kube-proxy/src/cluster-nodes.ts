@@ -35,7 +35,7 @@ export class ClusterNodes {
   #start(): void {
     if (this.#started) return;
     this.#started = true;
-    const facts = (node: Node | undefined) =>
+    const relevantFields = (node: Node | undefined) =>
       JSON.stringify([
         node?.status?.addresses,
         node?.spec?.podCIDR,
@@ -44,7 +44,7 @@ export class ClusterNodes {
       ]);
     this.#nodes.handle({
       changed: (node, old) => {
-        if (facts(node) !== facts(old)) this.#changed();
+        if (relevantFields(node) !== relevantFields(old)) this.#changed();
       },
       deleted: this.#changed,
     });

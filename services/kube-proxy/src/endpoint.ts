@@ -56,7 +56,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
   );
   const apply = () =>
     proxy.apply(currentOf(config.forwards).map((forward) => listenerOf(forward, currentOf(names))));
-  const following = [onChange(config.forwards, apply), onChange(names, apply)];
+  const unsubscribers = [onChange(config.forwards, apply), onChange(names, apply)];
   apply();
   await proxy.settled();
   return {
@@ -64,7 +64,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     role: () => 'serving',
     ready: () => proxy.bound().length === currentOf(config.forwards).length,
     stop: async () => {
-      for (const stopFollowing of following) stopFollowing();
+      for (const unsubscribe of unsubscribers) unsubscribe();
       proxy.stop();
       counter.flush();
       await server.close();

@@ -24,16 +24,16 @@ export interface NodeHosts {
 }
 
 export function nodeHosts({ network, nodeIp, nodeIpv6, proxyMode }: NodeAddresses): NodeHosts {
-  const isDual = nodeIpv6 !== undefined;
-  const own = isDual ? [nodeIp, nodeIpv6] : [nodeIp];
-  const udp = [...own, '127.0.0.1', ...(isDual ? ['::1'] : [])];
+  const isDualStack = nodeIpv6 !== undefined;
+  const own = isDualStack ? [nodeIp, nodeIpv6] : [nodeIp];
+  const udp = [...own, '127.0.0.1', ...(isDualStack ? ['::1'] : [])];
   const bindsEachAddress = network === 'loopback' || proxyMode === 'nftables';
-  const everywhere = ['0.0.0.0', ...(isDual ? ['::'] : [])];
+  const wildcards = ['0.0.0.0', ...(isDualStack ? ['::'] : [])];
   return {
     own,
     udp,
-    tcp: bindsEachAddress ? udp : everywhere,
-    health: network === 'loopback' ? own : everywhere,
+    tcp: bindsEachAddress ? udp : wildcards,
+    health: network === 'loopback' ? own : wildcards,
   };
 }
 

@@ -13,9 +13,10 @@ const waitingMax = 256;
  */
 export class ProxySpans {
   readonly #tracer: Tracer;
-  readonly #changed = new Map<string, Traceparent>();
-  readonly #endpoints: { readonly change: EndpointChange; readonly trace: Traceparent | undefined }[] = [];
-  readonly #waiting = new Map<string, Traceparent>();
+  readonly #changedServices = new Map<string, Traceparent>();
+  readonly #endpointChanges: { readonly change: EndpointChange; readonly trace: Traceparent | undefined }[] =
+    [];
+  readonly #awaitingFirstByte = new Map<string, Traceparent>();
 
   constructor(tracer: Tracer) {
     this.#tracer = tracer;
@@ -23,11 +24,11 @@ export class ProxySpans {
 
   /** `service` is the namespace/name of the changed Service. */
   note(service: string, trace: Traceparent | undefined): void {
-    if (isSampled(trace)) setBounded(this.#changed, service, trace);
+    if (isSampled(trace)) setBounded(this.#changedServices, service, trace);
   }
 
   noteEndpoint(change: EndpointChange, trace: Traceparent | undefined): void {
-    if (this.#endpoints.length < waitingMax) this.#endpoints.push({ change, trace });
+    if (this.#endpointChanges.length < waitingMax) this.#endpointChanges.push({ change, trace });
   }
 
   /**
@@ -35,19 +36,19 @@ export class ProxySpans {
    * is settled, if it returns one.
    */
   rules(apply: () => Promise<void> | undefined): void {
-    if (this.#changed.size === 0 && this.#endpoints.length === 0) {
+    if (this.#changedServices.size === 0 && this.#endpointChanges.length === 0) {
       void apply();
       return;
     }
-    const spans = [...this.#changed].flatMap(([service, trace]) => {
+    const spans = [...this.#changedServices].flatMap(([service, trace]) => {
       const span = this.#tracer.start('proxy rules', 'internal', trace);
       if (span === undefined) return [];
       span.set('kubelab.service', service);
-      setBounded(this.#waiting, service, span.traceparent);
+      setBounded(this.#awaitingFirstByte, service, span.traceparent);
       return [span];
     });
-    this.#changed.clear();
-    const endpoints = this.#endpoints.splice(0);
+    this.#changedServices.clear();
+    const endpoints = this.#endpointChanges.splice(0);
     const applied = apply();
     const end = () => {
       for (const span of spans) span.end();
@@ -71,12 +72,12 @@ export class ProxySpans {
    * call when the backend sends its first byte, or undefined if the connection is not traced.
    */
   connection(service: string): ((backend: string) => void) | undefined {
-    if (this.#waiting.size === 0) return undefined;
+    if (this.#awaitingFirstByte.size === 0) return undefined;
     const key = service.split(':')[0] ?? service;
-    const span = this.#tracer.start('first proxied byte', 'server', this.#waiting.get(key));
+    const span = this.#tracer.start('first proxied byte', 'server', this.#awaitingFirstByte.get(key));
     if (span === undefined) return undefined;
     return (backend) => {
-      this.#waiting.delete(key);
+      this.#awaitingFirstByte.delete(key);
       span.set('kubelab.service', service);
       span.set('server.address', backend);
       span.end();

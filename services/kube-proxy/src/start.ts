@@ -17,7 +17,7 @@ import { hasPodNetworks, NodePolicies } from './policy/node-policies.js';
 import { DataPlane, type DataPlaneOptions, type ServicePlane } from './proxy/data-plane.js';
 import { ProxySpans } from './proxy-spans.js';
 import { healthChecks } from './rules/health-checks.js';
-import { hasHints, isLocal, placeOf, servesExternalIp } from './rules/places.js';
+import { hasHints, hasLocalTrafficPolicy, servesExternalIp, topologyOf } from './rules/places.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from './rules/rules.js';
 import { ServiceFeed } from './service-feed.js';
 
@@ -65,18 +65,18 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const fieldSelector = `metadata.name=${config.nodeName}`;
   const nodes = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
   const spans = new ProxySpans(telemetry.tracer);
-  const feed = new ServiceFeed({ world, log, client, spans, changed: (): void => soon() });
+  const feed = new ServiceFeed({ world, log, client, spans, changed: (): void => scheduleSync() });
   const { services, slices } = feed;
   const hosts = nodeHosts(config);
   const watch = new TableWatch({ world, log });
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, place: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const followPods = () => new Informer<Pod>(client, podKind, { world, log });
-  const inPlane = {
+  const planeHooks = {
     seesAllConnections: config.simulatedPlane !== undefined,
     linksChanged: (): void => plane.linksChanged?.(),
   };
-  const faults = new PodFaults({ ...config, ...inPlane, world, nodes, followPods, watch });
+  const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, followPods, watch });
   const names = clientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
   const plane = openDataPlane(world, config, { names, spans, policies, faults, services, events });
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
@@ -94,7 +94,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     const others = otherNodesInput(known, config, () => allNodes.list());
     const desired = desiredListeners({
       ...known,
-      ...localPlace(node, config),
+      ...localNodeInput(node, config),
       ...others,
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
@@ -103,26 +103,26 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     if (stopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];
-    const inKernel = rules && (() => rules.apply({ ...known, ...others }, { node, hostPorts }));
-    plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(known), inKernel);
+    const applyKernelRules = rules && (() => rules.apply({ ...known, ...others }, { node, hostPorts }));
+    plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(known), applyKernelRules);
     // The retry has its own timer, so that it does not delay other changes.
     retry?.cancel();
-    if (missing.size > 0) retry = world.timers.setTimeout(soon, addressRetryMs);
+    if (missing.size > 0) retry = world.timers.setTimeout(scheduleSync, addressRetryMs);
   };
-  const soon = () => {
+  const scheduleSync = () => {
     pending ??= world.timers.setTimeout(() => void sync(), syncDelayMs);
   };
-  const following = { world, log, client, nodeName: config.nodeName, changed: soon };
-  const allNodes = new ClusterNodes(following);
+  const watchOptions = { world, log, client, nodeName: config.nodeName, changed: scheduleSync };
+  const allNodes = new ClusterNodes(watchOptions);
   const rules = kernelRules(config, { world, telemetry, watch, nodes: () => allNodes.list() });
-  const pods: NodePods = new NodePods({ ...following, hosts: hosts.udp });
+  const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
   const served = [config.debug, faults.service()];
   const server = await serveWire(context, { address: config.listen, tls, services: served });
   feed.start();
-  onPlaceChange(nodes, soon);
+  onTopologyChange(nodes, scheduleSync);
   nodes.start();
-  policies.start(soon);
-  const resync = world.timers.setInterval(soon, resyncMs);
+  policies.start(scheduleSync);
+  const resync = world.timers.setInterval(scheduleSync, resyncMs);
   return {
     address: server.address,
     faults,
@@ -195,10 +195,10 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
 }
 
 /** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */
-function onPlaceChange(nodes: Informer<Node>, changed: () => void): void {
-  const facts = (of: Node | undefined) =>
-    JSON.stringify(of === undefined ? [] : [placeOf(of).zone, of.spec?.podCIDR, of.spec?.podCIDRs]);
-  nodes.handle({ changed: (node, old) => void (facts(node) !== facts(old) && changed()) });
+function onTopologyChange(nodes: Informer<Node>, changed: () => void): void {
+  const topologyKey = (of: Node | undefined) =>
+    JSON.stringify(of === undefined ? [] : [topologyOf(of).zone, of.spec?.podCIDR, of.spec?.podCIDRs]);
+  nodes.handle({ changed: (node, old) => void (topologyKey(node) !== topologyKey(old) && changed()) });
 }
 
 /** Returns the kernel's part in serving Services. Undefined in the mode `userspace`. */
@@ -228,8 +228,8 @@ function wantedAddresses(
   return new Set(desired.map(({ host }) => host).filter((host) => ![...tcp, ...udp].includes(host)));
 }
 
-function localPlace(node: Node | undefined, config: KubeProxyConfig) {
-  const place = node === undefined ? undefined : placeOf(node);
+function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
+  const place = node === undefined ? undefined : topologyOf(node);
   const { own } = nodeHosts(config);
   const isShared = config.network === 'loopback';
   const { loadBalancerIps = [] } = config;
@@ -252,6 +252,6 @@ function otherNodesInput(
     const nodes = list();
     return { servesExternalIp: nodes === undefined ? () => false : servesExternalIp(nodes, nodeName) };
   }
-  const isNeeded = slices.some(hasHints) || services.some(isLocal);
-  return isNeeded ? { places: list()?.map(placeOf) } : {};
+  const isNeeded = slices.some(hasHints) || services.some(hasLocalTrafficPolicy);
+  return isNeeded ? { places: list()?.map(topologyOf) } : {};
 }

@@ -10,7 +10,7 @@ import {
   type Hop,
   HopRecorder,
   resultOf,
-  stationsOf,
+  routeNamesOf,
 } from '@kubelab/telemetry/connections';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
@@ -48,24 +48,27 @@ t.test('a connection through the load balancer and kube-proxy is one trace, with
     { name: 'web-1', host: hosts.pod, port },
     { name: 'web-0', host: hosts.dead, port },
   ];
-  const [node, sick] = [
+  const [node, unhealthyNode] = [
     { name: 'node-1', host: hosts.proxy, port },
     { ...dead, name: 'node-2' },
   ];
-  const [outer, inner] = [dependenciesOf('load-balancer'), dependenciesOf('kube-proxy')];
+  const [balancerDependencies, proxyDependencies] = [
+    dependenciesOf('load-balancer'),
+    dependenciesOf('kube-proxy'),
+  ];
   const balancer = new TcpProxy({
-    ...outer,
+    ...balancerDependencies,
     health: { whenKnown: (then) => then(), usable: (all) => ({ ...all, preferred: { backends: [node] } }) },
   });
   let isPermitted = true;
-  const proxy = new TcpProxy({ ...inner, permits: () => isPermitted });
+  const proxy = new TcpProxy({ ...proxyDependencies, permits: () => isPermitted });
   t.teardown(() => {
     for (const part of [balancer, proxy]) part.stop();
     server.close();
   });
   const joiner = new ConnectionJoiner();
   let hops = 0;
-  for (const { telemetry } of [outer, inner])
+  for (const { telemetry } of [balancerDependencies, proxyDependencies])
     telemetry.messages.follow((record) => {
       if (joiner.add(record, 0) && record.hop?.outcome !== 'open') hops += 1;
     });
@@ -84,14 +87,14 @@ t.test('a connection through the load balancer and kube-proxy is one trace, with
     t.equal(found.length, 1);
     return found.map((connection) => ({
       ...connection,
-      way: stationsOf(connection).join(' '),
+      way: routeNamesOf(connection).join(' '),
       result: resultOf(connection),
     }))[0];
   };
   const way = 'client load-balancer-1 kube-proxy-1 web-1';
   t.match(await request([dead, pod]), { way, result: 'rerouted', sentBytes: 3, receivedBytes: 6 });
   t.match(await request([pod]), { way, result: 'ok', service: /^default\/web$/ });
-  t.match(await request([pod], 'ask', [sick, node]), {
+  t.match(await request([pod], 'ask', [unhealthyNode, node]), {
     hops: [{ attempts: [{ name: 'node-2', result: 'unhealthy' }] }],
   });
   t.match(await request([pod], 'crash'), { way, result: 'reset', reason: 'web-1 reset the connection' });
@@ -215,7 +218,7 @@ t.test(
     const [socket] = await once(server, 'connection');
     t.equal(String(await once(socket, 'data')), 'hi');
     const owners = new SocketOwners(world.clock);
-    t.same([await owners.podAddressLater(ends), owners.podAddress(ends)], ['10.1.2.3', '10.1.2.3']);
+    t.same([await owners.podAddressAsync(ends), owners.podAddress(ends)], ['10.1.2.3', '10.1.2.3']);
   },
 );
 

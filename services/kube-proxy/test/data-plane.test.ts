@@ -14,7 +14,7 @@ interface Test {
 }
 
 /** A server that sends its name, then echoes. */
-async function backend(t: Test, name: string): Promise<Backend> {
+async function startBackend(t: Test, name: string): Promise<Backend> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
@@ -81,14 +81,14 @@ function dial(port: number): Client {
   return { socket, line };
 }
 
-async function who(port: number): Promise<string> {
+async function backendNameAt(port: number): Promise<string> {
   const client = dial(port);
   const line = await client.line();
   client.socket.destroy();
   return line;
 }
 
-function proxyWith(t: Test, drainMs?: number): { proxy: TcpProxy; logged: string[] } {
+function startProxy(t: Test, drainMs?: number): { proxy: TcpProxy; logged: string[] } {
   const logged: string[] = [];
   const telemetry = createTelemetry({
     component: 'kube-proxy',
@@ -111,24 +111,24 @@ const listener = (port: number, backends: readonly Backend[], affinityMs?: numbe
 });
 
 t.test('connections are distributed round robin', async (t) => {
-  const backends = await Promise.all(['a', 'b', 'c'].map((name) => backend(t, name)));
-  const { proxy } = proxyWith(t);
+  const backends = await Promise.all(['a', 'b', 'c'].map((name) => startBackend(t, name)));
+  const { proxy } = startProxy(t);
   const port = await freePort();
   proxy.apply([listener(port, backends)]);
   await proxy.settled();
   const seen: string[] = [];
-  for (let index = 0; index < 9; index += 1) seen.push(await who(port));
+  for (let index = 0; index < 9; index += 1) seen.push(await backendNameAt(port));
   t.same(seen, ['a', 'b', 'c', 'a', 'b', 'c', 'a', 'b', 'c']);
 });
 
 t.test('a client with session affinity stays with its backend', async (t) => {
-  const backends = await Promise.all(['a', 'b'].map((name) => backend(t, name)));
-  const { proxy } = proxyWith(t);
+  const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
+  const { proxy } = startProxy(t);
   const port = await freePort();
   proxy.apply([listener(port, backends, 60_000)]);
   await proxy.settled();
-  const first = await who(port);
-  t.same([await who(port), await who(port)], [first, first]);
+  const first = await backendNameAt(port);
+  t.same([await backendNameAt(port), await backendNameAt(port)], [first, first]);
   proxy.apply([
     listener(
       port,
@@ -136,32 +136,32 @@ t.test('a client with session affinity stays with its backend', async (t) => {
       60_000,
     ),
   ]);
-  t.not(await who(port), first, 'the client moves when its backend is removed');
+  t.not(await backendNameAt(port), first, 'the client moves when its backend is removed');
 });
 
 t.test('connections skip a backend that refuses them, and try it last for a while', async (t) => {
-  const alive = await backend(t, 'alive');
+  const alive = await startBackend(t, 'alive');
   const dead = { host: '127.0.0.1', port: 1, name: 'dead' };
-  const { proxy } = proxyWith(t);
+  const { proxy } = startProxy(t);
   const port = await freePort();
   proxy.apply([listener(port, [dead, alive, { ...dead, port: 2 }])]);
   await proxy.settled();
-  const seen = await Promise.all(Array.from({ length: 12 }, () => who(port)));
+  const seen = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
   t.same(new Set(seen), new Set(['alive']));
   proxy.apply([listener(port, [dead])]);
-  t.equal(await who(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
+  t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
 });
 
 t.test('changed endpoints apply to new connections; existing ones continue', async (t) => {
-  const [a, b] = await Promise.all([backend(t, 'a'), backend(t, 'b')]);
-  const { proxy } = proxyWith(t);
+  const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
+  const { proxy } = startProxy(t);
   const port = await freePort();
   proxy.apply([listener(port, [a])]);
   await proxy.settled();
   const old = dial(port);
   t.equal(await old.line(), 'a');
   proxy.apply([listener(port, [b])]);
-  t.same([await who(port), await who(port)], ['b', 'b']);
+  t.same([await backendNameAt(port), await backendNameAt(port)], ['b', 'b']);
   old.socket.write('still here\n');
   t.equal(await old.line(), 'still here');
   old.socket.destroy();
@@ -170,8 +170,8 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
 t.test(
   'a removed listener accepts no connections, and existing ones may end within the drain time',
   async (t) => {
-    const a = await backend(t, 'a');
-    const { proxy } = proxyWith(t, 400);
+    const a = await startBackend(t, 'a');
+    const { proxy } = startProxy(t, 400);
     const port = await freePort();
     proxy.apply([listener(port, [a])]);
     await proxy.settled();
@@ -179,7 +179,7 @@ t.test(
     t.equal(await old.line(), 'a');
     proxy.apply([]);
     t.same(proxy.bound(), []);
-    t.equal(await who(port), 'ECONNREFUSED');
+    t.equal(await backendNameAt(port), 'ECONNREFUSED');
     old.socket.write('to the end\n');
     t.equal(await old.line(), 'to the end');
     t.match(await old.line(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
@@ -187,9 +187,9 @@ t.test(
 );
 
 t.test('a connection outlives its Service, and keeps its address in use', async (t) => {
-  const { proxy } = proxyWith(t);
+  const { proxy } = startProxy(t);
   const port = await freePort();
-  proxy.apply([listener(port, [await backend(t, 'a')])]);
+  proxy.apply([listener(port, [await startBackend(t, 'a')])]);
   await proxy.settled();
   const old = dial(port);
   t.equal(await old.line(), 'a');
@@ -217,46 +217,46 @@ t.test('connections that Kubernetes would have failed count as retried', async (
   });
   t.teardown(() => proxy.stop());
   const port = await freePort();
-  proxy.apply([listener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await backend(t, 'a')])]);
+  proxy.apply([listener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')])]);
   await proxy.settled();
-  for (let index = 0; index < 4; index += 1) await who(port);
+  for (let index = 0; index < 4; index += 1) await backendNameAt(port);
   t.strictSame(outcomes, ['retried', 'succeeded', 'retried', 'succeeded'], 'one of two endpoints is dead');
 });
 
 t.test('a NodePort that another process uses is logged once, and served when it is free', async (t) => {
-  const a = await backend(t, 'a');
-  const { proxy, logged } = proxyWith(t);
+  const a = await startBackend(t, 'a');
+  const { proxy, logged } = startProxy(t);
   const other = createServer((socket) => socket.end('other\n'));
   const port = await listen(other, host, 0);
-  const free = await freePort();
-  proxy.apply([listener(port, [a]), listener(free, [a])]);
+  const unusedPort = await freePort();
+  proxy.apply([listener(port, [a]), listener(unusedPort, [a])]);
   await proxy.settled();
-  t.same(proxy.bound(), [`${host}:${free}`], 'the other ports are served');
+  t.same(proxy.bound(), [`${host}:${unusedPort}`], 'the other ports are served');
   await world.timers.sleep(600);
   const warnings = logged.filter((line) => line.includes('in use'));
   t.equal(warnings.length, 1);
   t.match(warnings[0], `"address":"${host}:${port}"`);
-  t.equal(await who(port), 'other');
+  t.equal(await backendNameAt(port), 'other');
   await new Promise((resolve) => other.close(resolve));
   while (!proxy.bound().includes(`${host}:${port}`)) await world.timers.sleep(20);
-  t.equal(await who(port), 'a');
+  t.equal(await backendNameAt(port), 'a');
 });
 
 t.test('an address that this machine does not have is logged, and others are served', async (t) => {
-  const a = await backend(t, 'a');
-  const { proxy, logged } = proxyWith(t);
+  const a = await startBackend(t, 'a');
+  const { proxy, logged } = startProxy(t);
   const port = await freePort();
-  const elsewhere = { ...listener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
-  proxy.apply([elsewhere, listener(port, [a])]);
+  const unbindable = { ...listener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
+  proxy.apply([unbindable, listener(port, [a])]);
   await proxy.settled();
-  t.equal(await who(port), 'a');
+  t.equal(await backendNameAt(port), 'a');
   t.match(logged.join(''), /"level":"warn".*192\.0\.2\.1.*cannot be bound/);
 });
 
 t.test(
   'a hostPort is bound only after the pod listens, so that the pod can bind the port first',
   async (t) => {
-    const { proxy } = proxyWith(t);
+    const { proxy } = startProxy(t);
     const port = await freePort();
     const pod = '127.96.7.8';
     const spec = { ...listener(port, [{ host: pod, port, name: 'pod' }]), afterBackend: true };
@@ -267,12 +267,12 @@ t.test(
     t.teardown(() => program.close());
     await listen(program, pod, port);
     while (proxy.bound().length === 0) await world.timers.sleep(20);
-    t.equal(await who(port), 'pod');
+    t.equal(await backendNameAt(port), 'pod');
   },
 );
 
 t.test('a hostPort does not wait for a pod with a network of its own', async (t) => {
-  const { proxy } = proxyWith(t);
+  const { proxy } = startProxy(t);
   const port = await freePort();
   proxy.apply([{ ...listener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
   await proxy.settled();

@@ -7,10 +7,10 @@ import t from 'tap';
 import { type Link, PodFaults } from '../src/index.js';
 
 const addresses = { app: '10.64.1.2', db: '10.64.2.2', other: '10.64.2.3' };
-const named = (name: string) => ({ namespace: 'default', name });
-const between = { from: named('app'), to: named('db') };
+const podRef = (name: string) => ({ namespace: 'default', name });
+const appToDb = { from: podRef('app'), to: podRef('db') };
 const bytes = 1_000;
-const shapes = [
+const faultTemplates = [
   { kind: 'podPartition' },
   { kind: 'podDelay', delayMs: 5 },
   { kind: 'podDelay', delayMs: 200 },
@@ -20,21 +20,21 @@ const shapes = [
 ] as const;
 
 function podFaults(world: World): PodFaults {
-  const nothing = (): undefined => undefined;
+  const noop = (): undefined => undefined;
   const pods = Object.entries(addresses).map(
     ([name, ip]): Pod => ({
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: named(name),
+      metadata: podRef(name),
       status: { podIP: ip, podIPs: [{ ip }] },
     }),
   );
-  const source = { start: nothing, stop: nothing, handle: nothing, list: () => pods, synced: true };
+  const source = { start: noop, stop: noop, handle: noop, list: () => pods, synced: true };
   return new PodFaults({
     world,
     telemetry: silentTelemetry(world, 'kube-proxy', 'kube-proxy-1'),
     nodeName: 'node-1',
-    nodes: { get: nothing, handle: nothing },
+    nodes: { get: noop, handle: noop },
     followPods: () => ({ ...source, whenSynced: async () => undefined }),
     watch: undefined,
   });
@@ -51,7 +51,7 @@ function linkToDb(faults: PodFaults, protocol: 'TCP' | 'UDP'): Link {
 }
 
 /** The effects on two packets from app to db, over consecutive network segments. */
-function expectedOf(list: readonly DesiredFault<PodNetworkFault>[]): object {
+function expectedEffects(list: readonly DesiredFault<PodNetworkFault>[]): object {
   const onPath = list
     .map(({ fault }) => fault)
     .filter(({ from, to, oneWay }) => to.name === 'db' || (from.name === 'db' && !oneWay));
@@ -82,12 +82,16 @@ t.test(
       const expected: object[] = [];
       for (let step = 0; step < 15; step += 1) {
         const ends = pick([
-          between,
-          { from: between.to, to: between.from },
-          { ...between, to: named('other') },
+          appToDb,
+          { from: appToDb.to, to: appToDb.from },
+          { ...appToDb, to: podRef('other') },
         ]);
         if (list.length > 1 + world.random.int(4)) list.splice(world.random.int(list.length), 1);
-        else list.push({ id: `f${step}`, fault: { ...pick(shapes), ...ends, oneWay: pick([true, false]) } });
+        else
+          list.push({
+            id: `f${step}`,
+            fault: { ...pick(faultTemplates), ...ends, oneWay: pick([true, false]) },
+          });
         await faults.set(list);
         const tcp = linkToDb(faults, 'TCP');
         const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.hold('toBackend', bytes)());
@@ -99,7 +103,7 @@ t.test(
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
         observed.push({ datagramsMs, streamMs, resets: tcp.resets('toBackend') });
-        expected.push(expectedOf(list));
+        expected.push(expectedEffects(list));
       }
       t.strictSame(observed, expected, `seed ${seed}`);
     }
@@ -109,8 +113,8 @@ t.test(
 t.test('after a fault is healed, queued data is delayed only by the remaining faults', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const faults = podFaults(simulation.world('node-1'));
-  const slow = await faults.add('f1', { kind: 'podLink', ...between, bandwidthBytesPerSecond: 10 });
-  await faults.add('f2', { kind: 'podDelay', ...between, delayMs: 50 });
+  const slow = await faults.add('f1', { kind: 'podLink', ...appToDb, bandwidthBytesPerSecond: 10 });
+  await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
   linkToDb(faults, 'UDP').passDatagram('toClient', bytes, () => arrivalsMs.push(simulation.nowMs - startMs));

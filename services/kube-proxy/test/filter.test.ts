@@ -1,7 +1,7 @@
 import type { EndpointSlice, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
 import { PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
-import { filterChange } from '../src/nftables/table-change.js';
+import { tableChange } from '../src/nftables/table-change.js';
 import { filterTable } from '../src/policy/filter-table.js';
 
 const table = 'ip kubelab_test';
@@ -44,7 +44,7 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.same(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
-  t.same(filterChange(table, old, next), {
+  t.same(tableChange(table, old, next), {
     apply: [
       `add element ${table} ${set} { 10.244.1.105 }`,
       `add element ${table} pods { 10.244.1.4 }`,
@@ -53,14 +53,14 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
     ].join('\n'),
     cleanUp: '',
   });
-  t.same(filterChange(table, next, next), { apply: '', cleanUp: '' });
+  t.same(tableChange(table, next, next), { apply: '', cleanUp: '' });
 });
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [pod('db-0', 2), pod('web-0', 3)];
   const old = rules([fromWeb], pods);
   const next = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
-  const { apply, cleanUp } = filterChange(table, old, next);
+  const { apply, cleanUp } = tableChange(table, old, next);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
   t.match(
     apply,
@@ -87,14 +87,14 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
 });
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
-  const both = [pod('db-0', 2), pod('web-0', 3), pod('web-1', 104)].map((member): Pod => {
+  const dualStackPods = [pod('db-0', 2), pod('web-0', 3), pod('web-1', 104)].map((member): Pod => {
     const podIP = member.status?.podIP ?? '';
     return {
       ...member,
       status: { podIP, podIPs: [{ ip: podIP }, { ip: podIP.replace('10.244.1.', 'fd00::') }] },
     };
   });
-  const ofBlocks = policy('blocks', {
+  const ipBlockPolicy = policy('blocks', {
     podSelector: web,
     ingress: [
       { from: [{ ipBlock: { cidr: '10.244.1.0/24' } }, { ipBlock: { cidr: 'fd00::/64' } }] },
@@ -103,25 +103,27 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
     egress: [{ to: [{ podSelector: {} }], ports: [{ port: 'http' }] }],
     policyTypes: ['Egress', 'Ingress'],
   });
-  const of = (podCidr: string) => {
+  const commandsFor = (podCidr: string) => {
     const input = {
-      index: new PolicyIndex({ policies: [fromWeb, ofBlocks], pods: both, namespaces: [] }),
+      index: new PolicyIndex({ policies: [fromWeb, ipBlockPolicy], pods: dualStackPods, namespaces: [] }),
       nodes: ['10.244.1.1', 'fd00::1'],
       isLocal: ({ spec }: Pod) => spec?.nodeName === 'node-1',
     };
-    return filterChange('TABLE', undefined, filterTable({ ...input, podCidr })).apply;
+    return tableChange('TABLE', undefined, filterTable({ ...input, podCidr })).apply;
   };
-  const named = (text: string) => text.replace(/\b[cpn][0-9a-f]{16}\b/g, 'NAME');
-  const ipv4 = of('10.244.1.0/24').replaceAll('10.244.1.0/24', 'fd00::/64').replaceAll('10.244.1.', 'fd00::');
-  t.match(of('fd00::/64'), /ip6 saddr fd00::\/64 ip6 saddr != @pods drop/);
+  const maskHashes = (text: string) => text.replace(/\b[cpn][0-9a-f]{16}\b/g, 'NAME');
+  const ipv4 = commandsFor('10.244.1.0/24')
+    .replaceAll('10.244.1.0/24', 'fd00::/64')
+    .replaceAll('10.244.1.', 'fd00::');
+  t.match(commandsFor('fd00::/64'), /ip6 saddr fd00::\/64 ip6 saddr != @pods drop/);
   t.equal(
-    named(of('fd00::/64')),
-    named(ipv4.replace(/\bip ([sd]addr)/g, 'ip6 $1').replaceAll('ipv4', 'ipv6')),
+    maskHashes(commandsFor('fd00::/64')),
+    maskHashes(ipv4.replace(/\bip ([sd]addr)/g, 'ip6 $1').replaceAll('ipv4', 'ipv6')),
   );
 });
 
 t.test('an unknown table is replaced as a whole, in the same transaction', async (t) => {
-  const { apply } = filterChange(table, undefined, rules([fromWeb], [pod('db-0', 2)]));
+  const { apply } = tableChange(table, undefined, rules([fromWeb], [pod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);
 });

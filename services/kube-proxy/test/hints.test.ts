@@ -24,7 +24,7 @@ const slice = (endpoints: Endpoint[]): EndpointSlice => ({
 });
 
 /** Returns the last octets of the addresses to which a connection may go. */
-const chosen = (endpoints: Endpoint[], more: { zone?: string; local?: boolean } = {}) => {
+const chosenOctets = (endpoints: Endpoint[], more: { zone?: string; local?: boolean } = {}) => {
   const policy = more.local === true ? { internalTrafficPolicy: 'Local' } : {};
   const [listener] = desiredListeners({
     services: [{ ...service, spec: { ...service.spec, ...policy } }],
@@ -77,10 +77,10 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
       ['2'],
     ],
   ];
-  for (const [title, endpoints, more, wanted] of cases) t.same(chosen(endpoints, more), wanted, title);
+  for (const [title, endpoints, more, wanted] of cases) t.same(chosenOctets(endpoints, more), wanted, title);
 });
 
 t.test('pods of hollow nodes get no connections, because no network has their addresses', async (t) => {
   const hollow = endpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
-  t.same(chosen([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), ['3']);
+  t.same(chosenOctets([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), ['3']);
 });

@@ -84,25 +84,25 @@ t.test("kube-proxy passes the load balancer's connections to its own pods, unles
   }).toSorted((a, b) => a.port - b.port);
   if (listener === undefined) throw new Error('the NodePort has no listener');
   const balancer = new Balancer();
-  const twice = (client: string, refused: readonly Backend[] = []) =>
+  const chooseTwice = (client: string, refused: readonly Backend[] = []) =>
     [1, 2].map(() => balancer.choose(listener, { client, nowMs: 0, refused })?.nodeName).toSorted();
-  t.same(twice('172.30.64.15'), ['node-2', 'node-2']);
-  t.same(twice('172.30.64.15', listener.preferred?.backends), ['node-1', 'node-1']);
-  t.same(twice('172.30.64.1'), ['node-1', 'node-2']);
+  t.same(chooseTwice('172.30.64.15'), ['node-2', 'node-2']);
+  t.same(chooseTwice('172.30.64.15', listener.preferred?.backends), ['node-1', 'node-1']);
+  t.same(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);
 });
 
 t.test('connections avoid nodes that accept them but do not respond to health checks', async (t) => {
-  const listening = async (host: string, name: string) => {
+  const startBackend = async (host: string, name: string) => {
     const server = createServer((socket) => socket.end(name)).listen(0, host);
     t.teardown(() => server.close());
     await once(server, 'listening');
     return { server, backend: { name, host, port: (server.address() as AddressInfo).port } };
   };
   const backends = await Promise.all(
-    nodes.map(async ({ host, name }) => (await listening(host, name)).backend),
+    nodes.map(async ({ host, name }) => (await startBackend(host, name)).backend),
   );
-  const { server: free, backend: front } = await listening('127.32.77.9', 'front');
-  await new Promise((resolve) => free.close(resolve));
+  const { server: portHolder, backend: front } = await startBackend('127.32.77.9', 'front');
+  await new Promise((resolve) => portHolder.close(resolve));
   const states = new Map<string, 'paused' | 'dead'>();
   let checkCount = 0;
   let nowMs = 0;
@@ -125,27 +125,31 @@ t.test('connections avoid nodes that accept them but do not respond to health ch
   };
   serve(backends);
   await proxy.settled();
-  const reached = async () => {
+  const reachedNodes = async () => {
     nowMs += 60_000;
     const responses = await Promise.all([1, 2, 3, 4].map(() => text(connect(front)).catch(() => 'refused')));
     return [...new Set(responses)].toSorted().join(' ');
   };
   t.equal(checkCount, 0, 'without connections there are no checks');
-  t.equal(await reached(), 'node-1 node-2');
+  t.equal(await reachedNodes(), 'node-1 node-2');
   t.ok(checkCount < 4 * 6, 'connections share a round of checks');
   states.set('node-2', 'dead');
-  t.equal(await reached(), 'node-1', 'a node whose kubelet is dead is avoided');
+  t.equal(await reachedNodes(), 'node-1', 'a node whose kubelet is dead is avoided');
   states.clear();
-  t.equal(await reached(), 'node-1 node-2', 'the node is back');
+  t.equal(await reachedNodes(), 'node-1 node-2', 'the node is back');
   for (const { name } of nodes) states.set(`kube-proxy of ${name}`, 'dead');
-  t.equal(await reached(), 'node-1 node-2', 'if all checks fail, they are ignored');
+  t.equal(await reachedNodes(), 'node-1 node-2', 'if all checks fail, they are ignored');
   states.delete('kube-proxy of node-3');
-  t.equal(await reached(), 'node-3', 'a node without pods passes connections on');
+  t.equal(await reachedNodes(), 'node-3', 'a node without pods passes connections on');
   serve(backends.slice(0, 2));
-  t.equal(await reached(), 'refused', 'with the policy Local, a node without pods is not used');
+  t.equal(await reachedNodes(), 'refused', 'with the policy Local, a node without pods is not used');
   states.clear();
   states.set('kube-proxy of node-1', 'paused');
-  t.equal(await reached(), 'node-2', 'even the first connection after an idle time avoids a paused node');
+  t.equal(
+    await reachedNodes(),
+    'node-2',
+    'even the first connection after an idle time avoids a paused node',
+  );
 });
 
 t.test('a Service shows where its ports are published, with advice for the other ports', async (t) => {

@@ -25,7 +25,7 @@ interface TestBackend extends Backend {
   readonly sockets: ReadonlySet<Socket>;
 }
 
-async function backend(t: Test, serve: (socket: Socket) => void): Promise<TestBackend> {
+async function startBackend(t: Test, serve: (socket: Socket) => void): Promise<TestBackend> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
     sockets.add(socket);
@@ -53,10 +53,10 @@ function listen(server: Server, at: string): Promise<number> {
 
 const echo = (socket: Socket) => void socket.pipe(socket);
 
-async function proxied(t: Test) {
-  const free = createServer();
-  const port = await listen(free, host);
-  await new Promise((resolve) => free.close(resolve));
+async function startProxy(t: Test) {
+  const portHolder = createServer();
+  const port = await listen(portHolder, host);
+  await new Promise((resolve) => portHolder.close(resolve));
   const proxy = new TcpProxy({ world, telemetry: silentTelemetry(world, 'kube-proxy', 'test') });
   t.teardown(() => proxy.stop());
   const serve = async (backends: readonly Backend[]) => {
@@ -83,14 +83,14 @@ function sendRequest(port: number, text: string | Uint8Array): Promise<string> {
 }
 
 t.test('requests of 200 clients succeed while endpoints change', async (t) => {
-  const { port, serve } = await proxied(t);
-  let backends = await Promise.all([1, 2, 3].map(() => backend(t, echo)));
+  const { port, serve } = await startProxy(t);
+  let backends = await Promise.all([1, 2, 3].map(() => startBackend(t, echo)));
   await serve(backends);
-  let isOver = false;
+  let isStopped = false;
   let responseCount = 0;
   const failed: string[] = [];
   const clients = Array.from({ length: 200 }, async (_, client) => {
-    for (let count = 0; !isOver; count += 1) {
+    for (let count = 0; !isStopped; count += 1) {
       const text = `${client}/${count}`;
       const response = await sendRequest(port, text);
       if (response === text) responseCount += 1;
@@ -99,7 +99,7 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   });
   for (let round = 0; round < 10; round += 1) {
     const [old, ...others] = backends;
-    backends = [...others, await backend(t, echo)];
+    backends = [...others, await startBackend(t, echo)];
     await serve(backends);
     // The process exits a little later, when it has accepted everything that was under way.
     await world.timers.sleep(50);
@@ -108,20 +108,20 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   const [refusing] = backends;
   refusing?.close();
   await world.timers.sleep(100);
-  isOver = true;
+  isStopped = true;
   await Promise.all(clients);
   t.same(failed, []);
   t.ok(responseCount > 200, `${responseCount} answers`);
 });
 
 t.test('killing an endpoint breaks only the connections to it', async (t) => {
-  const { port, serve } = await proxied(t);
-  const backends = await Promise.all([1, 2].map(() => backend(t, echo)));
+  const { port, serve } = await startProxy(t);
+  const backends = await Promise.all([1, 2].map(() => startBackend(t, echo)));
   await serve(backends);
   const clients = Array.from({ length: 20 }, () => connect({ host, port }));
-  const ends = new Map<Socket, string>();
-  for (const client of clients) client.on('error', ({ message }) => ends.set(client, message));
-  const responds = () =>
+  const errors = new Map<Socket, string>();
+  for (const client of clients) client.on('error', ({ message }) => errors.set(client, message));
+  const pingClients = () =>
     Promise.all(
       clients
         .filter((client) => !client.destroyed)
@@ -131,18 +131,18 @@ t.test('killing an endpoint breaks only the connections to it', async (t) => {
           return response;
         }),
     );
-  t.equal((await responds()).length, 20);
+  t.equal((await pingClients()).length, 20);
   backends[0]?.kill();
-  while (ends.size < 10) await world.timers.sleep(5);
-  t.equal((await responds()).length, 10);
+  while (errors.size < 10) await world.timers.sleep(5);
+  t.equal((await pingClients()).length, 10);
   t.equal(await sendRequest(port, 'new'), 'new', 'new connections go to the other endpoint');
   for (const client of clients) client.destroy();
 });
 
 t.test('large, random, half-open and slow connections do not affect others', async (t) => {
-  const { port, serve } = await proxied(t);
+  const { port, serve } = await startProxy(t);
   const large = Buffer.alloc(50_000_000, 'large');
-  const server = await backend(t, (socket) => {
+  const server = await startBackend(t, (socket) => {
     socket.once('data', (data) => {
       if (data.toString() === 'large') socket.end(large);
       else {
@@ -172,8 +172,8 @@ t.test('large, random, half-open and slow connections do not affect others', asy
 });
 
 t.test('a client that still sends gets the response of a server that closes the connection', async (t) => {
-  const { port, serve } = await proxied(t);
-  const server = await backend(t, (socket) => {
+  const { port, serve } = await startProxy(t);
+  const server = await startBackend(t, (socket) => {
     socket.once('data', () => socket.pause().write('too large', () => socket.destroy()));
   });
   await serve([server]);
@@ -191,7 +191,7 @@ t.test('a client that still sends gets the response of a server that closes the 
 
 t.test('without Node.js internals, the proxy falls back to ordinary sockets', async (t) => {
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
-  const target = await backend(t, echo);
+  const target = await startBackend(t, echo);
   const closed: string[] = [];
   // Before it listens, a server has no handle to take connections from.
   acceptStreams(server, (client) => {

@@ -21,7 +21,7 @@ function freePort(): Promise<number> {
 }
 
 t.test('when a kube-proxy exits, another on the machine immediately takes over its addresses', async (t) => {
-  const meeting = { host, port: await freePort() };
+  const hubAddress = { host, port: await freePort() };
   const listeners = await Promise.all(
     Array.from({ length: 5 }, async () => {
       const port = await freePort();
@@ -30,7 +30,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
     }),
   );
   const start = async () => {
-    const neighbours = new LocalNeighbours(world, meeting);
+    const neighbours = new LocalNeighbours(world, hubAddress);
     const proxy = new TcpProxy({ world, neighbours, telemetry: silentTelemetry(world, 'kube-proxy', 'a') });
     proxy.apply(listeners);
     await proxy.settled();
@@ -46,16 +46,16 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   t.teardown(() => {
     for (const { end } of proxies) end();
   });
-  const held = () => proxies.reduce((sum, { proxy }) => sum + proxy.bound().length, 0);
-  t.equal(held(), listeners.length);
+  const boundCount = () => proxies.reduce((sum, { proxy }) => sum + proxy.bound().length, 0);
+  t.equal(boundCount(), listeners.length);
   while (proxies.length > 1) {
     const [first, ...others] = proxies;
     first?.end();
     const startMs = world.clock.monotonicMs();
     proxies = others;
-    while (held() < listeners.length && world.clock.monotonicMs() - startMs < 5_000)
+    while (boundCount() < listeners.length && world.clock.monotonicMs() - startMs < 5_000)
       await world.timers.sleep(5);
-    t.equal(held(), listeners.length);
+    t.equal(boundCount(), listeners.length);
     t.ok(world.clock.monotonicMs() - startMs < 2_000, 'the takeover comes before the regular retry');
   }
   const [last] = proxies;

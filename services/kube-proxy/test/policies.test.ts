@@ -43,7 +43,7 @@ const slice = (endpoints: Endpoint[], addressType = 'IPv4'): EndpointSlice => ({
 });
 
 /** Returns the backends of each address for a client, as `address backend backend`. */
-const served = (
+const routesOf = (
   services: Service[],
   endpoints: Endpoint[],
   { client = '192.0.2.1', ...more }: Partial<RulesInput> & { client?: string } = {},
@@ -56,7 +56,7 @@ const served = (
     ...more,
   }).map((listener) => [listener.key, ...backendsFor(listener, client).map(({ host }) => host)].join(' '));
 
-const both = [endpoint('1.1', 'node-1'), endpoint('1.2', 'node-2')];
+const onBothNodes = [endpoint('1.1', 'node-1'), endpoint('1.2', 'node-2')];
 const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };
 
 t.test('each address of a Service is served by endpoints of its family', async (t) => {
@@ -66,7 +66,7 @@ t.test('each address of a Service is served by endpoints of its family', async (
     { ip: '10.97.0.2', ipMode: 'VIP' },
     { ip: '10.97.0.3', ipMode: 'Proxy' },
   ];
-  t.same(served([service(spec, ingress)], both, { servesExternalIp: (ip) => ip !== '172.30.0.2' }), [
+  t.same(routesOf([service(spec, ingress)], onBothNodes, { servesExternalIp: (ip) => ip !== '172.30.0.2' }), [
     '10.96.0.9:80 1.1 1.2',
     '0.0.0.0:30080 1.1 1.2',
     '198.51.100.7:80 1.1 1.2',
@@ -74,13 +74,13 @@ t.test('each address of a Service is served by endpoints of its family', async (
     '10.97.0.1:80 1.1 1.2',
     '10.97.0.2:80 1.1 1.2',
   ]);
-  t.same(served([service({ clusterIP: 'None' }), service({ type: 'ExternalName' })], both), []);
+  t.same(routesOf([service({ clusterIP: 'None' }), service({ type: 'ExternalName' })], onBothNodes), []);
 });
 
 t.test('a node with both IP families serves NodePorts at addresses of both', async (t) => {
   const { tcp, own } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
-  t.same(served([service({ clusterIPs })], both, { nodePortHosts: tcp, ownHosts: own }), [
+  t.same(routesOf([service({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: own }), [
     '10.96.0.9:80 1.1 1.2',
     '[fd00:96::9]:80 fd00::1',
     '10.64.1.1:30080 1.1 1.2',
@@ -94,13 +94,29 @@ t.test('externalTrafficPolicy Local: clients outside use the endpoints of the no
   const balancer = service(local, [{ ip: '10.97.0.1' }]);
   const inside = { insideSources: [cidr('10.244.1.0/24')] };
   const all = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
-  t.same(served([balancer], both, inside), ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1', '10.97.0.1:80 1.1']);
-  t.same(served([balancer], both, { ...inside, client: '10.244.1.7' }), all, 'local pods use all endpoints');
-  t.same(served([balancer], both, { ...inside, client: '127.0.0.1' }), all, 'so does the node itself');
-  t.same(served([balancer], both, { ...inside, client: '10.97.0.1' })[2], all[2], 'load balancer as client');
+  t.same(routesOf([balancer], onBothNodes, inside), [
+    '10.96.0.9:80 1.1 1.2',
+    '0.0.0.0:30080 1.1',
+    '10.97.0.1:80 1.1',
+  ]);
+  t.same(
+    routesOf([balancer], onBothNodes, { ...inside, client: '10.244.1.7' }),
+    all,
+    'local pods use all endpoints',
+  );
+  t.same(
+    routesOf([balancer], onBothNodes, { ...inside, client: '127.0.0.1' }),
+    all,
+    'so does the node itself',
+  );
+  t.same(
+    routesOf([balancer], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
+    all[2],
+    'load balancer as client',
+  );
   const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
   t.same(
-    served([balancer], both, shared),
+    routesOf([balancer], onBothNodes, shared),
     ['10.96.0.9:80 1.1 1.2', '127.32.0.1:30080 1.1', '127.0.0.1:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'],
     'an address that all nodes share leads to the endpoints of all nodes',
   );
@@ -108,8 +124,11 @@ t.test('externalTrafficPolicy Local: clients outside use the endpoints of the no
 
 t.test('internalTrafficPolicy Local affects only the ClusterIP', async (t) => {
   const internal = service({ type: 'NodePort', internalTrafficPolicy: 'Local' });
-  t.same(served([internal], both), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
-  t.same(served([internal], both, { nodeName: 'node-3' }), ['10.96.0.9:80', '0.0.0.0:30080 1.1 1.2']);
+  t.same(routesOf([internal], onBothNodes), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
+  t.same(routesOf([internal], onBothNodes, { nodeName: 'node-3' }), [
+    '10.96.0.9:80',
+    '0.0.0.0:30080 1.1 1.2',
+  ]);
 });
 
 t.test('at an address that nodes share, the node of the client determines the endpoints', async (t) => {
@@ -123,17 +142,17 @@ t.test('at an address that nodes share, the node of the client determines the en
     ],
   };
   const internal = service({ internalTrafficPolicy: 'Local' });
-  const from = (client: string) => served([internal], both, { ...shared, client });
-  t.same(from('127.64.1.7'), ['10.96.0.9:80 1.1']);
-  t.same(from('127.64.2.7'), ['10.96.0.9:80 1.2']);
-  t.same(from('127.64.3.7'), ['10.96.0.9:80']);
-  t.same(from('127.0.0.1'), ['10.96.0.9:80 1.1 1.2'], 'a host process counts as local to every node');
+  const routesFor = (client: string) => routesOf([internal], onBothNodes, { ...shared, client });
+  t.same(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
+  t.same(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
+  t.same(routesFor('127.64.3.7'), ['10.96.0.9:80']);
+  t.same(routesFor('127.0.0.1'), ['10.96.0.9:80 1.1 1.2'], 'a host process counts as local to every node');
 });
 
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
   const terminating = endpoint('1.1', 'node-1', { ready: false, terminating: true });
   const unready = endpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.same(served([service(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
+  t.same(routesOf([service(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
@@ -155,10 +174,10 @@ t.test('loadBalancerSourceRanges apply only to the address of the load balancer'
     { type: 'LoadBalancer', loadBalancerSourceRanges: ['192.0.2.0/28', ' 10.0.0.0/8'] },
     [{ ip: '10.97.0.1' }],
   );
-  const at = (client: string) => served([limited], both, { client }).slice(1);
-  t.same(at('192.0.2.1'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
-  t.same(at('10.3.3.3'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
-  t.same(at('192.0.2.99'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80']);
+  const routesFor = (client: string) => routesOf([limited], onBothNodes, { client }).slice(1);
+  t.same(routesFor('192.0.2.1'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
+  t.same(routesFor('10.3.3.3'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
+  t.same(routesFor('192.0.2.99'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80']);
 });
 
 t.test('a health check counts the ready endpoints of the node', async (t) => {
@@ -167,7 +186,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
     healthChecks({
       services,
       nodeName,
-      slices: [slice([...both, endpoint('1.3', 'node-1', { ready: false })])],
+      slices: [slice([...onBothNodes, endpoint('1.3', 'node-1', { ready: false })])],
     });
   const base = { namespace: 'default', name: 'web', port: 31_000 };
   t.same(check('node-1'), [{ ...base, localEndpoints: 1 }]);

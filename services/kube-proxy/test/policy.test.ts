@@ -33,7 +33,7 @@ const onlyWeb: NetworkPolicy = {
 const pods = [pod('web', '127.64.8.2'), pod('other', '127.64.8.3'), pod('db', '127.64.8.4')];
 const index = new PolicyIndex({ policies: [onlyWeb], pods, namespaces: [] });
 
-const isPermitted = (...given: Parameters<typeof verdictOn>) => verdictOn(...given)?.allowed ?? true;
+const isPermitted = (...args: Parameters<typeof verdictOn>) => verdictOn(...args)?.allowed ?? true;
 
 const clients: readonly (readonly [title: string, client: string, isPermitted: boolean])[] = [
   ['a pod that a rule allows', '127.64.8.2', true],
@@ -71,8 +71,8 @@ t.test(
     t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.2', 'fd00::2'] }), false);
     const nodeBlock = { from: [{ ipBlock: { cidr: '127.32.0.2/32' } }] };
     const policies = [{ ...onlyWeb, spec: { podSelector: {}, ingress: [nodeBlock] } }];
-    const open = new PolicyIndex({ policies, pods, namespaces: [] });
-    t.equal(isPermitted(open, connection, { nodeIps: ['127.32.0.2'] }), true);
+    const indexAllowingNode = new PolicyIndex({ policies, pods, namespaces: [] });
+    t.equal(isPermitted(indexAllowingNode, connection, { nodeIps: ['127.32.0.2'] }), true);
   },
 );
 
@@ -86,10 +86,10 @@ const listen = (server: Server, host: string): Promise<number> =>
 
 t.test('the proxy resets a connection that the policies forbid', async (t) => {
   const db = createServer((socket) => socket.end('db'));
-  const free = createServer();
+  const portHolder = createServer();
   const backend = { host: '127.64.8.4', port: await listen(db, '127.64.8.4'), name: 'db' };
-  const port = await listen(free, service);
-  await new Promise((resolve) => free.close(resolve));
+  const port = await listen(portHolder, service);
+  await new Promise((resolve) => portHolder.close(resolve));
   const owners = new SocketOwners(world.clock);
   const proxy = new TcpProxy({
     world,
@@ -113,7 +113,7 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
   t.equal(await request('127.64.8.3'), 'ECONNRESET');
 
   // Like curl in a pod of the process runtime, which connects from the machine's address.
-  const program = (variables: Record<string, string>): Promise<string> => {
+  const requestFromProcess = (variables: Record<string, string>): Promise<string> => {
     const script = `require('node:net').connect(${port}, '${service}')
       .on('data', (data) => console.log(String(data))).on('error', (error) => console.log(error.code))`;
     const child = spawn(process.execPath, ['-e', script], {
@@ -122,9 +122,9 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
     });
     return text(child.stdout);
   };
-  t.equal(await program({ POD_IP: '127.64.8.2' }), 'db\n', 'a pod that a rule allows');
-  t.equal(await program({ POD_IP: '127.64.8.3' }), 'ECONNRESET\n', 'another pod');
-  t.equal(await program({}), 'db\n', 'a program that belongs to no pod');
+  t.equal(await requestFromProcess({ POD_IP: '127.64.8.2' }), 'db\n', 'a pod that a rule allows');
+  t.equal(await requestFromProcess({ POD_IP: '127.64.8.3' }), 'ECONNRESET\n', 'another pod');
+  t.equal(await requestFromProcess({}), 'db\n', 'a program that belongs to no pod');
 });
 
 t.test('the pod of a UDP client is found by the port of its socket', async (t) => {

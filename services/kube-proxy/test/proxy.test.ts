@@ -8,7 +8,7 @@ import type { DesiredListener } from '../src/rules/rules.js';
 
 const world = createRealWorld({ host: 'kube-proxy-test' });
 
-function backend(host: string): Promise<Server> {
+function startBackend(host: string): Promise<Server> {
   const server = createServer((socket) => socket.end(host));
   return new Promise((resolve) => server.listen(0, host, () => resolve(server)));
 }
@@ -32,10 +32,10 @@ function sendRequest(port: number): Promise<string> {
 }
 
 t.test('connections use round robin, skip a dead backend, and are refused without backends', async (t) => {
-  const servers = await Promise.all(['127.64.9.2', '127.64.9.3'].map(backend));
-  const free = await backend('127.96.7.1');
-  const port = portOf(free);
-  await new Promise((resolve) => free.close(resolve));
+  const servers = await Promise.all(['127.64.9.2', '127.64.9.3'].map(startBackend));
+  const portHolder = await startBackend('127.96.7.1');
+  const port = portOf(portHolder);
+  await new Promise((resolve) => portHolder.close(resolve));
   const backends = servers.map((server, index) => ({
     host: `127.64.9.${index + 2}`,
     port: portOf(server),

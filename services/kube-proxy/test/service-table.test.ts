@@ -2,7 +2,7 @@ import { type EndpointSlice, parseCidr, type Service, type ServiceSpec } from '@
 import t from 'tap';
 import { isInKernel, serviceTable } from '../src/nftables/service-table.js';
 import type { NftTable } from '../src/nftables/table.js';
-import { filterChange } from '../src/nftables/table-change.js';
+import { tableChange } from '../src/nftables/table-change.js';
 import { staleFlows } from '../src/nftables/udp-flows.js';
 import { desiredListeners } from '../src/rules/rules.js';
 
@@ -107,8 +107,8 @@ t.test(
   'packets are rejected without endpoints, and dropped if the policy Local finds only remote endpoints',
   async (t) => {
     const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
-    const open = service({ ports, type: 'NodePort' });
-    t.same(textOf(tableOf([open], [])), [
+    const nodePortService = service({ ports, type: 'NodePort' });
+    t.same(textOf(tableOf([nodePortService], [])), [
       'no-endpoint-services: 10.96.0.7 . tcp . 80 : goto reject-chain',
       'no-endpoint-nodeports: tcp . 30080 : goto reject-chain',
     ]);
@@ -177,22 +177,22 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
     { status: { loadBalancer: { ingress: balancers.map((ip) => ({ ip })) } } },
   );
   const slices = [slice({ '10.244.1.2': 'node-1', '10.244.2.2': 'node-2' })];
-  const other = slice({ 'fd00:1::2': 'node-1', 'fd00:2::2': 'node-2' });
-  const of = (nodeIp: string, localPods: string, nodePortHost: string) => {
+  const ipv6Slice = slice({ 'fd00:1::2': 'node-1', 'fd00:2::2': 'node-2' });
+  const commandsFor = (nodeIp: string, localPods: string, nodePortHost: string) => {
     const insideSources = [`${nodeIp}/${nodeIp.includes(':') ? 128 : 32}`, localPods];
     const listeners = desiredListeners({
       services: [web],
-      slices: [...slices, { ...other, addressType: 'IPv6' }],
+      slices: [...slices, { ...ipv6Slice, addressType: 'IPv6' }],
       nodeName: 'node-1',
       nodePortHosts: [nodePortHost],
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
     const input = { nodeName: 'node-1', nodeIp, ownPods: [localPods], neighbours: new Map(), listeners };
-    return filterChange('TABLE', undefined, serviceTable(input))
+    return tableChange('TABLE', undefined, serviceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');
   };
-  const replaced: readonly (readonly [from: string, to: string])[] = [
+  const replacements: readonly (readonly [from: string, to: string])[] = [
     ['__10.244.1.2', '__fd00.1..2'],
     ['__10.244.2.2', '__fd00.2..2'],
     ['dnat to 10.244.1.2:', 'dnat to [fd00:1::2]:'],
@@ -211,12 +211,12 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
     ['0.0.0.0/32', '::/128'],
     ['ipv4_addr', 'ipv6_addr'],
   ];
-  const expected = replaced.reduce(
+  const expected = replacements.reduce(
     (text, [from, to]) => text.replaceAll(from, to),
-    of('10.244.1.1', '10.244.1.0/24', '0.0.0.0'),
+    commandsFor('10.244.1.1', '10.244.1.0/24', '0.0.0.0'),
   );
   t.same(
-    of('fd00:1::1', 'fd00:1::/64', '::').split('\n'),
+    commandsFor('fd00:1::1', 'fd00:1::/64', '::').split('\n'),
     expected.replace(/\bip ([sd]addr)/g, 'ip6 $1').split('\n'),
   );
 });
@@ -250,12 +250,13 @@ t.test('a new endpoint changes one element, and adds chains', async (t) => {
     { clusterIP: '10.96.0.8' },
     { metadata: { name: 'db', namespace: 'default' } },
   );
-  const of = (pods: Readonly<Record<string, string>>) => tableOf([service({}), other], [slice(pods)]);
+  const tableWithPods = (pods: Readonly<Record<string, string>>) =>
+    tableOf([service({}), other], [slice(pods)]);
   const [old, next] = [
-    of({ '10.244.1.2': 'node-1' }),
-    of({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),
+    tableWithPods({ '10.244.1.2': 'node-1' }),
+    tableWithPods({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),
   ];
-  const { apply, cleanUp } = filterChange('ip kube-proxy', old, next);
+  const { apply, cleanUp } = tableChange('ip kube-proxy', old, next);
   const commands = apply.split('\n').map((line) => line.replace(/ ip kube-proxy|-[0-9a-f]{16}/g, ''));
   t.same(
     commands.map((line) =>

@@ -4,25 +4,26 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import type { SilenceReport } from './silent-host.js';
 
-const isolated = ['--user', '--map-root-user', '--net'];
+const unshareFlags = ['--user', '--map-root-user', '--net'];
 const timeout = 120_000;
 t.setTimeout(timeout);
 
 /** After a failed neighbour lookup, Linux reports a timeout as EHOSTUNREACH. */
-const kindOf = (outcome: string | undefined) => (outcome === 'EHOSTUNREACH' ? 'ETIMEDOUT' : outcome);
+const normalizeOutcome = (outcome: string | undefined) =>
+  outcome === 'EHOSTUNREACH' ? 'ETIMEDOUT' : outcome;
 
 t.test('an unresponsive peer has the same effect with and without the proxy', { timeout }, async (t) => {
-  if (spawnSync('unshare', [...isolated, 'ip', 'link', 'add', 'type', 'veth']).status !== 0) {
+  if (spawnSync('unshare', [...unshareFlags, 'ip', 'link', 'add', 'type', 'veth']).status !== 0) {
     t.pass(t.name, { skip: 'needs user namespaces and iproute2' });
     return;
   }
   const program = fileURLToPath(new URL('silent-host.js', import.meta.url));
-  const { stdout } = await promisify(execFile)('unshare', [...isolated, process.execPath, program], {
+  const { stdout } = await promisify(execFile)('unshare', [...unshareFlags, process.execPath, program], {
     timeout,
   });
   const { direct = {}, ...proxied }: SilenceReport = JSON.parse(stdout);
   t.strictSame(
-    Object.values(direct).map(({ outcome }) => kindOf(outcome)),
+    Object.values(direct).map(({ outcome }) => normalizeOutcome(outcome)),
     [...Array(4).fill('ETIMEDOUT'), ...Array(4).fill('survived')],
   );
   for (const [path, results] of Object.entries(proxied)) {
@@ -31,7 +32,11 @@ t.test('an unresponsive peer has the same effect with and without the proxy', { 
       const title = `${path}; ${client}: ${outcome} after ${afterMs} ms, directly after ${expected.afterMs} ms`;
       // A documented difference: the request is acknowledged before the proxy can know that the peer is lost.
       const isAcknowledged = client === 'request, user timeout' && path !== 'injected fault';
-      t.equal(kindOf(outcome), isAcknowledged ? 'survived' : kindOf(expected.outcome), title);
+      t.equal(
+        normalizeOutcome(outcome),
+        isAcknowledged ? 'survived' : normalizeOutcome(expected.outcome),
+        title,
+      );
       if (outcome !== 'survived')
         t.ok(Math.abs(afterMs - expected.afterMs) < 4_000, 'at about the same time');
     }

@@ -25,13 +25,13 @@ export type SilenceReport = Record<string, Record<string, Result>>;
 
 /** Longer than the ten keepalive probes of Node.js. */
 const cutMs = 17_000;
-const near = '10.9.0.1';
-const far = '10.9.0.2';
-const farProgram = `
+const localIp = '10.9.0.1';
+const remoteIp = '10.9.0.2';
+const remoteProgram = `
   const echo = (socket) => socket.on('error', () => {}).pipe(socket);
   net.createServer(echo).listen(7000, '::', () => console.log('listening'));
   readline.createInterface(process.stdin).on('close', process.exit)
-    .on('line', (port) => echo(net.connect(port, '${near}')));`;
+    .on('line', (port) => echo(net.connect(port, '${localIp}')));`;
 
 const clients: Record<string, { keepAlive?: true; userTimeoutMs?: number; writes?: 'once' | 'often' }> = {
   idle: {},
@@ -44,8 +44,8 @@ const clients: Record<string, { keepAlive?: true; userTimeoutMs?: number; writes
   'request, keepalive and user timeout': { writes: 'once', keepAlive: true, userTimeoutMs: 4_000 },
 };
 
-const farHost = spawn('unshare', ['--net', process.execPath, '-e', farProgram]);
-await once(farHost.stdout, 'data');
+const remoteHost = spawn('unshare', ['--net', process.execPath, '-e', remoteProgram]);
+await once(remoteHost.stdout, 'data');
 const configure = (pid: number | undefined, ...lines: string[]) =>
   execFileSync('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], {
     input: `${lines.join('\n')}\n`,
@@ -58,9 +58,9 @@ const plugIn = (pid: number | undefined, host: number) =>
     `addr replace 10.9.0.${host}/24 dev eth0`,
     `addr replace fd09::${host}/64 dev eth0 nodad`,
   );
-configure(process.pid, `link add eth0 type veth peer name eth0 netns ${farHost.pid}`);
+configure(process.pid, `link add eth0 type veth peer name eth0 netns ${remoteHost.pid}`);
 plugIn(process.pid, 1);
-plugIn(farHost.pid, 2);
+plugIn(remoteHost.pid, 2);
 // Neighbour discovery may take longer than the proxy's connect timeout on a new link.
 await once(connect(7000, 'fd09::2').end().resume(), 'close');
 
@@ -94,21 +94,21 @@ const listener = (host: string, port: number, backend: string) => ({
   affinityMs: undefined,
 });
 proxy.apply([
-  listener(near, 7001, far),
+  listener(localIp, 7001, remoteIp),
   listener('fd09::1', 7002, 'fd09::2'),
-  listener(near, 7003, far),
-  listener(near, 7004, near),
+  listener(localIp, 7003, remoteIp),
+  listener(localIp, 7004, localIp),
 ]);
 await proxy.settled();
-const server = createServer().listen(7000, near);
+const server = createServer().listen(7000, localIp);
 
 const paths: Record<string, () => Promise<Socket>> = {
-  direct: async () => connect(7000, far),
-  'lost backend': async () => connect(7001, near),
+  direct: async () => connect(7000, remoteIp),
+  'lost backend': async () => connect(7001, localIp),
   'lost IPv6 backend': async () => connect(7002, 'fd09::1'),
-  'injected fault': async () => connect(7003, near),
+  'injected fault': async () => connect(7003, localIp),
   'lost client': async () => {
-    farHost.stdin.write('7004\n');
+    remoteHost.stdin.write('7004\n');
     const [socket] = await once(server, 'connection');
     return socket;
   },
@@ -118,14 +118,14 @@ async function observe(socket: Socket, writes: string | undefined): Promise<Resu
   const startMs = performance.now();
   if (writes !== undefined) socket.write('a');
   const writing = setInterval(() => writes === 'often' && isCut && socket.write('a'), 200);
-  const last = setTimeout(() => socket.write('z'), cutMs + 2_000);
+  const finalWrite = setTimeout(() => socket.write('z'), cutMs + 2_000);
   const outcome = await new Promise<string>((resolve) => {
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
     socket.on('end', () => resolve('closed'));
     socket.on('data', () => socket.bytesRead === socket.bytesWritten && resolve('survived'));
   });
   clearInterval(writing);
-  clearTimeout(last);
+  clearTimeout(finalWrite);
   return { outcome, afterMs: Math.round(performance.now() - startMs) };
 }
 
@@ -149,10 +149,10 @@ for (const [path, open] of Object.entries(paths)) {
 await sleep(1_500);
 isCut = true;
 mirror.sync();
-configure(farHost.pid, 'link set eth0 down');
+configure(remoteHost.pid, 'link set eth0 down');
 const observed = Promise.all(observers.map((start) => start()));
 await sleep(cutMs);
-plugIn(farHost.pid, 2);
+plugIn(remoteHost.pid, 2);
 isCut = false;
 mirror.sync();
 await Promise.race([observed, sleep(50_000)]);

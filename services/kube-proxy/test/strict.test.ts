@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { serviceTable } from '../src/nftables/service-table.js';
-import { filterChange } from '../src/nftables/table-change.js';
+import { tableChange } from '../src/nftables/table-change.js';
 import { Balancer } from '../src/proxy/balancer.js';
 import type { Backend } from '../src/rules/endpoints.js';
 
@@ -53,10 +53,10 @@ nft list set ip cut seen
 `;
 
 t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack entry', async (t) => {
-  const isolated = ['--user', '--map-root-user', '--net'];
+  const unshareFlags = ['--user', '--map-root-user', '--net'];
   const env = { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' };
   if (
-    spawnSync('unshare', [...isolated, 'sh', '-c', 'nft list tables && ip link add type veth'], { env })
+    spawnSync('unshare', [...unshareFlags, 'sh', '-c', 'nft list tables && ip link add type veth'], { env })
       .status !== 0
   ) {
     t.pass(t.name, { skip: 'needs user namespaces, iproute2 and nftables' });
@@ -72,9 +72,9 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         neighbours: new Map(),
         pinsHandshakes,
       });
-    const first = filterChange('ip proxy', undefined, tableTo(dead)).apply;
-    const change = filterChange('ip proxy', tableTo(dead), tableTo(healthy)).apply;
-    const args = [...isolated, 'bash', '-c', handshakeScript, 'bash', first, change];
+    const first = tableChange('ip proxy', undefined, tableTo(dead)).apply;
+    const change = tableChange('ip proxy', tableTo(dead), tableTo(healthy)).apply;
+    const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', first, change];
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();
   };

@@ -27,7 +27,7 @@ function bind(t: Test, address: string, port = 0): Promise<Socket> {
 }
 
 /** A server that responds with `NAME:DATAGRAM`, and records what it received. */
-async function backend(
+async function startBackend(
   t: Test,
   name: string,
 ): Promise<Backend & { received: string[]; sourcePorts: number[]; stop(): void }> {
@@ -57,7 +57,7 @@ async function freePort(t: Test): Promise<number> {
 }
 
 /** The returned function sends a datagram and returns its response, the error's code, or `silence`. */
-async function client(t: Test, port: number): Promise<(text: string) => Promise<string>> {
+async function connectClient(t: Test, port: number): Promise<(text: string) => Promise<string>> {
   const socket = createSocket('udp4');
   t.teardown(() => socket.close());
   await new Promise<void>((resolve) => socket.connect(port, host, resolve));
@@ -75,7 +75,7 @@ async function client(t: Test, port: number): Promise<(text: string) => Promise<
     });
 }
 
-async function proxyFor(t: Test, flowsMax?: number) {
+async function startProxy(t: Test, flowsMax?: number) {
   const telemetry = createTelemetry({
     component: 'kube-proxy',
     instance: 'test',
@@ -96,10 +96,10 @@ async function proxyFor(t: Test, flowsMax?: number) {
 }
 
 t.test('each UDP client keeps its backend, and gets its own responses', async (t) => {
-  const backends = await Promise.all(['a', 'b'].map((name) => backend(t, name)));
-  const { port, serve, proxy } = await proxyFor(t);
+  const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
+  const { port, serve, proxy } = await startProxy(t);
   await serve(backends);
-  const [first, second] = [await client(t, port), await client(t, port)];
+  const [first, second] = [await connectClient(t, port), await connectClient(t, port)];
   t.same(await Promise.all([first('1'), second('2')]), ['a:1', 'b:2']);
   t.same(await Promise.all([first('3'), second('4')]), ['a:3', 'b:4']);
   t.equal(proxy.flows(), 2);
@@ -108,13 +108,13 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
 });
 
 t.test('a datagram that an endpoint refuses is sent to another one', async (t) => {
-  const [a, b] = await Promise.all([backend(t, 'a'), backend(t, 'b')]);
-  const { port, serve, proxy } = await proxyFor(t);
+  const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
+  const { port, serve, proxy } = await startProxy(t);
   a.stop();
   await serve([a, b]);
-  const request = await client(t, port);
+  const request = await connectClient(t, port);
   t.equal(await request('1'), 'b:1', 'the first datagram of a flow');
-  const c = await backend(t, 'c');
+  const c = await startBackend(t, 'c');
   await serve([b, c]);
   b.stop();
   t.equal(await request('2'), 'c:2', 'a later datagram');
@@ -124,10 +124,10 @@ t.test('a datagram that an endpoint refuses is sent to another one', async (t) =
 });
 
 t.test('a removed endpoint gets no further datagrams', async (t) => {
-  const [a, b] = await Promise.all([backend(t, 'a'), backend(t, 'b')]);
-  const { port, serve } = await proxyFor(t);
+  const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
+  const { port, serve } = await startProxy(t);
   await serve([a]);
-  const request = await client(t, port);
+  const request = await connectClient(t, port);
   t.equal(await request('1'), 'a:1');
   await serve([b]);
   t.equal(await request('2'), 'b:2');
@@ -145,8 +145,8 @@ t.test('unanswered datagrams are resent to another endpoint when their endpoint 
     received.push(data.toString());
     if (received.length === 2) unresponsive.send(`silent:${received[0]}`, port, address);
   });
-  const b = await backend(t, 'b');
-  const { port, serve } = await proxyFor(t);
+  const b = await startBackend(t, 'b');
+  const { port, serve } = await startProxy(t);
   await serve([{ host: '127.0.0.1', port: unresponsive.address().port, name: 'silent' }]);
   const socket = createSocket('udp4');
   t.teardown(() => socket.close());
@@ -161,10 +161,10 @@ t.test('unanswered datagrams are resent to another endpoint when their endpoint 
 });
 
 t.test('the number of UDP flows is limited: the flow that was idle longest is closed', async (t) => {
-  const a = await backend(t, 'a');
-  const { port, serve, proxy } = await proxyFor(t, 2);
+  const a = await startBackend(t, 'a');
+  const { port, serve, proxy } = await startProxy(t, 2);
   await serve([a]);
-  const clients = [await client(t, port), await client(t, port), await client(t, port)];
+  const clients = [await connectClient(t, port), await connectClient(t, port), await connectClient(t, port)];
   for (const index of [0, 1, 0, 2, 0]) t.equal(await clients[index]?.(`${index}`), `a:${index}`);
   t.equal(proxy.flows(), 2);
   t.equal(a.sourcePorts[4], a.sourcePorts[0], 'the oldest flow stays, because it was used again');
@@ -172,22 +172,22 @@ t.test('the number of UDP flows is limited: the flow that was idle longest is cl
 });
 
 t.test('with session affinity, all UDP flows of a client use the same backend', async (t) => {
-  const backends = await Promise.all(['a', 'b'].map((name) => backend(t, name)));
-  const { port, serve } = await proxyFor(t);
+  const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
+  const { port, serve } = await startProxy(t);
   await serve(backends, { affinityMs: 60_000 });
   const responses = [];
-  for (let index = 0; index < 4; index += 1) responses.push(await (await client(t, port))('x'));
+  for (let index = 0; index < 4; index += 1) responses.push(await (await connectClient(t, port))('x'));
   t.equal(new Set(responses).size, 1);
 });
 
 t.test('a datagram from port 0 reaches a backend, and its response is dropped', async (t) => {
-  const a = await backend(t, 'a');
-  const { port, serve } = await proxyFor(t);
+  const a = await startBackend(t, 'a');
+  const { port, serve } = await startProxy(t);
   const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
   await serve([a]);
   const [listener] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
   // Only root can send such a datagram.
   listener?.emit('message', Buffer.from('1'), { address: host, port: 0, family: 'IPv4', size: 1 });
   while (a.received.length === 0) await world.timers.sleep(10);
-  t.equal(await (await client(t, port))('2'), 'a:2');
+  t.equal(await (await connectClient(t, port))('2'), 'a:2');
 });

@@ -2,20 +2,20 @@ import { DiskError, type ProcessReference, type World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { releaseGuards } from './csi/disk-guard.adapter.js';
 import { csiPaths } from './csi/paths.js';
-import { silence, stopResets } from './faults/dead-node.js';
+import { runSilenceScript, stopResets } from './faults/dead-node.js';
 import { faultFileOf, readFaultFile } from './faults/fault-file.js';
 import { Freezer } from './faults/freezer.js';
 import { removeCuts } from './faults/packet-cuts.js';
 import { removeMemoryVolumes } from './pod/volumes/empty-dir.adapter.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
-import { endLogWriter } from './runtime/log-writer.js';
+import { stopLogWriter } from './runtime/log-writer.js';
 import { unmountBelow } from './runtime/mounts.adapter.js';
-import { endNamespaceNode, endPod } from './runtime/namespace/end-node.js';
+import { killPodProcesses, tearDownNamespaceNode } from './runtime/namespace/end-node.js';
 import { namesIn, readRecord, writeRecord } from './runtime/process/files.js';
 import { deviceOf, removePodAddress } from './runtime/process/network.js';
 import { recordedProcess } from './runtime/recorded.js';
-import { endRemoteNode, endRemotePod } from './runtime/remote/node.js';
+import { endRemoteNode, stopRemotePod } from './runtime/remote/node.js';
 import { readSandbox } from './runtime/sandbox-record.js';
 
 const killedPollMs = 5;
@@ -41,19 +41,20 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
   const problems: string[] = [];
   // The pods must die even if the network cannot be changed, as when a rootless cluster's namespaces are
   // gone.
-  const note = (error: unknown) => {
+  const recordProblem = (error: unknown) => {
     if (!/not permitted/i.test(messageOf(error))) problems.push(messageOf(error));
   };
   await stopResets(world, dataDirectory);
-  if (keepsNetwork) await silence(world, dataDirectory, 'route').catch(note);
-  if (hasCuts && (keepsNetwork || !keepsCuts)) await silence(world, dataDirectory, 'unplug').catch(note);
-  const leftover = await killAllPods(world, options, keepsNetwork);
+  if (keepsNetwork) await runSilenceScript(world, dataDirectory, 'route').catch(recordProblem);
+  if (hasCuts && (keepsNetwork || !keepsCuts))
+    await runSilenceScript(world, dataDirectory, 'unplug').catch(recordProblem);
+  const warning = await killAllPods(world, options, keepsNetwork);
   await new Freezer(world, dataDirectory).thaw(() => true);
   if (faults !== undefined && !keepsCuts) {
-    if (hasCuts) await removeCuts(world, dataDirectory).catch(note);
+    if (hasCuts) await removeCuts(world, dataDirectory).catch(recordProblem);
     if (problems.length === 0) await world.disk.remove(faultFileOf(dataDirectory));
   }
-  return [leftover, ...problems].filter(Boolean).join('; ') || undefined;
+  return [warning, ...problems].filter(Boolean).join('; ') || undefined;
 }
 
 /** Completes a power-off that was interrupted between cutting the network and killing the pods. */
@@ -71,7 +72,7 @@ async function killAllPods(
   const { disk } = world;
   const pods = `${options.dataDirectory}/pods`;
   await markInterrupted(world, pods);
-  await endNamespaceNode(world, options.dataDirectory, { keepsNetwork });
+  await tearDownNamespaceNode(world, options.dataDirectory, { keepsNetwork });
   const leftoverWarning = await endRemoteNode(world, options.dataDirectory);
   if (!(await disk.exists(pods))) return leftoverWarning;
   const device = deviceOf(options.network ?? 'loopback');
@@ -82,13 +83,13 @@ async function killAllPods(
     killed.push(...(await killShims(world, `${pods}/${uid}`)));
     if (!sandbox.hostNetwork) await removePodAddress(world, device, sandbox.ip);
   }
-  await allGone(world, killed);
+  await waitForExit(world, killed);
   for (const uid of await namesIn(world, pods)) await removeMemoryVolumes(world, uid);
   await releaseGuards(world, options.dataDirectory);
   // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.
   if (await disk.exists('/proc/self/mountinfo'))
     await unmountBelow(world, csiPaths(options.dataDirectory).own);
-  await endLogWriter(world, options.dataDirectory);
+  await stopLogWriter(world, options.dataDirectory);
   return leftoverWarning;
 }
 
@@ -101,10 +102,10 @@ export async function killPod(
   { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },
 ): Promise<boolean> {
   const directory = `${dataDirectory}/pods/${uid}`;
-  await endRemotePod(world, { dataDirectory, uid });
+  await stopRemotePod(world, { dataDirectory, uid });
   const killed = await killShims(world, directory);
-  await endPod(world, directory);
-  return allGone(world, killed);
+  await killPodProcesses(world, directory);
+  return waitForExit(world, killed);
 }
 
 async function killShims(world: World, podDirectory: string): Promise<ProcessReference[]> {
@@ -144,7 +145,7 @@ async function markInterrupted(world: World, pods: string): Promise<void> {
   }
 }
 
-async function allGone(
+async function waitForExit(
   { processes, clock, timers }: World,
   killed: readonly ProcessReference[],
 ): Promise<boolean> {

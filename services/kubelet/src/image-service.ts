@@ -21,26 +21,30 @@ export function imageService(images: ImageManager): WireService {
       'images.pull': ({ head }) => {
         const { name, credentials, pin } = propertiesOf(head);
         const { username, password } = propertiesOf(credentials);
-        const login = credentials ? { username: textOf(username), password: textOf(password) } : undefined;
+        const login = credentials
+          ? { username: requireString(username), password: requireString(password) }
+          : undefined;
         return respond(async () => ({
-          names: [await images.pull(textOf(name), login, { pin: pin === true })],
+          names: [await images.pull(requireString(name), login, { pin: pin === true })],
         }));
       },
       'images.remove': ({ head }) =>
-        respond(async () => ({ names: await images.remove([propertiesOf(head).names].flat().map(textOf)) })),
+        respond(async () => ({
+          names: await images.remove([propertiesOf(head).names].flat().map(requireString)),
+        })),
     },
     stream: {
       'images.load': async (stream, { head }) => {
         const { path, isFolder, name } = propertiesOf(head);
-        const file = { path: textOf(path), isFolder: isFolder === true, read: readerOf(stream) };
-        const given = typeof name === 'string' ? name : undefined;
-        stream.send(await respond(async () => ({ names: await images.load(file, given) })));
+        const file = { path: requireString(path), isFolder: isFolder === true, read: readerOf(stream) };
+        const imageName = typeof name === 'string' ? name : undefined;
+        stream.send(await respond(async () => ({ names: await images.load(file, imageName) })));
       },
     },
   };
 }
 
-function textOf(value: unknown): string {
+function requireString(value: unknown): string {
   if (typeof value === 'string') return value;
   throw new WireError('invalidArgument', `expected a string, not ${typeof value}`);
 }
@@ -55,13 +59,14 @@ async function respond(work: () => Promise<object>): Promise<Message> {
 
 function readerOf(stream: WireStream): ImageFile['read'] {
   const messages = stream[Symbol.asyncIterator]();
-  return async function* read(within) {
-    stream.send({ head: { read: within }, payload: noBytes });
+  return async function* read(relativePath) {
+    stream.send({ head: { read: relativePath }, payload: noBytes });
     for (;;) {
       const next = await messages.next();
       if (next.done === true) throw new WireError('canceled', 'the caller has not sent the whole file');
       const { end, absent } = propertiesOf(next.value.head);
-      if (absent === true) throw Object.assign(new Error(`there is no file ${within}`), { code: 'ENOENT' });
+      if (absent === true)
+        throw Object.assign(new Error(`there is no file ${relativePath}`), { code: 'ENOENT' });
       if (end === true) return;
       yield next.value.payload;
     }

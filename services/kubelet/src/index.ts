@@ -6,16 +6,16 @@ export { nodeLabels } from './node/labels.js';
 export { parseTaint } from './node/taints.js';
 export { prepareImagesProgram } from './prepare-images.js';
 export type { ContainerRuntime } from './runtime/cri.js';
-export { findOciRuntimes, installOciRuntime } from './runtime/namespace/host/oci-runtimes.js';
+export { findOciRuntimes, ociRuntimeAdvice } from './runtime/namespace/host/oci-runtimes.js';
 export {
   findProgram,
-  missingFor,
   missingForNamespaces,
   missingPrograms,
   neededPackages,
   neededPrograms,
+  unmetRequirements,
 } from './runtime/namespace/host/preflight.js';
 export { nodeNames } from './runtime/namespace/records.js';
 export { ProcessRuntime, type ProcessRuntimeOptions } from './runtime/process/runtime.js';
-export { type NodeAbilities, selfTestContainers } from './self-test.js';
+export { type NodeCapabilities, selfTestContainers } from './self-test.js';
 export { type KubeletConfig, startKubelet } from './start.js';

@@ -8,14 +8,14 @@ import { type ContainerRuntime, RuntimeError } from './runtime/cri.js';
 import { openRuntime, type RuntimeCondition } from './runtime/open.js';
 
 const execTimeoutMs = 10_000;
-const word = 'proof';
+const testName = 'proof';
 /** An image of the catalogue, which needs no registry. */
 const image = 'kubelab/echo';
-const container: Container = { name: word, image, resources: { limits: { cpu: '1', memory: '128Mi' } } };
+const container: Container = { name: testName, image, resources: { limits: { cpu: '1', memory: '128Mi' } } };
 const pod: Pod = {
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name: word },
+  metadata: { name: testName },
   spec: { containers: [container] },
 };
 
@@ -31,7 +31,7 @@ export interface SelfTestOptions {
 }
 
 /** What a node on this machine supports, besides running containers. */
-export interface NodeAbilities {
+export interface NodeCapabilities {
   /** The conditions that the Node would have. */
   readonly conditions: readonly RuntimeCondition[];
   /** Whether pods can have `hostUsers: false`. */
@@ -45,7 +45,7 @@ export interface NodeAbilities {
  * step fails. The caller must run in its own network and pid namespace, so that the node's interfaces and
  * processes disappear when it exits. It must also remove the node's cgroup.
  */
-export async function selfTestContainers(world: World, options: SelfTestOptions): Promise<NodeAbilities> {
+export async function selfTestContainers(world: World, options: SelfTestOptions): Promise<NodeCapabilities> {
   const { runtime, conditions, handlers } = await openRuntime({
     ...options,
     world,
@@ -59,7 +59,7 @@ export async function selfTestContainers(world: World, options: SelfTestOptions)
   const id = await startContainer(runtime);
   await requireExec(runtime, id);
   const terminalProblem = options.terminal ? await tryTerminal(runtime, id) : undefined;
-  await runtime.RemovePodSandbox(word);
+  await runtime.RemovePodSandbox(testName);
   return {
     conditions,
     userNamespaces: handlers.some(({ features }) => features?.userNamespaces === true),
@@ -69,15 +69,15 @@ export async function selfTestContainers(world: World, options: SelfTestOptions)
 
 async function startContainer(runtime: ContainerRuntime): Promise<string> {
   const sandbox = await runtime.RunPodSandbox({
-    name: word,
+    name: testName,
     namespace: 'default',
-    uid: word,
+    uid: testName,
     hostNetwork: false,
     annotations: {},
     linux: linuxSandbox(pod),
   });
   const id = await runtime.CreateContainer(sandbox.id, {
-    name: word,
+    name: testName,
     attempt: 0,
     image,
     command: ['sleep', '600'],
@@ -96,10 +96,10 @@ async function startContainer(runtime: ContainerRuntime): Promise<string> {
 }
 
 async function requireExec(runtime: ContainerRuntime, id: string): Promise<void> {
-  const { exitCode, output, timedOut } = await runtime.ExecSync(id, ['echo', word], execTimeoutMs);
+  const { exitCode, output, timedOut } = await runtime.ExecSync(id, ['echo', testName], execTimeoutMs);
   if (timedOut)
     throw new RuntimeError(`a command in a container did not finish within ${execTimeoutMs / 1000} s`);
-  if (exitCode !== 0 || !output.includes(word))
+  if (exitCode !== 0 || !output.includes(testName))
     throw new RuntimeError(
       `a command in a container exited with ${exitCode}: ${output.trim() || 'no output'}`,
     );

@@ -49,11 +49,11 @@ import { type OpenRuntime, openRuntime } from './runtime/open.js';
 import type { DnsServers } from './runtime/process/names.js';
 import type { NetworkMode } from './runtime/process/network.js';
 import { readResolvConf } from './runtime/resolv-conf.js';
-import type { SecondFamily } from './runtime/second-family.js';
-import { lookEveryMs } from './stats/collector.js';
+import type { NodeIpv6Config } from './runtime/second-family.js';
+import { statsIntervalMs } from './stats/collector.js';
 import { KubeletMetrics } from './stats/kubelet-metrics.js';
 import { type NodeStats, nodeStats } from './stats/node-stats.js';
-import { exposed, resourceMetrics } from './stats/pages.js';
+import { prometheusResponse, resourceMetrics } from './stats/pages.js';
 import { usageReport } from './stats/snapshot.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { logShipmentService } from './streaming/log-shipment.js';
@@ -77,7 +77,7 @@ export interface KubeletConfig extends ComponentConfig {
   readonly nodeIp: string;
   readonly podCidr: string;
   /** The node's IPv6 addresses, in a cluster with both IP families. Needs the namespace runtime. */
-  readonly ipv6?: SecondFamily | undefined;
+  readonly ipv6?: NodeIpv6Config | undefined;
   readonly network: NetworkMode;
   /** Default: `process`. */
   readonly runtime?: RuntimeName;
@@ -120,7 +120,10 @@ export interface KubeletConfig extends ComponentConfig {
 }
 
 const noClusterDns = { servers: [], endpoints: [], domain: 'cluster.local' };
-const podsStay: ShutdownPeriods = { shutdownGracePeriodMs: 0, shutdownGracePeriodCriticalPodsMs: 0 };
+const noGracefulShutdown: ShutdownPeriods = {
+  shutdownGracePeriodMs: 0,
+  shutdownGracePeriodCriticalPodsMs: 0,
+};
 /** Time for the rest of stop(), after the shutdown's grace period. */
 const stopMarginMs = 5_000;
 
@@ -182,15 +185,15 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
   const node = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
   const heartbeat = new Heartbeat({ ...node, capacity: allocatable, traits: config.traits });
-  const routes = routesOf(shared, config, podNetwork);
-  const periods = config.shutdown ?? podsStay;
-  const shutdown = shutdownOf({ world, log, runtime, pods, heartbeat, periods });
+  const networkReconcilers = createNetworkReconcilers(shared, config, podNetwork);
+  const periods = config.shutdown ?? noGracefulShutdown;
+  const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, periods });
   const housekeeping = new Housekeeping({ ...node, runtime, pods, stats, metrics, imageGc: config.imageGc });
   await csi.start();
   housekeeping.start();
   pods.start();
   heartbeat.start();
-  for (const reconciler of routes) reconciler.start();
+  for (const reconciler of networkReconcilers) reconciler.start();
   stats.start();
   return {
     address: server.address,
@@ -201,7 +204,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
       metrics.shutdownStart.set({}, world.clock.nowMs() / 1000);
       await shutdown.run();
       heartbeat.stop();
-      for (const reconciler of routes) await reconciler.stop();
+      for (const reconciler of networkReconcilers) await reconciler.stop();
       stats.stop();
       housekeeping.stop();
       await pods.stop();
@@ -272,7 +275,7 @@ async function serveAtNodeIp(
  * With network `interface`, a node needs routes to the pods of other nodes. With `loopback`, all pod
  * addresses belong to this machine, unless it has a cluster CIDR for nodes that join from other machines.
  */
-function routesOf(
+function createNetworkReconcilers(
   shared: NodeRoutesOptions,
   { network: mode, clusterCidr }: Pick<KubeletConfig, 'network' | 'clusterCidr'>,
   network: PodNetwork | undefined,
@@ -312,7 +315,7 @@ function imageServices(world: World, config: KubeletConfig, { architecture }: Ma
   return [imageService(manageImages({ ...registries, world, store, architecture }))];
 }
 
-function shutdownOf(dependencies: {
+function createNodeShutdown(dependencies: {
   readonly world: World;
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
@@ -352,8 +355,8 @@ function kubeletService(
     logFiles(await dependencies.runtime.ListPodSandbox(), await dependencies.runtime.ListContainers()),
   );
   const pages = {
-    '/metrics/resource': async () => exposed(resourceMetrics(await snapshot())),
-    '/metrics/cadvisor': async () => exposed(await dependencies.stats.cadvisorPage()),
+    '/metrics/resource': async () => prometheusResponse(resourceMetrics(await snapshot())),
+    '/metrics/cadvisor': async () => prometheusResponse(await dependencies.stats.cadvisorPage()),
   };
   return {
     unary: {
@@ -364,7 +367,10 @@ function kubeletService(
         dependencies.stats.cadvisorPage,
         readLog,
       ),
-      'kubelet.stats': async () => ({ head: usageReport(await snapshot(), lookEveryMs), payload: noBytes }),
+      'kubelet.stats': async () => ({
+        head: usageReport(await snapshot(), statsIntervalMs),
+        payload: noBytes,
+      }),
     },
     stream: withRuntimeUids(streams, (uid) => dependencies.pods.runtimeUid(uid)),
     pages,

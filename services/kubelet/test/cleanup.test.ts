@@ -15,7 +15,7 @@ import {
   world,
 } from './cluster.js';
 
-interface Recorded {
+interface ContainerRecord {
   readonly process?: { readonly pid: number; readonly startToken: string };
 }
 
@@ -25,22 +25,22 @@ t.test('a container that its kubelet did not record in time leaves nothing behin
   const kubelet = await startKubelet(directory, api);
   t.teardown(() => world.disk.remove(directory));
   for (const name of ['known', 'unknown', 'taken-up']) api.putPod(shellPod(name, 'exec sleep 60'));
-  const runs = (name: string) => api.pod(name)?.status?.phase === 'Running';
-  await eventually('they run', () => ['known', 'unknown', 'taken-up'].every(runs));
+  const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
+  await eventually('they run', () => ['known', 'unknown', 'taken-up'].every(isRunning));
   await kubelet.stop();
   /** Leaves the state of a kubelet that was killed between a container's start and its record. */
-  const forget = async (name: string) => {
+  const eraseProcessRecord = async (name: string) => {
     const path = `${directory}/node/pods/uid-${name}/containers/main_0/container.json`;
-    const file = await readRecord<Recorded>(world, path);
+    const file = await readRecord<ContainerRecord>(world, path);
     await writeRecord(world, path, { ...file, startedAtMs: 0, process: undefined });
     if (file?.process === undefined) throw new Error(`${name} is not recorded`);
     return file.process;
   };
-  const takenUp = await forget('taken-up');
+  const orphan = await eraseProcessRecord('taken-up');
   await openProcessRuntime(directory);
-  for (let n = 0; n < 100 && (await world.processes.isAlive(takenUp)); n += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(takenUp), 'the next kubelet kills the unrecorded container');
-  const unknown = await forget('unknown');
+  for (let n = 0; n < 100 && (await world.processes.isAlive(orphan)); n += 1) await world.timers.sleep(20);
+  t.notOk(await world.processes.isAlive(orphan), 'the next kubelet kills the unrecorded container');
+  const unknown = await eraseProcessRecord('unknown');
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
   t.notOk(await world.processes.isAlive(unknown), 'an unrecorded container does not outlive its node');
 });

@@ -8,7 +8,7 @@ import { podDns } from '../src/pod/sources/dns.js';
 import { PodSyncLoop } from '../src/pod/sync-loop.js';
 import { removeMemoryVolumes } from '../src/pod/volumes/empty-dir.adapter.js';
 import type { ContainerRuntime } from '../src/runtime/cri.js';
-import { endLogWriter } from '../src/runtime/log-writer.js';
+import { stopLogWriter } from '../src/runtime/log-writer.js';
 import { ProcessRuntime } from '../src/runtime/process/runtime.js';
 import { readResolvConf } from '../src/runtime/resolv-conf.js';
 import { KubeletMetrics } from '../src/stats/kubelet-metrics.js';
@@ -62,7 +62,7 @@ export async function startKubeletOn<R extends ContainerRuntime>(
   api: PodApi,
   restartBackoffMs = 10_000,
 ): Promise<TestKubelet<R>> {
-  await catalogue(world, `${directory}/images`);
+  await writeImageCatalogue(world, `${directory}/images`);
   const runtime = await open(directory);
   const client = new Client(api);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: 'node-1' });
@@ -95,27 +95,27 @@ export async function startKubeletOn<R extends ContainerRuntime>(
       await runtime.RemovePodSandbox(id);
       await removeMemoryVolumes(world, uid);
     }
-    await endLogWriter(world, `${directory}/node`);
+    await stopLogWriter(world, `${directory}/node`);
     await world.disk.remove(directory);
   };
   return { api, runtime, loop, metrics, logs, stop, destroy };
 }
 
-export async function catalogue(of: World, directory: string): Promise<void> {
-  await of.disk.makeDirectory(`${directory}/busybox`);
+export async function writeImageCatalogue(targetWorld: World, directory: string): Promise<void> {
+  await targetWorld.disk.makeDirectory(`${directory}/busybox`);
   const image = { entrypoint: ['sh'], env: {}, workingDir: '' };
-  await of.disk.writeFileAtomic(`${directory}/busybox/image.json`, JSON.stringify(image));
+  await targetWorld.disk.writeFileAtomic(`${directory}/busybox/image.json`, JSON.stringify(image));
 }
 
 /** Returns the pod `default/NAME` with one container that runs a shell script. */
 export function shellPod(name: string, script: string, more: object = {}, container: object = {}): Pod {
   const metadata = { name, namespace: 'default', uid: `uid-${name}` };
-  const main = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...container };
+  const mainStatus = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...container };
   return {
     apiVersion: 'v1',
     kind: podKind.kind,
     metadata,
-    spec: { nodeName: 'node-1', containers: [main], terminationGracePeriodSeconds: 3, ...more },
+    spec: { nodeName: 'node-1', containers: [mainStatus], terminationGracePeriodSeconds: 3, ...more },
   };
 }
 

@@ -3,26 +3,30 @@ import t from 'tap';
 import { type ClusterDns, podDns } from '../src/pod/sources/dns.js';
 import { resolvConfText } from '../src/runtime/resolv-conf.js';
 
-const host = '# a comment\nnameserver 10.0.0.1\nsearch old\nsearch lan\noptions ndots:1 rotate\n';
+const hostResolvConf = '# a comment\nnameserver 10.0.0.1\nsearch old\nsearch lan\noptions ndots:1 rotate\n';
 const cluster = { servers: ['10.96.0.10'], domain: 'cluster.local' };
 const clusterSearches = 'shop.svc.cluster.local svc.cluster.local cluster.local';
 
-function resolvConf(spec: Partial<PodSpec>, of: ClusterDns = cluster, machine = host): string {
+function resolvConf(
+  spec: Partial<PodSpec>,
+  clusterDns: ClusterDns = cluster,
+  machine = hostResolvConf,
+): string {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', namespace: 'shop' } };
-  return resolvConfText(podDns({ ...pod, spec: { containers: [], ...spec } }, of, machine).dnsConfig);
+  return resolvConfText(podDns({ ...pod, spec: { containers: [], ...spec } }, clusterDns, machine).dnsConfig);
 }
 
-const ofCluster = `nameserver 10.96.0.10\nsearch ${clusterSearches} lan\noptions ndots:5\n`;
-const ofMachine = 'nameserver 10.0.0.1\nsearch lan\noptions ndots:1 rotate\n';
+const clusterConf = `nameserver 10.96.0.10\nsearch ${clusterSearches} lan\noptions ndots:5\n`;
+const machineConf = 'nameserver 10.0.0.1\nsearch lan\noptions ndots:1 rotate\n';
 
 t.test('dnsPolicy selects the DNS servers of a pod', async (t) => {
-  t.equal(resolvConf({}), ofCluster);
-  t.equal(resolvConf({ dnsPolicy: 'ClusterFirst' }), ofCluster);
-  t.equal(resolvConf({ dnsPolicy: 'ClusterFirst', hostNetwork: true }), ofMachine);
-  t.equal(resolvConf({ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }), ofCluster);
-  t.equal(resolvConf({ dnsPolicy: 'Default' }), ofMachine);
+  t.equal(resolvConf({}), clusterConf);
+  t.equal(resolvConf({ dnsPolicy: 'ClusterFirst' }), clusterConf);
+  t.equal(resolvConf({ dnsPolicy: 'ClusterFirst', hostNetwork: true }), machineConf);
+  t.equal(resolvConf({ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }), clusterConf);
+  t.equal(resolvConf({ dnsPolicy: 'Default' }), machineConf);
   t.equal(resolvConf({ dnsPolicy: 'None' }), '');
-  t.equal(resolvConf({}, { ...cluster, servers: [] }), ofMachine, 'without a DNS server in the cluster');
+  t.equal(resolvConf({}, { ...cluster, servers: [] }), machineConf, 'without a DNS server in the cluster');
 });
 
 t.test('dnsConfig is added, and replaces options of the same name', async (t) => {
@@ -49,7 +53,7 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
   const { dnsConfig, warnings } = podDns(
     { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec },
     cluster,
-    host,
+    hostResolvConf,
   );
   t.same(dnsConfig.servers, ['10.96.0.10', '1.1.1.1', '2.2.2.2']);
   t.ok(dnsConfig.searches.join(' ').length <= 2_048 && dnsConfig.searches.length <= 32);
@@ -57,15 +61,15 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
 });
 
 t.test("the machine's search domains lose their last dot, and a lone dot is dropped", async (t) => {
-  t.equal(resolvConf({}, cluster, 'search . lan. lan\n'), ofCluster);
+  t.equal(resolvConf({}, cluster, 'search . lan. lan\n'), clusterConf);
   t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, 'search .\n'), '');
 });
 
 t.test("a pod with its own network gets no server on the node's loopback", async (t) => {
-  const ofDocker = 'nameserver 127.0.0.11\n';
+  const dockerConf = 'nameserver 127.0.0.11\n';
   const isolated = { ...cluster, isolatedPods: true };
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, ofDocker), 'nameserver 10.96.0.10\n');
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, `nameserver ::1\n${host}`), ofMachine);
-  t.equal(resolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolated, ofDocker), ofDocker);
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, ofDocker), ofDocker);
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, dockerConf), 'nameserver 10.96.0.10\n');
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, `nameserver ::1\n${hostResolvConf}`), machineConf);
+  t.equal(resolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolated, dockerConf), dockerConf);
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, dockerConf), dockerConf);
 });

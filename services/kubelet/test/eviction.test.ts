@@ -95,12 +95,15 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
 
 t.test('terminated and terminating pods are not candidates', async (t) => {
   const running = candidate('a', 1);
-  const of = (pod: Pod) => candidatesOf([pod], [running.use]).length;
-  t.equal(of(running.pod), 1);
-  t.equal(of({ ...running.pod, status: { phase: 'Succeeded' } }), 0);
+  const countCandidates = (pod: Pod) => candidatesOf([pod], [running.use]).length;
+  t.equal(countCandidates(running.pod), 1);
+  t.equal(countCandidates({ ...running.pod, status: { phase: 'Succeeded' } }), 0);
   t.equal(
-    of({ ...running.pod, metadata: { ...running.pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }),
+    countCandidates({
+      ...running.pod,
+      metadata: { ...running.pod.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+    }),
     0,
   );
-  t.equal(of({ ...running.pod, metadata: { ...running.pod.metadata, uid: 'other' } }), 0);
+  t.equal(countCandidates({ ...running.pod, metadata: { ...running.pod.metadata, uid: 'other' } }), 0);
 });

@@ -7,16 +7,16 @@ import type { PodSandbox } from '../src/runtime/cri.js';
 import { Inventory } from '../src/runtime/inventory.js';
 
 /** The data folder of a kubelet of the first release: see e2e/test/format-1.test.ts. */
-const released = fileURLToPath(new URL('../../../../e2e/fixtures/format-1/node-1', import.meta.url));
+const fixtureDirectory = fileURLToPath(new URL('../../../../e2e/fixtures/format-1/node-1', import.meta.url));
 const uid = '1ceb7e25-aa32-4631-9c34-77ef89c41aae';
 const records = [`pods/${uid}/sandbox.json`, `pods/${uid}/containers/main_0/container.json`];
 const world = createRealWorld({ host: 'format-1-test' });
 
 /** Copies the folder and adjusts the paths in its records. */
 function copyTo(dataDirectory: string, change = (text: string) => text): void {
-  cpSync(released, dataDirectory, { recursive: true });
+  cpSync(fixtureDirectory, dataDirectory, { recursive: true });
   for (const file of records) {
-    const text = readFileSync(`${released}/${file}`, 'utf8');
+    const text = readFileSync(`${fixtureDirectory}/${file}`, 'utf8');
     const moved = text.replaceAll('/tmp/kubelab-format-1/kubelab-wtoIVW/node-1', dataDirectory);
     writeFileSync(`${dataDirectory}/${file}`, change(moved));
   }
@@ -29,7 +29,7 @@ t.test('a kubelet finds the pods that a kubelet of the first release left runnin
   const dataDirectory = t.testdir();
   copyTo(dataDirectory);
   const inventory = inventoryOf(dataDirectory);
-  await inventory.takeUp({ container: async () => undefined });
+  await inventory.loadFromDisk({ container: async () => undefined });
   t.match(inventory.sandboxes(), [{ name: 'released', namespace: 'default', ip: '127.90.1.2' }]);
   t.match(await inventory.statuses(), [{ name: 'main', image: 'kubelab/echo', state: 'CONTAINER_RUNNING' }]);
   await stopAllPods(world, { dataDirectory });
@@ -39,27 +39,33 @@ t.test('a kubelet finds the pods that a kubelet of the first release left runnin
 t.test('records of a newer kubelet are left alone', async (t) => {
   const dataDirectory = t.testdir();
   copyTo(dataDirectory, (text) => text.replace('{', '{"format":2,'));
-  const newer = { name: 'NewerFormatError', message: /sandbox\.json was written by a newer version/ };
-  await t.rejects(inventoryOf(dataDirectory).takeUp({ container: async () => undefined }), newer);
-  await t.rejects(stopAllPods(world, { dataDirectory }), newer);
+  const newerFormatError = {
+    name: 'NewerFormatError',
+    message: /sandbox\.json was written by a newer version/,
+  };
+  await t.rejects(
+    inventoryOf(dataDirectory).loadFromDisk({ container: async () => undefined }),
+    newerFormatError,
+  );
+  await t.rejects(stopAllPods(world, { dataDirectory }), newerFormatError);
 });
 
 t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would run it as root', async (t) => {
   const dataDirectory = t.testdir();
   copyTo(dataDirectory, (text) => text.replace('"userns":"NODE"', '"userns":"POD"'));
-  const known = async () => {
+  const loadSandboxIds = async () => {
     const inventory = inventoryOf(dataDirectory);
-    await inventory.takeUp({ container: async () => undefined });
+    await inventory.loadFromDisk({ container: async () => undefined });
     return inventory.sandboxes().map(({ id }) => id);
   };
-  t.same(await known(), [uid], 'the record of version 0.4.0 is read');
+  t.same(await loadSandboxIds(), [uid], 'the record of version 0.4.0 is read');
   t.notOk(existsSync(`${dataDirectory}/pods/${uid}/sandbox.json`));
-  t.same(await known(), [uid]);
+  t.same(await loadSandboxIds(), [uid]);
   copyTo(dataDirectory, (text) =>
     text.replace('"userns":"NODE"', '"userns":"POD"').replace('127.90.1.2', '127.90.1.9'),
   );
   const inventory = inventoryOf(dataDirectory);
-  await inventory.takeUp({ container: async () => undefined });
+  await inventory.loadFromDisk({ container: async () => undefined });
   t.match(inventory.sandboxes(), [{ ip: '127.90.1.9' }], 'a record written after a downgrade to 0.4.0 wins');
   await stopAllPods(world, { dataDirectory });
 });

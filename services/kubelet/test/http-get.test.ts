@@ -29,18 +29,18 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const container: Container = { name: 'web', ports: [{ name: 'web', containerPort: port }] };
-    const from = { container, podIp: '127.0.0.1', agent: 'kube-probe/1.34' };
-    const get = (path: string) => httpGetOnce({ scheme, port: 'web', path }, from, 5_000);
+    const target = { container, podIp: '127.0.0.1', agent: 'kube-probe/1.34' };
+    const get = (path: string) => httpGetOnce({ scheme, port: 'web', path }, target, 5_000);
     t.match(await get('/healthz'), { ok: true }, scheme);
     t.match(await get('/other'), { ok: false, output: 'HTTP probe failed with statuscode: 500' });
-    const odd = (value: string) =>
+    const getWithHeader = (value: string) =>
       httpGetOnce(
         { scheme, port: 'web', path: '/healthz', httpHeaders: [{ name: 'x-odd', value }] },
-        from,
+        target,
         5_000,
       );
-    t.match(await odd('Zoë 漢'), { ok: true }, 'UTF-8 in a header');
-    t.match(await odd('a\r\nb'), { ok: false, output: /Invalid character in header content/ });
+    t.match(await getWithHeader('Zoë 漢'), { ok: true }, 'UTF-8 in a header');
+    t.match(await getWithHeader('a\r\nb'), { ok: false, output: /Invalid character in header content/ });
     t.match(await get('/ü 漢'), { ok: false, output: /statuscode: 500/ }, 'a path is escaped');
     await new Promise((resolve) => server.close(resolve));
     const refused = `Get "${scheme.toLowerCase()}://127.0.0.1:${port}/x": dial tcp 127.0.0.1:${port}: connect: connection refused`;
@@ -49,14 +49,14 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
 });
 
 t.test('redirects are followed on the same host; the timeout covers headers and body', async (t) => {
-  const places: Readonly<Record<string, string>> = {
+  const redirects: Readonly<Record<string, string>> = {
     '/to-broken': '/broken',
     '/to-fine': 'fine',
     '/away': 'http://localhost:1/',
     '/round': '/round',
   };
   const server = createServer(({ url = '', socket }, response) => {
-    const location = places[url];
+    const location = redirects[url];
     if (location !== undefined) response.writeHead(302, { location }).end();
     else if (url === '/slow-head') socket.write('HTTP/1.1 200 OK\r\nX-Never: ends');
     else if (url === '/slow-body') response.writeHead(200).write('begins');
@@ -69,8 +69,8 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
   });
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const from = { container: { name: 'web' }, podIp: '127.0.0.1', agent: 'kube-probe/1.34' };
-  const get = (path: string, timeoutMs = 10_000) => httpGetOnce({ port, path }, from, timeoutMs);
+  const target = { container: { name: 'web' }, podIp: '127.0.0.1', agent: 'kube-probe/1.34' };
+  const get = (path: string, timeoutMs = 10_000) => httpGetOnce({ port, path }, target, timeoutMs);
   t.match(await get('/to-fine'), { ok: true });
   t.match(await get('/to-broken'), { ok: false, answered: true, output: /statuscode: 500/ });
   t.match(await get('/away'), { ok: true }, 'a redirect to another host is not followed');
@@ -81,7 +81,7 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
     runHook(
       { world: createRealWorld({ host: 'hook-test' }), runtime: Object.create(null) },
       { httpGet: { port, path } },
-      { container: from.container, containerId: '', podIp: from.podIp },
+      { container: target.container, containerId: '', podIp: target.podIp },
       10_000,
     );
   t.equal(await hook('/broken'), undefined, 'any HTTP response counts as success');

@@ -3,16 +3,20 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { diskUse } from '../src/machine/disk-use.adapter.js';
-import { LocalStorageManager, type LocalUse, localStorageProblem } from '../src/node/local-storage.js';
+import {
+  LocalStorageManager,
+  type LocalStorageUsage,
+  localStorageProblem,
+} from '../src/node/local-storage.js';
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
 const mebi = 2 ** 20;
-const noUse: LocalUse = { volumes: new Map(), containers: new Map(), total: 0 };
-const limited = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
+const noUse: LocalStorageUsage = { volumes: new Map(), containers: new Map(), total: 0 };
+const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
 
 t.test('messages for pods that exceed their storage limits', async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
-  const cases: readonly [string, Pod, Partial<LocalUse>, string | undefined][] = [
+  const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
     ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebi]]) }, undefined],
     [
       'a volume over its limit',
@@ -22,13 +26,13 @@ t.test('messages for pods that exceed their storage limits', async (t) => {
     ],
     [
       'the pod',
-      shellPod('p', '', {}, limited('1Mi')),
+      shellPod('p', '', {}, withStorageLimit('1Mi')),
       { total: 2 * mebi },
       'Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ',
     ],
     [
       'a container',
-      shellPod('p', '', {}, limited('1Mi')),
+      shellPod('p', '', {}, withStorageLimit('1Mi')),
       { containers: new Map([['main', 2 * mebi]]) },
       'Container main exceeded its local ephemeral storage limit "1Mi". ',
     ],
@@ -42,15 +46,15 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
-  const free = shellPod('free', '');
-  const critical = shellPod('critical', '', { priority: 2_000_000_000 }, limited('1Mi'));
-  const greedy = shellPod('greedy', '', {}, limited('1Mi'));
+  const unlimited = shellPod('free', '');
+  const critical = shellPod('critical', '', { priority: 2_000_000_000 }, withStorageLimit('1Mi'));
+  const greedy = shellPod('greedy', '', {}, withStorageLimit('1Mi'));
   const measured: string[] = [];
   const evicted: string[] = [];
   const manager = new LocalStorageManager({
     world,
     log,
-    pods: () => [free, critical, greedy],
+    pods: () => [unlimited, critical, greedy],
     measure: async ({ metadata }) => {
       measured.push(metadata.name);
       return { ...noUse, total: 2 * mebi };
@@ -80,54 +84,56 @@ t.test('memory limits count the private memory of a container', async (t) => {
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
   // dash keeps the text in memory.
-  const grows = (megabytes: number) =>
+  const allocateScript = (megabytes: number) =>
     `x=$(head -c ${megabytes}000000 /dev/zero | tr '\\0' a); echo grown; sleep 60`;
   const memory = (amount: string) => ({ resources: { limits: { memory: amount } } });
   const never = { restartPolicy: 'Never' };
-  api.putPod(shellPod('greedy', grows(16), never, memory('10Mi')));
-  api.putPod(shellPod('modest', grows(2), never, memory('10Mi')));
-  api.putPod(shellPod('free', grows(16), never));
+  api.putPod(shellPod('greedy', allocateScript(16), never, memory('10Mi')));
+  api.putPod(shellPod('modest', allocateScript(2), never, memory('10Mi')));
+  api.putPod(shellPod('free', allocateScript(16), never));
   // Like a server with preforked workers: each has the text, but they share its pages.
   const workers = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
-  api.putPod(shellPod('forked', grows(16).replace('echo', `${workers}; echo`), never, memory('100Mi')));
+  api.putPod(
+    shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), never, memory('100Mi')),
+  );
   const running = (name: string) => () => main(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, running(name));
-  const added = async () =>
+  const forkedStats = async () =>
     (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
-  while (((await added())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
+  while (((await forkedStats())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
   const state = () => main(api.pod('greedy'))?.state?.terminated;
   while (state() === undefined) {
-    await kubelet.runtime.endOverMemoryLimit();
+    await kubelet.runtime.enforceMemoryLimits();
     await world.timers.sleep(100);
   }
   const terminated = state();
   t.match(terminated, { reason: 'OOMKilled', exitCode: 137 });
   t.equal(api.pod('greedy')?.status?.phase, 'Failed');
-  await kubelet.runtime.endOverMemoryLimit();
+  await kubelet.runtime.enforceMemoryLimits();
   for (const name of ['modest', 'free', 'forked']) t.ok(running(name)(), `${name} keeps running`);
 
   const [run] = await kubelet.runtime.ListContainers('uid-modest');
   const amounts = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
   await kubelet.runtime.UpdateContainerResources(run?.id ?? '', { ...amounts, memoryLimitInBytes: mebi });
-  await kubelet.runtime.endOverMemoryLimit();
+  await kubelet.runtime.enforceMemoryLimits();
   t.match(await eventually('killed at the new limit', () => main(api.pod('modest'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
 
   // The memory of an exec command counts for its container.
-  const [free] = await kubelet.runtime.ListContainers('uid-free');
-  await kubelet.runtime.UpdateContainerResources(free?.id ?? '', {
+  const [unlimited] = await kubelet.runtime.ListContainers('uid-free');
+  await kubelet.runtime.UpdateContainerResources(unlimited?.id ?? '', {
     ...amounts,
     memoryLimitInBytes: 40 * mebi,
   });
-  await kubelet.runtime.endOverMemoryLimit();
+  await kubelet.runtime.enforceMemoryLimits();
   t.ok(running('free')());
-  const command = await kubelet.runtime.Exec(free?.id ?? '', ['sh', '-c', grows(32)], {
+  const command = await kubelet.runtime.Exec(unlimited?.id ?? '', ['sh', '-c', allocateScript(32)], {
     tty: false,
   });
   t.teardown(() => command.close());
   await command.stdout[Symbol.asyncIterator]().next();
-  await kubelet.runtime.endOverMemoryLimit();
+  await kubelet.runtime.enforceMemoryLimits();
   t.match(await eventually('killed for the exec command', () => main(api.pod('free'))?.state?.terminated), {
     reason: 'OOMKilled',
   });
@@ -146,10 +152,10 @@ t.test('a pod above its pod-level memory limit loses its largest container', asy
   const spec = { restartPolicy: 'Never', resources: { limits: { memory: '30Mi' } }, containers };
   api.putPod({ ...shellPod('shared', ''), spec });
   while (main(api.pod('shared'))?.state?.terminated === undefined) {
-    await kubelet.runtime.endOverMemoryLimit();
+    await kubelet.runtime.enforceMemoryLimits();
     await world.timers.sleep(100);
   }
-  await kubelet.runtime.endOverMemoryLimit();
+  await kubelet.runtime.enforceMemoryLimits();
   t.equal(main(api.pod('shared'))?.state?.terminated?.reason, 'OOMKilled');
   const runs = await kubelet.runtime.ListContainers('uid-shared');
   t.equal(runs.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');

@@ -1,10 +1,10 @@
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parseThresholds } from '../src/node/eviction.js';
-import { pressures } from '../src/node/pressure.js';
+import { measurePressure } from '../src/node/pressure.js';
 
 t.test("a node that is short of memory and PIDs reports the reasons of Kubernetes' kubelet", async (t) => {
-  const found = await pressures(createRealWorld({ host: 'test' }), {
+  const found = await measurePressure(createRealWorld({ host: 'test' }), {
     dataDirectory: t.testdir(),
     use: { availableMemoryBytes: 1, processes: 100, processesMax: 100 },
     thresholds: parseThresholds('memory.available<1Mi'),

@@ -69,21 +69,21 @@ t.test('a node reports the fields that Helm charts read', async (t) => {
 });
 
 t.test('the command and args of a container override the entrypoint and cmd of its image', async (t) => {
-  const of = (image: object, command: string[], args: string[]) => {
+  const commandLine = (image: object, command: string[], args: string[]) => {
     const words = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
     return [...words.ofImage, ...words.own].join(' ');
   };
   const busybox = { cmd: ['sh'], optionsTo: ['sh'] };
-  t.equal(of(busybox, [], []), 'sh');
-  t.equal(of(busybox, [], ['sleep', '1000']), 'sleep 1000');
+  t.equal(commandLine(busybox, [], []), 'sh');
+  t.equal(commandLine(busybox, [], ['sleep', '1000']), 'sleep 1000');
   t.equal(
-    of(busybox, [], ['-c', 'true']),
+    commandLine(busybox, [], ['-c', 'true']),
     'sh -c true',
     'args that begin with an option go to sh, as manifests for earlier versions of kubelab expect',
   );
-  t.equal(of(busybox, ['echo'], ['-n']), 'echo -n');
-  t.equal(of({ entrypoint: ['node'], cmd: ['app.js'] }, [], []), 'node app.js');
-  t.equal(of({ entrypoint: ['node'], cmd: ['app.js'] }, [], ['-v']), 'node -v');
+  t.equal(commandLine(busybox, ['echo'], ['-n']), 'echo -n');
+  t.equal(commandLine({ entrypoint: ['node'], cmd: ['app.js'] }, [], []), 'node app.js');
+  t.equal(commandLine({ entrypoint: ['node'], cmd: ['app.js'] }, [], ['-v']), 'node -v');
 });
 
 t.test('a pod range without a gateway is an error', async (t) => {

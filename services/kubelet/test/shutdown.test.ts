@@ -39,13 +39,13 @@ t.test(
       message: 'Pod was rejected: Pod was rejected as the node is shutting down.',
     });
     const stops = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
-    const at = (words: string) => Number(stops.find((line) => line.includes(words))?.split(' ')[0]);
+    const timeOfCall = (text: string) => Number(stops.find((line) => line.includes(text))?.split(' ')[0]);
     t.equal(stops[0]?.split(' ').slice(1).join(' '), 'not ready');
     t.equal(stops.filter((line) => line.endsWith(' 1000')).length, 1, 'a shorter grace period applies');
     t.equal(stops.filter((line) => line.endsWith(' 20000')).length, 1);
     const last = stops.at(-1)?.split(' ') ?? [];
     t.equal(last.at(-1), '10000', 'the critical pod gets its 10 s');
-    t.ok(Number(last[0]) - at('not ready') >= 5_000, 'the critical pod stops after the other pods');
+    t.ok(Number(last[0]) - timeOfCall('not ready') >= 5_000, 'the critical pod stops after the other pods');
     kubelet.stop();
   },
 );

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { cgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
-import { useOf } from '../src/runtime/process/stats.js';
+import { processUsageOf } from '../src/runtime/process/stats.js';
 import { kubeletMetrics, resourceMetrics, statsSummary } from '../src/stats/pages.js';
 import { type StatsSnapshot, usageReport } from '../src/stats/snapshot.js';
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from './cluster.js';
@@ -25,9 +25,9 @@ t.test('the usage of a container includes its process sessions and their descend
   // 11 is the shim, 12 its command, 13 started its own session, 14 outlived its parent, and
   // 15 belongs to another container.
   const table = [row(11, 1, 11), row(12, 11, 11), row(13, 12, 13), row(14, 1, 11), row(15, 1, 15)];
-  t.same(useOf(table, [11]), { cpuNanoSeconds: 11_110, rssBytes: 4, processes: 4 });
-  t.same(useOf(table, [15]), { cpuNanoSeconds: 100_000, rssBytes: 1, processes: 1 });
-  t.same(useOf(table, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });
+  t.same(processUsageOf(table, [11]), { cpuNanoSeconds: 11_110, rssBytes: 4, processes: 4 });
+  t.same(processUsageOf(table, [15]), { cpuNanoSeconds: 100_000, rssBytes: 1, processes: 1 });
+  t.same(processUsageOf(table, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });
 });
 
 const web = { id: 'u_web_0', name: 'web', image: 'web', startedAtMs: 60_000, processes: 2 };
@@ -95,12 +95,12 @@ t.test('the usage of real processes includes their child processes', async (t) =
   for (const name of ['busy', 'idle'])
     await eventually(`${name} runs`, () => main(api.pod(name))?.state?.running);
   let found = await kubelet.runtime.ListContainerStats();
-  const of = (name: string) => found.find(({ podSandboxId }) => podSandboxId === `uid-${name}`);
-  for (let attempt = 0; attempt < 100 && (of('busy')?.cpuNanoSeconds ?? 0) < 1e8; attempt += 1) {
+  const statsOf = (name: string) => found.find(({ podSandboxId }) => podSandboxId === `uid-${name}`);
+  for (let attempt = 0; attempt < 100 && (statsOf('busy')?.cpuNanoSeconds ?? 0) < 1e8; attempt += 1) {
     await new Promise((resolve) => setTimeout(resolve, 50));
     found = await kubelet.runtime.ListContainerStats();
   }
-  const [busy, idle] = [of('busy'), of('idle')];
+  const [busy, idle] = [statsOf('busy'), statsOf('idle')];
   t.ok((busy?.cpuNanoSeconds ?? 0) >= 1e8, 'a busy loop uses CPU time');
   t.ok((idle?.cpuNanoSeconds ?? 0) < (busy?.cpuNanoSeconds ?? 0));
   t.ok((idle?.memoryBytes ?? 0) > 100_000);
@@ -108,14 +108,14 @@ t.test('the usage of real processes includes their child processes', async (t) =
 });
 
 t.test('the summary has pressure stall metrics only where the kernel has them', async (t) => {
-  const measured = (name: string) =>
+  const pressureFrom = (name: string) =>
     cgroupPressure(async (file) =>
       file === name ? 'some avg10=1.50 avg60=0.25 avg300=0.05 total=42\n' : '',
     );
   const pressure = {
-    container: await measured('cpu.pressure'),
-    pod: await measured('io.pressure'),
-    node: await measured('memory.pressure'),
+    container: await pressureFrom('cpu.pressure'),
+    pod: await pressureFrom('io.pressure'),
+    node: await pressureFrom('memory.pressure'),
   };
   const pods = snapshot.pods.map((pod) => ({
     ...pod,

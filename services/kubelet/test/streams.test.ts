@@ -19,18 +19,18 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 
 /** The apiserver's side of a stream. */
 class Caller {
-  readonly #over = new AbortController();
+  readonly #abort = new AbortController();
   readonly #incoming: Message[] = [];
   #closed = false;
   #wake: () => void = () => {};
   readonly sent: Message[] = [];
   readonly stream: WireStream = {
-    send: (message) => !this.#over.signal.aborted && this.sent.push(message) > 0,
+    send: (message) => !this.#abort.signal.aborted && this.sent.push(message) > 0,
     writable: () => Promise.resolve(),
     queuedBytes: 0,
     end: () => undefined,
-    fail: (error) => this.#over.abort(error),
-    signal: this.#over.signal,
+    fail: (error) => this.#abort.abort(error),
+    signal: this.#abort.signal,
     [Symbol.asyncIterator]: () => ({ next: () => this.#next() }),
   };
 
@@ -38,7 +38,7 @@ class Caller {
     for (;;) {
       const message = this.#incoming.shift();
       if (message !== undefined) return { done: false, value: { ...message, trace: undefined } };
-      if (this.#over.signal.aborted) throw new WireError('canceled', 'gone');
+      if (this.#abort.signal.aborted) throw new WireError('canceled', 'gone');
       if (this.#closed) return { done: true, value: undefined };
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -58,7 +58,7 @@ class Caller {
 
   /** Disconnects the client abruptly. */
   go(): void {
-    this.#over.abort(new WireError('canceled', 'gone'));
+    this.#abort.abort(new WireError('canceled', 'gone'));
     this.#wake();
   }
 
@@ -81,7 +81,7 @@ function call(kubelet: TestKubelet, method: string, head: object) {
   return { caller, served };
 }
 
-const exec = (name: string, command: readonly string[], more: object = {}) => ({
+const execRequest = (name: string, command: readonly string[], more: object = {}) => ({
   uid: `uid-${name}`,
   container: 'main',
   command,
@@ -90,7 +90,7 @@ const exec = (name: string, command: readonly string[], more: object = {}) => ({
   ...more,
 });
 
-async function running(
+async function startWithPod(
   t: { teardown(end: () => unknown): unknown },
   name: string,
   script: string,
@@ -110,49 +110,56 @@ t.test('exec runs in the container, with its environment', async (t) => {
   const env = [{ name: 'COLOUR', value: 'green' }];
   const more = { volumes: [{ name: 'data', emptyDir: {} }] };
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
-  const kubelet = await running(t, 'box', 'sleep 60', more, { env, volumeMounts, workingDir: '/data' });
+  const kubelet = await startWithPod(t, 'box', 'sleep 60', more, { env, volumeMounts, workingDir: '/data' });
 
-  const ends = call(
+  const failing = call(
     kubelet,
     'kubelet.exec',
-    exec('box', ['sh', '-c', 'echo $COLOUR $POD_IP; echo bad >&2; exit 7']),
+    execRequest('box', ['sh', '-c', 'echo $COLOUR $POD_IP; echo bad >&2; exit 7']),
   );
-  await ends.served;
-  t.same(ends.caller.sent[0]?.head, { code: 101 });
-  t.match(ends.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
-  t.equal(ends.caller.receivedText(channels.stderr), 'bad\n');
-  t.match(JSON.parse(ends.caller.receivedText(channels.error)), {
+  await failing.served;
+  t.same(failing.caller.sent[0]?.head, { code: 101 });
+  t.match(failing.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
+  t.equal(failing.caller.receivedText(channels.stderr), 'bad\n');
+  t.match(JSON.parse(failing.caller.receivedText(channels.error)), {
     reason: 'NonZeroExitCode',
     details: { causes: [{ reason: 'ExitCode', message: '7' }] },
   });
 
-  const cat = call(kubelet, 'kubelet.exec', exec('box', ['tee', '/data/file'], { stdin: true }));
+  const cat = call(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
   cat.caller.sendText(channels.stdin, 'one ');
   cat.caller.sendText(channels.stdin, 'two', true);
   await cat.served;
   t.equal(cat.caller.receivedText(channels.stdout), 'one two');
   t.match(cat.caller.receivedText(channels.error), /Success/);
-  const packed = call(kubelet, 'kubelet.exec', exec('box', ['sh', '-c', 'cat file && ls -A']));
-  await packed.served;
+  const listing = call(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
+  await listing.served;
   t.equal(
-    packed.caller.receivedText(channels.stdout),
+    listing.caller.receivedText(channels.stdout),
     'one twofile\n',
     'the same mount, the same working directory',
   );
 
-  const absent = call(kubelet, 'kubelet.exec', exec('box', ['nothing-of-this-name']));
+  const absent = call(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
   await absent.served;
   t.match(absent.caller.receivedText(channels.error), /executable file not found in \$PATH/);
-  const nobody = call(kubelet, 'kubelet.exec', { ...exec('box', ['true']), container: 'other' });
-  await t.rejects(nobody.served, { code: 'notFound', message: 'container not found ("other")' });
+  const unknownContainer = call(kubelet, 'kubelet.exec', {
+    ...execRequest('box', ['true']),
+    container: 'other',
+  });
+  await t.rejects(unknownContainer.served, { code: 'notFound', message: 'container not found ("other")' });
 });
 
 t.test('a terminal has echo, a size, and one output', async (t) => {
-  const kubelet = await running(t, 'tty', 'sleep 60');
+  const kubelet = await startWithPod(t, 'tty', 'sleep 60');
   const { caller, served } = call(
     kubelet,
     'kubelet.exec',
-    exec('tty', ['sh', '-c', 'read line; stty size; echo $TERM'], { stdin: true, stderr: false, tty: true }),
+    execRequest('tty', ['sh', '-c', 'read line; stty size; echo $TERM'], {
+      stdin: true,
+      stderr: false,
+      tty: true,
+    }),
   );
   caller.sendText(channels.resize, '{"Width":91,"Height":27}\n');
   caller.sendText(channels.resize, 'no size');
@@ -162,7 +169,7 @@ t.test('a terminal has echo, a size, and one output', async (t) => {
 });
 
 t.test('exec commands are stopped when their container stops or their client disconnects', async (t) => {
-  const kubelet = await running(t, 'ends', 'sleep 60', { restartPolicy: 'Never' });
+  const kubelet = await startWithPod(t, 'ends', 'sleep 60', { restartPolicy: 'Never' });
   const pidOf = async (caller: Caller) => {
     const pid = Number(
       await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
@@ -172,20 +179,24 @@ t.test('exec commands are stopped when their container stops or their client dis
     return reference;
   };
   const command = ['sh', '-c', 'echo $$; exec sleep 60'];
-  const left = call(kubelet, 'kubelet.exec', exec('ends', command));
-  const leftPid = await pidOf(left.caller);
-  left.caller.go();
-  await left.served;
-  for (let n = 0; n < 100 && (await world.processes.isAlive(leftPid)); n += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(leftPid), 'the command exits when its client disconnects');
+  const disconnected = call(kubelet, 'kubelet.exec', execRequest('ends', command));
+  const disconnectedProcess = await pidOf(disconnected.caller);
+  disconnected.caller.go();
+  await disconnected.served;
+  for (let n = 0; n < 100 && (await world.processes.isAlive(disconnectedProcess)); n += 1)
+    await world.timers.sleep(20);
+  t.notOk(
+    await world.processes.isAlive(disconnectedProcess),
+    'the command exits when its client disconnects',
+  );
 
-  const stays = call(kubelet, 'kubelet.exec', exec('ends', command));
-  const pid = await pidOf(stays.caller);
+  const connected = call(kubelet, 'kubelet.exec', execRequest('ends', command));
+  const pid = await pidOf(connected.caller);
   const [container] = await kubelet.runtime.ListContainers();
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
-  await stays.served;
+  await connected.served;
   t.notOk(await world.processes.isAlive(pid), 'the command exits when its container stops');
-  t.match(stays.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
+  t.match(connected.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
 });
 
 t.test('a restarted kubelet kills the exec commands of the previous process', async (t) => {
@@ -194,7 +205,11 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const first = await startKubelet(directory, api);
   api.putPod(shellPod('again', 'sleep 60'));
   await eventually('it runs', () => api.pod('again')?.status?.phase === 'Running');
-  const { caller } = call(first, 'kubelet.exec', exec('again', ['sh', '-c', 'echo $$; exec sleep 60']));
+  const { caller } = call(
+    first,
+    'kubelet.exec',
+    execRequest('again', ['sh', '-c', 'echo $$; exec sleep 60']),
+  );
   const pid = Number(
     await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
   );
@@ -209,11 +224,11 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
 });
 
 t.test('a command returns although a background process keeps its output open', async (t) => {
-  const kubelet = await running(t, 'left', 'sleep 60');
+  const kubelet = await startWithPod(t, 'left', 'sleep 60');
   const { caller, served } = call(
     kubelet,
     'kubelet.exec',
-    exec('left', ['sh', '-c', 'sleep 50 & echo done']),
+    execRequest('left', ['sh', '-c', 'sleep 50 & echo done']),
   );
   await served;
   t.equal(caller.receivedText(channels.stdout), 'done\n');
@@ -222,7 +237,7 @@ t.test('a command returns although a background process keeps its output open', 
 
 t.test('attach streams only new output, and forwards input', async (t) => {
   const script = 'echo before; while read line; do echo "got $line"; done; echo end of input >&2; exit 3';
-  const kubelet = await running(
+  const kubelet = await startWithPod(
     t,
     'ask',
     script,
@@ -247,7 +262,13 @@ t.test('attach streams only new output, and forwards input', async (t) => {
 });
 
 t.test('attach to a container with a terminal uses the terminal', async (t) => {
-  const kubelet = await running(t, 'term', 'read line; stty size; sleep 60', {}, { stdin: true, tty: true });
+  const kubelet = await startWithPod(
+    t,
+    'term',
+    'read line; stty size; sleep 60',
+    {},
+    { stdin: true, tty: true },
+  );
   const options = { uid: 'uid-term', container: 'main', stdin: true, stdout: true, tty: true };
   const first = call(kubelet, 'kubelet.attach', options);
   first.caller.go();
@@ -265,7 +286,7 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
 t.test('a command in a terminal gets SIGTERM, then SIGKILL, like all others', async (t) => {
   // In a pod's command, `$$` stands for a single dollar sign.
   const script = 'trap "" HUP; trap "echo asked" TERM; echo $$$$; while :; do sleep 0.1; done';
-  const kubelet = await running(t, 'hold', script, { restartPolicy: 'Never' }, { tty: true });
+  const kubelet = await startWithPod(t, 'hold', script, { restartPolicy: 'Never' }, { tty: true });
   const [container] = await kubelet.runtime.ListContainers();
   const log = () => logTail(world, container?.logPath ?? '', 10);
   while (!/^\d+/.test(await log())) await world.timers.sleep(20);
@@ -278,7 +299,7 @@ t.test('a command in a terminal gets SIGTERM, then SIGKILL, like all others', as
 });
 
 t.test('a forwarded port is a connection to the pod', async (t) => {
-  const kubelet = await running(t, 'web', 'sleep 60');
+  const kubelet = await startWithPod(t, 'web', 'sleep 60');
   const [sandbox] = await kubelet.runtime.ListPodSandbox();
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('data', (data) => socket.write(`you said ${data.toString()}`));

@@ -80,7 +80,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     { pod: 'crashing', attempt: 1 },
     { pod: 'done', attempt: 0 },
   ]);
-  const bound = (name: string, phase: string): Pod => {
+  const boundPod = (name: string, phase: string): Pod => {
     const pod = shellPod(name, '', {}, { resources: { requests: { cpu: '1500m', memory: '1k' } } });
     return Object.assign(pod, { metadata: { name, uid: name }, status: { phase } });
   };
@@ -89,7 +89,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     now,
     firstLooks: [{ id: 'brief_main_0', pod: namesOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
     names: ['steady', 'restarted', 'crashing', 'done'].map(namesOf),
-    pods: [bound('steady', 'Running'), bound('done', 'Succeeded')],
+    pods: [boundPod('steady', 'Running'), boundPod('done', 'Succeeded')],
     allocatable: { cpu: '4', memory: '4k' },
   };
   const { pods, node } = ratesOf(input);
@@ -106,13 +106,18 @@ t.test('the usage of pods and of the node is computed from two samples', async (
 });
 
 t.test('the workload of a pod is its Deployment, or else its controller', async (t) => {
-  const of = (kind: string, name: string) => {
+  const workloadFor = (kind: string, name: string) => {
     const ownerReferences = [{ apiVersion: 'v1', kind, name, uid: 'u', controller: true }];
     const metadata = { name: 'pod', labels: { 'pod-template-hash': '5d7' }, ownerReferences };
     return workloadOf({ ...shellPod('pod', ''), metadata });
   };
   t.same(
-    [of('ReplicaSet', 'web-5d7'), of('ReplicaSet', 'bare'), of('Job', 'x-5d7'), of('Node', 'node-1')],
+    [
+      workloadFor('ReplicaSet', 'web-5d7'),
+      workloadFor('ReplicaSet', 'bare'),
+      workloadFor('Job', 'x-5d7'),
+      workloadFor('Node', 'node-1'),
+    ],
     ['Deployment/web', 'ReplicaSet/bare', 'Job/x-5d7', ''],
   );
 });

@@ -23,31 +23,31 @@ export class ScriptedRuntime extends HollowRuntime {
   now: () => number = () => 0;
 
   override async StartContainer(id: string): Promise<void> {
-    this.calls.push(`${this.now()} start ${shortOf(id)}`);
+    this.calls.push(`${this.now()} start ${shortId(id)}`);
     await super.StartContainer(id);
   }
 
   override async StopContainer(id: string, timeoutMs: number): Promise<void> {
-    this.calls.push(`${this.now()} stop ${shortOf(id)} ${timeoutMs}`);
+    this.calls.push(`${this.now()} stop ${shortId(id)} ${timeoutMs}`);
     await super.StopContainer(id, timeoutMs);
   }
 
   override async UpdateContainerResources(id: string, resources: LinuxContainerResources): Promise<void> {
     const { memoryLimitInBytes, cpuQuota } = resources;
-    this.calls.push(`${this.now()} update ${shortOf(id)} cpu ${cpuQuota} memory ${memoryLimitInBytes}`);
+    this.calls.push(`${this.now()} update ${shortId(id)} cpu ${cpuQuota} memory ${memoryLimitInBytes}`);
     if (this.refusal !== undefined) throw new RuntimeError(this.refusal);
     await super.UpdateContainerResources(id, resources);
   }
 
   override async ExecSync(id: string, command: readonly string[] = []): Promise<ExecResult> {
-    this.calls.push(`${this.now()} exec ${shortOf(id)} ${command.join(' ')}`);
+    this.calls.push(`${this.now()} exec ${shortId(id)} ${command.join(' ')}`);
     const handler = this.commands.get(command[0] ?? '');
     return handler?.() ?? { exitCode: 0, output: '', timedOut: false };
   }
 }
 
 /** `uid_main_0` -> `main_0` */
-const shortOf = (id: string) => id.slice(id.indexOf('_') + 1);
+const shortId = (id: string) => id.slice(id.indexOf('_') + 1);
 
 export interface VirtualKubelet {
   readonly simulation: Simulation;

@@ -11,14 +11,14 @@ import { type Header, tarHeader } from '../src/backup/tar-header.js';
 const volume = 'volumes/v';
 const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
 
-/** Reads the volume. `meanwhile` is called after each chunk, with the number of chunks so far. */
-async function read(root: string, meanwhile?: (pieces: number) => unknown, recordedPath?: string) {
+/** Reads the volume. `afterChunk` is called after each chunk, with the number of chunks so far. */
+async function read(root: string, afterChunk?: (pieces: number) => unknown, recordedPath?: string) {
   const pieces: Uint8Array[] = [];
   const gaps: string[] = [];
   for await (const part of foldersIn(root).read(volume, recordedPath))
     if (part instanceof Uint8Array) {
       pieces.push(part);
-      await meanwhile?.(pieces.length);
+      await afterChunk?.(pieces.length);
     } else if (part.isGap) gaps.push(part.text);
   return { entries: Buffer.concat(pieces), gaps };
 }
@@ -29,7 +29,7 @@ function listing(folder: string): string[] {
   return execFileSync('find', [folder, '-printf', format], { encoding: 'latin1' }).split('\n').sort();
 }
 
-function fill(folder: string): void {
+function writeSampleTree(folder: string): void {
   const deep = `${folder}/${'d'.repeat(120)}/${'e'.repeat(120)}`;
   fs.mkdirSync(deep, { recursive: true });
   fs.writeFileSync(`${deep}/large`, Buffer.concat([Buffer.alloc(600_001, 7), Buffer.alloc(600_000)]));
@@ -46,7 +46,7 @@ function fill(folder: string): void {
 
 t.test('a volume comes back with its modes, owners, times and links, also by tar', async (t) => {
   const root = t.testdir({ a: { volumes: { v: {} } }, b: { volumes: { v: { later: 'x' } } }, c: {} });
-  fill(`${root}/a/${volume}`);
+  writeSampleTree(`${root}/a/${volume}`);
   const { entries, gaps } = await read(`${root}/a`);
   t.same(gaps, []);
   const target = foldersIn(`${root}/b`);
@@ -67,27 +67,27 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
 
-function generate(top: string, seed: number): void {
+function writeRandomTree(top: string, seed: number): void {
   const { random } = createSimulation({ seed }).world('test');
-  const below = (limit: number) => Buffer.from(random.bytes(4)).readUInt32LE() % limit;
+  const randomInt = (limit: number) => Buffer.from(random.bytes(4)).readUInt32LE() % limit;
   const [folders, files]: [string[], string[]] = [[top], []];
   fs.mkdirSync(top, { recursive: true });
   for (let count = 0; count < 12; count += 1) {
-    const path = `${folders[below(folders.length)]}/${count}${['a', ' ', '€', '\n', '='][below(5)]?.repeat(below(70))}`;
-    const [kind, earlier] = [below(6), files.at(-1)];
+    const path = `${folders[randomInt(folders.length)]}/${count}${['a', ' ', '€', '\n', '='][randomInt(5)]?.repeat(randomInt(70))}`;
+    const [kind, earlier] = [randomInt(6), files.at(-1)];
     if (kind === 0) folders.push(fs.mkdirSync(path, { recursive: true }) ?? top);
     else if (kind === 1 && earlier !== undefined) fs.linkSync(earlier, path);
-    else if (kind === 2) fs.symlinkSync('x'.repeat(1 + below(200)), path);
+    else if (kind === 2) fs.symlinkSync('x'.repeat(1 + randomInt(200)), path);
     else {
-      const size = [0, 512, below(5_000), 4 * 2 ** 20, below(8_000_000)][below(5)] ?? 0;
-      const file = fs.openSync(path, 'w', 0o400 + below(0o400));
-      for (let parts = below(4); parts > 0; parts -= 1)
+      const size = [0, 512, randomInt(5_000), 4 * 2 ** 20, randomInt(8_000_000)][randomInt(5)] ?? 0;
+      const file = fs.openSync(path, 'w', 0o400 + randomInt(0o400));
+      for (let parts = randomInt(4); parts > 0; parts -= 1)
         fs.writeSync(
           file,
           Buffer.alloc(70_000, random.id()),
           0,
-          below(70_000),
-          [0, below(size + 1), Math.max(0, size - 9)][below(3)],
+          randomInt(70_000),
+          [0, randomInt(size + 1), Math.max(0, size - 9)][randomInt(3)],
         );
       fs.ftruncateSync(file, size);
       fs.closeSync(file);
@@ -101,7 +101,7 @@ t.test(
   async (t) => {
     const root = `${t.testdir()}/trees`;
     for (let seed = 1; seed <= Number(process.env.KUBELAB_BACKUP_SEEDS ?? 3); seed += 1) {
-      generate(`${root}/a/${volume}`, seed);
+      writeRandomTree(`${root}/a/${volume}`, seed);
       const { entries, gaps } = await read(`${root}/a`);
       t.same(
         [gaps, entries.length < 4 * 2 ** 20],
@@ -151,20 +151,29 @@ t.test('no entry leaves its volume', async (t) => {
   const entry = (path: string, type: Header['type'], target = '') =>
     tarHeader({ path, type, target, mode: 0o777, uid: 0, gid: 0, mtimeSeconds: 0 });
   const top = entry(volume, 'directory');
-  const wayOut = entry(`${volume}/out`, 'symlink', `${root}/outside`);
+  const escapingLink = entry(`${volume}/out`, 'symlink', `${root}/outside`);
   const cases: [Buffer[], RegExp][] = [
     [[top, entry(`${volume}/../../outside/new`, 'file')], /points outside/],
     [[top, entry(`${root}/outside/new`, 'file')], /is not in a folder of/],
     [[entry(volume, 'symlink', `${root}/outside`)], /is not in a folder of/],
-    [[top, wayOut, entry(`${volume}/out/new`, 'file')], /is not in a folder of/],
+    [[top, escapingLink, entry(`${volume}/out/new`, 'file')], /is not in a folder of/],
     [[top, entry(`${volume}/hard`, 'link', `${root}/outside/file`)], /outside of its volume/],
-    [[top, wayOut, entry(`${volume}/hard`, 'link', `${volume}/out/file`)], /something other than a file/],
+    [
+      [top, escapingLink, entry(`${volume}/hard`, 'link', `${volume}/out/file`)],
+      /something other than a file/,
+    ],
   ];
   const before = listing(`${root}/outside`);
   for (const [entries, reason] of cases)
     await t.rejects(foldersIn(root).stage(volume, Readable.from(entries)), reason);
   const toFile = entry(`${volume}/f`, 'symlink', `${root}/outside/new`);
-  const twice = [top, wayOut, toFile, entry(`${volume}/f`, 'file'), entry(`${volume}/out`, 'directory')];
+  const twice = [
+    top,
+    escapingLink,
+    toFile,
+    entry(`${volume}/f`, 'file'),
+    entry(`${volume}/out`, 'directory'),
+  ];
   await foldersIn(root).stage(volume, Readable.from([...twice, entry(`${volume}/out/new`, 'file')]));
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
   await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([top])), /names no volume/);
@@ -173,8 +182,8 @@ t.test('no entry leaves its volume', async (t) => {
 
 t.test('only administrators may access volume data', async (t) => {
   const { authorize } = volumeBackupService({ volumes: '/none', disks: undefined });
-  const as = (group: string) => () =>
+  const authorizeAs = (group: string) => () =>
     authorize?.({ commonName: 'x', organizations: [group] }, 'volumes.read');
-  t.throws(as('kubelab:operators'), { code: 'permissionDenied' });
-  t.doesNotThrow(as('system:masters'));
+  t.throws(authorizeAs('kubelab:operators'), { code: 'permissionDenied' });
+  t.doesNotThrow(authorizeAs('system:masters'));
 });

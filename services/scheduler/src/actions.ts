@@ -93,13 +93,13 @@ export class ApiActions implements SchedulerActions {
   }
 
   async reserveClaim(
-    seen: ResourceClaim,
+    cached: ResourceClaim,
     { pod }: PodInfo,
     allocation: AllocationResult | undefined,
   ): Promise<ResourceClaim> {
     const claims = this.#client.for<ResourceClaim>(resourceClaimKind);
-    const { namespace, name, uid } = seen.metadata;
-    let claim = seen;
+    const { namespace, name, uid } = cached.metadata;
+    let claim = cached;
     for (let conflicts = 0; ; conflicts += 1) {
       try {
         const { finalizers: known = [] } = claim.metadata;
@@ -116,7 +116,7 @@ export class ApiActions implements SchedulerActions {
       claim = await claims.get(namespace, name);
       if (claim.metadata.uid !== uid || claim.metadata.deletionTimestamp !== undefined)
         throw statusErrors.badRequest(`claim ${keyOf(claim)} got deleted in the meantime`);
-      if (!deepEqual(claim.status?.allocation, seen.status?.allocation))
+      if (!deepEqual(claim.status?.allocation, cached.status?.allocation))
         throw statusErrors.badRequest(`claim ${keyOf(claim)} got allocated elsewhere in the meantime`);
     }
   }

@@ -60,15 +60,15 @@ export async function bindPod(
 ): Promise<Status | undefined> {
   for (const plugin of profile.plugins.preBind) {
     const status = await plugin.preBind?.(info, nodeName);
-    if (status !== undefined) return inPhase('PreBind', status);
+    if (status !== undefined) return withPhase('PreBind', status);
   }
-  const status = await firstBinder(profile.plugins.bind, info, nodeName);
+  const status = await runBindPlugins(profile.plugins.bind, info, nodeName);
   if (status !== undefined) return status;
   for (const plugin of profile.plugins.postBind) plugin.postBind?.(info, nodeName);
   return undefined;
 }
 
-async function firstBinder(
+async function runBindPlugins(
   binders: readonly Plugin[],
   info: PodInfo,
   nodeName: string,
@@ -76,13 +76,13 @@ async function firstBinder(
   for (const binder of binders) {
     const result = await binder.bind?.(info, nodeName);
     if (result === 'bound') return undefined;
-    if (result !== undefined && result !== 'skip') return inPhase('Bind', result);
+    if (result !== undefined && result !== 'skip') return withPhase('Bind', result);
   }
   return failure('Bind', 'no bind plugin took the pod');
 }
 
 /** Adds the phase to the message of an error. */
-function inPhase(phase: string, status: Status): Status {
+function withPhase(phase: string, status: Status): Status {
   const { code, plugin, reasons } = status;
   return code === 'error'
     ? failure(plugin, `running ${phase} plugin "${plugin}": ${reasons.join(', ')}`)

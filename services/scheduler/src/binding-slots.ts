@@ -5,16 +5,16 @@
  */
 export class BindingSlots {
   readonly #waiting: (() => void)[] = [];
-  #free: number;
+  #freeSlots: number;
 
   constructor(count: number) {
-    this.#free = count;
+    this.#freeSlots = count;
   }
 
   /** Returns false if no slot is free; `take` then waits for one. */
   tryTake(): boolean {
-    if (this.#free === 0) return false;
-    this.#free -= 1;
+    if (this.#freeSlots === 0) return false;
+    this.#freeSlots -= 1;
     return true;
   }
 
@@ -28,7 +28,7 @@ export class BindingSlots {
   /** Releases a slot, which goes to the longest-waiting caller. */
   give(): void {
     const next = this.#waiting.shift();
-    if (next === undefined) this.#free += 1;
+    if (next === undefined) this.#freeSlots += 1;
     else next();
   }
 

@@ -28,7 +28,7 @@ export interface EventTargets {
 }
 
 /** Updates the cache and the queue with the informers' events. The cache is updated on standby too. */
-export function connectEvents(targets: EventTargets): void {
+export function addEventHandlers(targets: EventTargets): void {
   const { informers, cache, queue } = targets;
   const pods = new PodEvents(targets);
   informers.pods.handle({
@@ -67,8 +67,9 @@ export function connectEvents(targets: EventTargets): void {
   ];
   for (const [kind, informer] of others)
     informer.handle({ changed: (object, before) => queue()?.event({ kind, object, before }) });
-  const retainted = (object: KubeObject) => queue()?.event({ kind: 'DeviceTaintRule/Change', object });
-  informers.deviceTaintRules.handle({ changed: retainted, deleted: retainted });
+  const onTaintRuleChange = (object: KubeObject) =>
+    queue()?.event({ kind: 'DeviceTaintRule/Change', object });
+  informers.deviceTaintRules.handle({ changed: onTaintRuleChange, deleted: onTaintRuleChange });
   informers.volumeAttachments.handle({
     deleted: (object) => queue()?.event({ kind: 'VolumeAttachment/Delete', object }),
   });
@@ -90,20 +91,20 @@ class PodEvents {
     }
     const nodeName = pod.spec?.nodeName ?? '';
     if (nodeName !== '') {
-      const known = cache.nodeOf(key);
+      const cachedNodeName = cache.nodeOf(key);
       cache.putPod(createPodInfo(pod), nodeName);
       queue()?.remove(key);
       nominator.remove(key);
       statuses.drop(key);
       const wasBound = before !== undefined && (before.spec?.nodeName ?? '') !== '';
       const events: ClusterEvent[] =
-        wasBound && known !== undefined
+        wasBound && cachedNodeName !== undefined
           ? assignedPodEvents(before, pod)
           : [{ kind: 'AssignedPod/Add', pod: { after: pod } }];
       for (const event of events) queue()?.event(event);
       return;
     }
-    if (isMine(pod)) this.#waiting(pod, before);
+    if (isMine(pod)) this.#pendingPodChanged(pod, before);
   }
 
   deleted(pod: Pod): void {
@@ -118,7 +119,7 @@ class PodEvents {
       queue()?.event({ kind: 'AssignedPod/Delete', pod: { before: pod } });
   }
 
-  #waiting(pod: Pod, before: Pod | undefined): void {
+  #pendingPodChanged(pod: Pod, before: Pod | undefined): void {
     const { cache, nominator, statuses, queue } = this.#targets;
     const key = keyOf(pod);
     const activeQueue = queue();

@@ -11,7 +11,7 @@ const writesMax = 64;
 /** Limit of Events that may become a series. Beyond it, each repetition is an Event of its own. */
 const repeatableMax = 10_000;
 /** A series ends after this long without a repetition. */
-const finishMs = 360_000;
+const seriesIdleMs = 360_000;
 /** An ongoing series is written this often, so that its Event does not expire. */
 const refreshMs = 1_800_000;
 /** An Event's name has at most 253 characters, of which the time takes 17. */
@@ -31,7 +31,7 @@ interface EventInput {
   readonly trace?: Traceparent | undefined;
 }
 
-interface Occurrences {
+interface EventSeries {
   readonly event: KubeObject;
   readonly trace: Traceparent | undefined;
   count: number;
@@ -54,8 +54,8 @@ interface WriterDependencies {
 export class EventWriter {
   readonly #dependencies: WriterDependencies;
   /** By the uid and resourceVersion of the pod. */
-  readonly #repeatable = new Map<string, Occurrences>();
-  readonly #waiting = new Set<Occurrences>();
+  readonly #repeatable = new Map<string, EventSeries>();
+  readonly #waiting = new Set<EventSeries>();
   #timer: Timer | undefined;
   #lastNanos = 0n;
   #isWriting = false;
@@ -66,7 +66,7 @@ export class EventWriter {
   }
 
   start(): void {
-    this.#timer = this.#dependencies.world.timers.setInterval(() => this.#flushSeries(), finishMs);
+    this.#timer = this.#dependencies.world.timers.setInterval(() => this.#flushSeries(), seriesIdleMs);
   }
 
   stop(): void {
@@ -86,13 +86,13 @@ export class EventWriter {
       if (known.count === 2) this.#enqueue(known);
       return;
     }
-    const event = this.#eventOf(pod, input, nowMs);
+    const event = this.#buildEvent(pod, input, nowMs);
     const first = { event, trace: input.trace, count: 1, lastMs: nowMs, writtenMs: nowMs };
     if (mayRepeat && this.#repeatable.size < repeatableMax) this.#repeatable.set(key, first);
     this.#enqueue(first);
   }
 
-  #eventOf(pod: Pod, { reason, note, related }: EventInput, nowMs: number): KubeObject {
+  #buildEvent(pod: Pod, { reason, note, related }: EventInput, nowMs: number): KubeObject {
     const profile = (related ?? pod).spec?.schedulerName;
     // Names contain the time in nanoseconds, so that a pod's Events are listed in their order.
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n;
@@ -117,13 +117,13 @@ export class EventWriter {
   #flushSeries(): void {
     const nowMs = this.#dependencies.world.clock.nowMs();
     for (const [key, known] of this.#repeatable) {
-      const isFinished = nowMs - known.lastMs > finishMs;
+      const isFinished = nowMs - known.lastMs > seriesIdleMs;
       if (isFinished) this.#repeatable.delete(key);
       if (known.count > 2 && (isFinished || nowMs - known.writtenMs >= refreshMs)) this.#enqueue(known);
     }
   }
 
-  #enqueue(occurrences: Occurrences): void {
+  #enqueue(occurrences: EventSeries): void {
     if (this.#timer === undefined) return;
     if (this.#waiting.size < waitingMax) this.#waiting.add(occurrences);
     else this.#dropped += 1;
@@ -132,7 +132,7 @@ export class EventWriter {
 
   async #writeWaiting(): Promise<void> {
     const { log, world } = this.#dependencies;
-    const tryWrite = async (next: Occurrences) => {
+    const tryWrite = async (next: EventSeries) => {
       this.#waiting.delete(next);
       try {
         await this.#write(next);
@@ -149,7 +149,7 @@ export class EventWriter {
     this.#dropped = 0;
   }
 
-  async #write({ event, trace, count, lastMs }: Occurrences): Promise<void> {
+  async #write({ event, trace, count, lastMs }: EventSeries): Promise<void> {
     const events = this.#dependencies.client.for(seriesEventKind);
     if (count === 1) {
       await events.create(event, { trace });

@@ -34,8 +34,8 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Listers } from './framework/contract.js';
 
-function kindOf(name: string, among = kinds): KindInfo {
-  const found = among.find(({ kind }) => kind === name);
+function kindOf(name: string, candidates = kinds): KindInfo {
+  const found = candidates.find(({ kind }) => kind === name);
   if (found === undefined) throw new Error(`kind ${name} is not served`);
   return found;
 }
@@ -69,28 +69,28 @@ export class Informers implements Listers {
   readonly resourceClaims: Informer<ResourceClaim>;
 
   constructor(client: Client, options: { readonly world: World; readonly log: Logger }) {
-    const of = <T extends KubeObject>(kind: KindInfo) =>
+    const informerFor = <T extends KubeObject>(kind: KindInfo) =>
       new Informer<T>(client, kind, { ...options, mayBeAbsent: true });
-    this.pods = of<Pod>(podKind);
-    this.nodes = of<Node>(nodeKind);
-    this.namespaces = of<Namespace>(namespaceKind);
-    this.services = of<Service>(serviceKind);
-    this.replicaSets = of<ReplicaSet>(replicaSetKind);
-    this.replicationControllers = of<ReplicationController>(kindOf('ReplicationController'));
-    this.statefulSets = of<StatefulSet>(kindOf('StatefulSet'));
-    this.disruptionBudgets = of<PodDisruptionBudget>(kindOf('PodDisruptionBudget'));
-    this.claims = of<PersistentVolumeClaim>(claimKind);
-    this.volumes = of<PersistentVolume>(volumeKind);
-    this.storageClasses = of<StorageClass>(kindOf('StorageClass'));
-    this.csiNodes = of<CSINode>(kindOf('CSINode'));
-    this.csiDrivers = of<CSIDriver>(kindOf('CSIDriver'));
-    this.storageCapacities = of<CSIStorageCapacity>(kindOf('CSIStorageCapacity'));
-    this.volumeAttachments = of<VolumeAttachment>(kindOf('VolumeAttachment'));
-    this.deviceClasses = of<DeviceClass>(kindOf('DeviceClass'));
-    this.deviceTaintRules = of<DeviceTaintRule>(kindOf('DeviceTaintRule'));
+    this.pods = informerFor<Pod>(podKind);
+    this.nodes = informerFor<Node>(nodeKind);
+    this.namespaces = informerFor<Namespace>(namespaceKind);
+    this.services = informerFor<Service>(serviceKind);
+    this.replicaSets = informerFor<ReplicaSet>(replicaSetKind);
+    this.replicationControllers = informerFor<ReplicationController>(kindOf('ReplicationController'));
+    this.statefulSets = informerFor<StatefulSet>(kindOf('StatefulSet'));
+    this.disruptionBudgets = informerFor<PodDisruptionBudget>(kindOf('PodDisruptionBudget'));
+    this.claims = informerFor<PersistentVolumeClaim>(claimKind);
+    this.volumes = informerFor<PersistentVolume>(volumeKind);
+    this.storageClasses = informerFor<StorageClass>(kindOf('StorageClass'));
+    this.csiNodes = informerFor<CSINode>(kindOf('CSINode'));
+    this.csiDrivers = informerFor<CSIDriver>(kindOf('CSIDriver'));
+    this.storageCapacities = informerFor<CSIStorageCapacity>(kindOf('CSIStorageCapacity'));
+    this.volumeAttachments = informerFor<VolumeAttachment>(kindOf('VolumeAttachment'));
+    this.deviceClasses = informerFor<DeviceClass>(kindOf('DeviceClass'));
+    this.deviceTaintRules = informerFor<DeviceTaintRule>(kindOf('DeviceTaintRule'));
     this.#hasTaintRules = hasFeature(options.world, 'DRADeviceTaintRules');
-    this.resourceSlices = of<ResourceSlice>(kindOf('ResourceSlice'));
-    this.resourceClaims = of<ResourceClaim>(resourceClaimKind);
+    this.resourceSlices = informerFor<ResourceSlice>(kindOf('ResourceSlice'));
+    this.resourceClaims = informerFor<ResourceClaim>(resourceClaimKind);
   }
 
   get #all() {

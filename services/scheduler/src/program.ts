@@ -1,7 +1,12 @@
 import { resolve } from 'node:path';
 import { ApiError, isObject, type Pod, parseFirstDocument, podKind } from '@kubelab/api';
 import { Client, connectApiserver, splitKey, watchableProcess } from '@kubelab/client';
-import { hostProgram, isKubernetesProgram, kubeconfigOf, type ProgramConfig } from '@kubelab/client/program';
+import {
+  hostProgram,
+  isKubernetesProgram,
+  type ProgramConfig,
+  programKubeconfigPath,
+} from '@kubelab/client/program';
 import { type RunningComponent, requireOperator } from '@kubelab/component';
 import { noBytes, serveWire, WireError, type WireService } from '@kubelab/wire';
 import { readUserFile, type World, withFileName } from '@kubelab/world';
@@ -20,7 +25,9 @@ export async function startProgram(
   const { telemetry, links, tls, name } = config;
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
-  const program = isKubernetesProgram(given, leaseName) ? await configured(world, given, configPath) : given;
+  const program = isKubernetesProgram(given, leaseName)
+    ? await withConfigCopy(world, given, configPath)
+    : given;
   let isActive = () => false;
   const services = [config.debug, whyService(new Client(transport), program, () => isActive())];
   const server = await serveWire(context, { address: config.listen, tls, services });
@@ -43,7 +50,7 @@ export async function startProgram(
  * With a configuration file, kube-scheduler ignores --kubeconfig. So it gets a copy of the user's file, or
  * else of the cluster's, that names the kubeconfig.
  */
-export async function configured(
+export async function withConfigCopy(
   { disk }: Pick<World, 'disk'>,
   program: ProgramConfig,
   clusterPath: string,
@@ -51,17 +58,18 @@ export async function configured(
   const args = program.args.flatMap((text) =>
     text.startsWith('--config=') ? text.split(/=(.*)/s, 2) : text,
   );
-  const at = args.indexOf('--config');
-  const [, ownPath] = at < 0 ? [] : args.splice(at, 2);
-  if (at < 0 && clusterPath === '') return program;
-  if (at >= 0 && !ownPath?.startsWith('/')) throw new Error('--config needs the absolute path of a file');
-  const path = ownPath ?? clusterPath;
+  const flagIndex = args.indexOf('--config');
+  const [, userPath] = flagIndex < 0 ? [] : args.splice(flagIndex, 2);
+  if (flagIndex < 0 && clusterPath === '') return program;
+  if (flagIndex >= 0 && !userPath?.startsWith('/'))
+    throw new Error('--config needs the absolute path of a file');
+  const path = userPath ?? clusterPath;
   const parsed = await readUserFile(disk, path)
     .then(parseFirstDocument)
     .catch((error: unknown) => Promise.reject(withFileName(path, error)));
   if (!isObject(parsed)) throw new Error(`${path} is not a KubeSchedulerConfiguration`);
   const connection = isObject(parsed.clientConnection) ? parsed.clientConnection : {};
-  const clientConnection = { ...connection, kubeconfig: kubeconfigOf(program) };
+  const clientConnection = { ...connection, kubeconfig: programKubeconfigPath(program) };
   const copy = resolve(program.directory, 'configuration.json');
   await disk.makeDirectory(program.directory, { private: true });
   await disk.writeFileAtomic(copy, JSON.stringify({ ...parsed, clientConnection }));

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import type { QueuedPod } from './framework/contract.js';
 import type { QueueSizes } from './queue/scheduling-queue.js';
 
-const powers = (first: number, count: number) =>
+const exponentialBuckets = (first: number, count: number) =>
   Array.from({ length: count }, (_, index) => first * 2 ** index);
 
 type Result = 'scheduled' | 'unschedulable' | 'error';
@@ -25,35 +25,35 @@ export class SchedulerMetrics {
     sizes: () => { readonly queue: QueueSizes | undefined; readonly cache: Readonly<Record<string, number>> },
   ) {
     this.#world = world;
-    const by = ['result', 'profile'];
+    const labelNames = ['result', 'profile'];
     this.#attempts = metrics.counter(
       'scheduler_schedule_attempts_total',
       "Scheduling attempts by result: 'unschedulable' means that no node fits, 'error' an internal error.",
-      by,
+      labelNames,
     );
     this.#attemptSeconds = metrics.histogram(
       'scheduler_scheduling_attempt_duration_seconds',
       'Duration of a scheduling attempt, including the binding.',
-      by,
-      powers(0.001, 15),
+      labelNames,
+      exponentialBuckets(0.001, 15),
     );
     this.#algorithmSeconds = metrics.histogram(
       'scheduler_scheduling_algorithm_duration_seconds',
       'Duration of filtering and scoring in a scheduling attempt.',
       [],
-      powers(0.001, 15),
+      exponentialBuckets(0.001, 15),
     );
     this.#podSeconds = metrics.histogram(
       'scheduler_pod_scheduling_sli_duration_seconds',
       'Time from when the scheduler first sees a pod until it is bound, over all attempts.',
       ['attempts'],
-      powers(0.01, 20),
+      exponentialBuckets(0.01, 20),
     );
     this.#podAttempts = metrics.histogram(
       'scheduler_pod_scheduling_attempts',
       'Number of attempts until a pod was bound.',
       [],
-      powers(1, 5),
+      exponentialBuckets(1, 5),
     );
     this.#preemptions = metrics.counter(
       'scheduler_preemption_attempts_total',
@@ -63,7 +63,7 @@ export class SchedulerMetrics {
       'scheduler_preemption_victims',
       'Number of victims of a preemption.',
       [],
-      powers(1, 7),
+      exponentialBuckets(1, 7),
     );
     const pending = metrics.gauge('scheduler_pending_pods', 'Pending pods by queue.', ['queue']);
     const cached = metrics.gauge(

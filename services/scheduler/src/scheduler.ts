@@ -8,10 +8,10 @@ import { BindingSlots } from './binding-slots.js';
 import { SchedulerCache } from './cache/cache.js';
 import { Snapshot } from './cache/snapshot.js';
 import { type Configuration, createProfile } from './config/configuration.js';
-import { connectEvents } from './event-handlers.js';
+import { addEventHandlers } from './event-handlers.js';
 import { EventWriter } from './event-writer.js';
 import type { Handle, PermitWait, QueuedPod } from './framework/contract.js';
-import { truncated } from './framework/fit-error.js';
+import { truncateMessage } from './framework/fit-error.js';
 import type { NodeInfo } from './framework/node-info.js';
 import { createPodInfo, type PodInfo } from './framework/pod-info.js';
 import type { Profile } from './framework/profile.js';
@@ -28,14 +28,14 @@ import {
   describeDecision,
   describeGate,
 } from './record/decision-record.js';
-import { annotatedDecision, decisionAnnotation, keepDecision } from './record/retained-decision.js';
+import { decisionAnnotation, journalDecision, parseDecisionAnnotation } from './record/retained-decision.js';
 import { SchedulerMetrics } from './scheduler-metrics.js';
-import { type PodMark, StatusWriter } from './status-writer.js';
+import { type SchedulingFailure, StatusWriter } from './status-writer.js';
 
 /** Limit of bindings that call the apiserver concurrently with the next cycles. */
 const bindingsMax = 64;
 /** Cycles run for this long without a pause. Then incoming events are handled. */
-const turnMs = 5;
+const timeSliceMs = 5;
 const expireEveryMs = 5_000;
 
 export interface SchedulerDependencies {
@@ -65,10 +65,10 @@ export class Scheduler {
   readonly #snapshot = new Snapshot();
   readonly #nominator = new Nominator();
   readonly #decisionLog = new DecisionLog();
-  readonly #start = { index: 0 };
+  readonly #searchStart = { index: 0 };
   readonly #slots = new BindingSlots(bindingsMax);
   readonly #traces: PodTraces;
-  readonly #tables: ReadonlyMap<string, HintTable>;
+  readonly #hintTables: ReadonlyMap<string, HintTable>;
   readonly #metrics: SchedulerMetrics | undefined;
   /** Called with the record of every cycle. */
   onDecision: ((record: DecisionRecord) => void) | undefined;
@@ -105,8 +105,8 @@ export class Scheduler {
     };
     const profiles = configuration.profiles.map((profile) => createProfile(profile, handle));
     this.#profiles = new Map(profiles.map((profile) => [profile.schedulerName, profile]));
-    this.#tables = new Map(profiles.map((profile) => [profile.schedulerName, new HintTable(profile)]));
-    connectEvents({
+    this.#hintTables = new Map(profiles.map((profile) => [profile.schedulerName, new HintTable(profile)]));
+    addEventHandlers({
       informers: this.#informers,
       cache: this.#cache,
       nominator: this.#nominator,
@@ -142,7 +142,7 @@ export class Scheduler {
     const { metadata, spec } = this.#informers.pods.get(pod) ?? {};
     const isBound = (spec?.nodeName ?? '') !== '';
     const recorded = isBound
-      ? annotatedDecision(pod, metadata?.annotations?.[decisionAnnotation])
+      ? parseDecisionAnnotation(pod, metadata?.annotations?.[decisionAnnotation])
       : undefined;
     return recorded === undefined ? [] : [recorded];
   }
@@ -178,7 +178,7 @@ export class Scheduler {
             },
             info,
           );
-    return describeDecision(this.#head({ info, attempts: 0 }, startedMs), decision);
+    return describeDecision(this.#decisionHead({ info, attempts: 0 }, startedMs), decision);
   }
 
   /** Schedules pods until the signal aborts. */
@@ -194,7 +194,7 @@ export class Scheduler {
       profileOf: (info) => this.#queueProfile(info),
       backoffInitialMs: configuration.backoffInitialMs,
       backoffMaxMs: configuration.backoffMaxMs,
-      gated: (info, status) => this.#gated(info, status),
+      gated: (info, status) => this.#recordGated(info, status),
     });
     this.#queue = queue;
     queue.start();
@@ -215,15 +215,15 @@ export class Scheduler {
   }
 
   /** Records that preEnqueue rejected a pod. */
-  #gated(info: PodInfo, status: Status): void {
-    const head = this.#head({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
+  #recordGated(info: PodInfo, status: Status): void {
+    const head = this.#decisionHead({ info, attempts: 0 }, this.#dependencies.world.clock.monotonicMs());
     this.#decisionLog.add(describeGate(head, status));
   }
 
   #queueProfile(info: PodInfo) {
     const name = info.pod.spec?.schedulerName ?? '';
     const profile = this.#profiles.get(name);
-    const hints = this.#tables.get(name);
+    const hints = this.#hintTables.get(name);
     return profile === undefined || hints === undefined
       ? undefined
       : { preEnqueue: profile.plugins.preEnqueue, hints };
@@ -242,7 +242,7 @@ export class Scheduler {
   /** Takes pods from the queue and schedules them, one after the other. */
   async #run(queue: SchedulingQueue): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
-    let turnStartMs = clock.monotonicMs();
+    let sliceStartMs = clock.monotonicMs();
     for (;;) {
       const queued = queue.tryTake() ?? (await queue.take());
       if (queued === undefined) return;
@@ -250,15 +250,15 @@ export class Scheduler {
       const binding = this.#scheduleOne(queue, queued);
       if (binding === undefined) this.#slots.give();
       else void binding.finally(() => this.#slots.give());
-      if (clock.monotonicMs() - turnStartMs < turnMs) continue;
+      if (clock.monotonicMs() - sliceStartMs < timeSliceMs) continue;
       await new Promise<void>((resolve) => {
         timers.setImmediate(resolve);
       });
-      turnStartMs = clock.monotonicMs();
+      sliceStartMs = clock.monotonicMs();
     }
   }
 
-  #head({ info, attempts }: Pick<QueuedPod, 'info' | 'attempts'>, startedMs: number) {
+  #decisionHead({ info, attempts }: Pick<QueuedPod, 'info' | 'attempts'>, startedMs: number) {
     const { clock } = this.#dependencies.world;
     return {
       pod: info.key,
@@ -277,8 +277,8 @@ export class Scheduler {
     const { info } = queued;
     const profile = this.#profiles.get(info.pod.spec?.schedulerName ?? '');
     const current = this.#informers.pods.get(info.key);
-    const isMoot = current === undefined || !isWaiting(current, info) || this.#cache.isAssumed(info.key);
-    if (profile === undefined || isMoot) {
+    const isObsolete = current === undefined || !isWaiting(current, info) || this.#cache.isAssumed(info.key);
+    if (profile === undefined || isObsolete) {
       queue.done(info);
       return undefined;
     }
@@ -289,20 +289,20 @@ export class Scheduler {
       snapshot: this.#snapshot,
       nominations: this.#nominator,
       random,
-      start: this.#start,
+      start: this.#searchStart,
     };
     const now = () => clock.monotonicMs();
     const decision = this.#traces.cycle(info.key, profile, now, (used) =>
       schedulePod({ ...cycle, profile: used }, info),
     );
     this.#metrics?.algorithm(startedMs);
-    const record = describeDecision(this.#head(queued, startedMs), decision);
+    const record = describeDecision(this.#decisionHead(queued, startedMs), decision);
     this.#decisionLog.add(record);
     this.onDecision?.(record);
     if (decision.kind !== 'fits') {
       const result = decision.kind === 'error' ? 'error' : 'unschedulable';
       this.#metrics?.attempt(result, profile.schedulerName, startedMs);
-      this.#notScheduled(queue, queued, decision);
+      this.#handleFailedCycle(queue, queued, decision);
       return undefined;
     }
     return this.#commit(
@@ -312,23 +312,23 @@ export class Scheduler {
   }
 
   /** Runs assume, reserve and permit. The rest of the binding runs concurrently. */
-  #commit(job: Omit<BindingJob, 'waits'>, node: NodeInfo): Promise<void> | undefined {
-    const { queue, queued, profile, startedMs } = job;
+  #commit(binding: Omit<PendingBinding, 'waits'>, node: NodeInfo): Promise<void> | undefined {
+    const { queue, queued, profile, startedMs } = binding;
     const { info } = queued;
     this.#cache.assume(info, node.name);
     const refusalOrWaits = reserve(profile, info, node) ?? permit(profile, info, node.name);
     if ('code' in refusalOrWaits) {
       this.#undo(queue, profile, info, node.name);
       this.#metrics?.attempt(resultOf(refusalOrWaits), profile.schedulerName, startedMs);
-      this.#refused(queue, queued, refusalOrWaits);
+      this.#handleRejection(queue, queued, refusalOrWaits);
       return undefined;
     }
-    return this.#bind({ ...job, waits: refusalOrWaits });
+    return this.#bind({ ...binding, waits: refusalOrWaits });
   }
 
   /** Waits for the permits, then runs the bind plugin, which sends the Binding to an apiserver. */
-  async #bind(job: BindingJob): Promise<void> {
-    const { queue, queued, profile, nodeName, waits, startedMs } = job;
+  async #bind(binding: PendingBinding): Promise<void> {
+    const { queue, queued, profile, nodeName, waits, startedMs } = binding;
     const { info } = queued;
     const { world, log, tracer, journal } = this.#dependencies;
     const span = this.#traces.begin('bind', info.key);
@@ -336,10 +336,10 @@ export class Scheduler {
     const refused =
       waits.length === 0 ? undefined : await this.#slots.without(() => awaitPermits(waits, sleep));
     await this.#statuses.finish(info.key);
-    const announces =
+    const shouldNominate =
       hasFeature(world, 'NominatedNodeNameForExpectation') &&
       profile.plugins.preBind.some((plugin) => plugin.needsPreBind?.(info));
-    if (announces) await this.#statuses.nominate(info.pod, nodeName);
+    if (shouldNominate) await this.#statuses.nominate(info.pod, nodeName);
     const timeMs = tracer?.nowMs();
     const status = refused ?? (await bindPod(profile, info, nodeName));
     if (status !== undefined) {
@@ -347,19 +347,25 @@ export class Scheduler {
       span?.end(status.reasons.join(', '));
       log.warn({ pod: info.key, node: nodeName, error: status.reasons.join(', ') }, 'binding failed');
       this.#undo(queue, profile, info, nodeName);
-      this.#refused(queue, queued, status, announces ? '' : undefined);
+      this.#handleRejection(queue, queued, status, shouldNominate ? '' : undefined);
       return;
     }
     this.#cache.finishBinding(info, world.clock.monotonicMs());
     queue.done(info);
     this.#nominator.remove(info.key);
     log.info({ pod: info.key, node: nodeName }, 'bound');
-    if (journal?.isKept) keepDecision(journal, info.uid, job.record);
+    if (journal?.isKept) journalDecision(journal, info.uid, binding.record);
     const note = `Successfully assigned ${info.key} to ${nodeName}`;
     const trace = span?.traceparent;
     this.#events.record(info.pod, { reason: 'Scheduled', note, trace });
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
-    tracer?.step({ kind: 'pod.bound', ...aboutPod(info.pod, queued.attempts > 1), text, timeMs, trace });
+    tracer?.step({
+      kind: 'pod.bound',
+      ...subjectAndCauses(info.pod, queued.attempts > 1),
+      text,
+      timeMs,
+      trace,
+    });
     this.#traces.forget(info.key);
     span?.end();
     this.#metrics?.attempt('scheduled', profile.schedulerName, startedMs);
@@ -379,30 +385,36 @@ export class Scheduler {
   }
 
   /** Handles a rejection by reserve, permit, preBind or bind. */
-  #refused(queue: SchedulingQueue, queued: QueuedPod, status: Status, nominatedNode?: ''): void {
+  #handleRejection(queue: SchedulingQueue, queued: QueuedPod, status: Status, nominatedNode?: ''): void {
     const mark = { message: status.reasons.join(', '), nominatedNode };
     if (status.code === 'error')
-      this.#giveBack(queue, queued, new Set(), { reason: 'SchedulerError', ...mark });
-    else this.#giveBack(queue, queued, new Set([status.plugin]), { reason: 'Unschedulable', ...mark });
+      this.#requeueAndReport(queue, queued, new Set(), { reason: 'SchedulerError', ...mark });
+    else
+      this.#requeueAndReport(queue, queued, new Set([status.plugin]), { reason: 'Unschedulable', ...mark });
   }
 
-  #notScheduled(
+  #handleFailedCycle(
     queue: SchedulingQueue,
     queued: QueuedPod,
     decision: Exclude<Decision, { kind: 'fits' }>,
   ): void {
     const { message } = decision;
     if (decision.kind === 'error') {
-      this.#giveBack(queue, queued, new Set(), { reason: 'SchedulerError', message });
+      this.#requeueAndReport(queue, queued, new Set(), { reason: 'SchedulerError', message });
       return;
     }
     const { nominatedNode, plugins } = decision;
     // If the cluster has no nodes, no plugin rejected the pod. It then waits for the first node.
     const waitsFor = plugins.size === 0 ? new Set(['NodeName', 'NodeUnschedulable']) : plugins;
-    this.#giveBack(queue, queued, waitsFor, { reason: 'Unschedulable', message, nominatedNode });
+    this.#requeueAndReport(queue, queued, waitsFor, { reason: 'Unschedulable', message, nominatedNode });
   }
 
-  #giveBack(queue: SchedulingQueue, queued: QueuedPod, plugins: ReadonlySet<string>, mark: PodMark): void {
+  #requeueAndReport(
+    queue: SchedulingQueue,
+    queued: QueuedPod,
+    plugins: ReadonlySet<string>,
+    mark: SchedulingFailure,
+  ): void {
     const { key } = queued.info;
     const pod = this.#informers.pods.get(key);
     // The pod was deleted, replaced or bound in the meantime, so there is nothing to report.
@@ -413,15 +425,15 @@ export class Scheduler {
     const info = pod === queued.info.pod ? queued.info : createPodInfo(pod);
     if (mark.nominatedNode !== undefined) this.#nominator.set(info, mark.nominatedNode);
     queue.unschedulable(queued, info, plugins);
-    this.#events.record(pod, { reason: 'FailedScheduling', note: truncated(mark.message) });
+    this.#events.record(pod, { reason: 'FailedScheduling', note: truncateMessage(mark.message) });
     this.#statuses.mark(pod, mark);
     if (queued.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${mark.message}`;
-    this.#dependencies.tracer?.step({ kind: 'pod.unschedulable', ...aboutPod(pod, false), text });
+    this.#dependencies.tracer?.step({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
   }
 }
 
-interface BindingJob {
+interface PendingBinding {
   readonly queue: SchedulingQueue;
   readonly queued: QueuedPod;
   readonly profile: Profile;
@@ -432,7 +444,7 @@ interface BindingJob {
   readonly startedMs: number;
 }
 
-function aboutPod(pod: Pod, isRetry: boolean): Pick<Step, 'causes'> & { subject: Subject<'pod'> } {
+function subjectAndCauses(pod: Pod, isRetry: boolean): Pick<Step, 'causes'> & { subject: Subject<'pod'> } {
   const subject = podSubject(pod);
   // Only pods with an owner have a step `pod.created`. For any other pod, the cause would match an earlier
   // pod of the same name.

@@ -2,12 +2,12 @@ import { ApiError, conditionPatch, type Pod, podKind } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { truncated } from './framework/fit-error.js';
+import { truncateMessage } from './framework/fit-error.js';
 
 /** Limit of concurrent patches. */
 const writesMax = 16;
 
-export interface PodMark {
+export interface SchedulingFailure {
   readonly reason: 'Unschedulable' | 'SchedulerError';
   readonly message: string;
   /** '' removes a nomination; undefined leaves it unchanged. */
@@ -21,27 +21,28 @@ export interface PodMark {
  */
 export class StatusWriter {
   readonly #dependencies: { readonly world: World; readonly log: Logger; readonly client: Client };
-  readonly #waiting = new Map<string, { readonly pod: Pod; readonly mark: PodMark }>();
+  readonly #waiting = new Map<string, { readonly pod: Pod; readonly mark: SchedulingFailure }>();
   /** The latest write in flight for each pod. */
-  readonly #running = new Map<string, Promise<void>>();
-  #writing = 0;
+  readonly #inFlight = new Map<string, Promise<void>>();
+  #activeWriters = 0;
 
   constructor(dependencies: { readonly world: World; readonly log: Logger; readonly client: Client }) {
     this.#dependencies = dependencies;
   }
 
-  mark(pod: Pod, mark: PodMark): void {
-    const message = truncated(mark.message);
+  mark(pod: Pod, mark: SchedulingFailure): void {
+    const message = truncateMessage(mark.message);
     const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
     const nominated = mark.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
     const isSame = known?.status === 'False' && known.reason === mark.reason && known.message === message;
-    const isChanging = this.#waiting.has(keyOf(pod)) || this.#running.has(keyOf(pod));
+    const isChanging = this.#waiting.has(keyOf(pod)) || this.#inFlight.has(keyOf(pod));
     // The cached pod may not show the nomination of a binding that has just failed.
-    const withdraws = mark.reason === 'SchedulerError' && mark.nominatedNode === '';
-    if (isSame && !isChanging && !withdraws && nominated === (pod.status?.nominatedNodeName ?? '')) return;
+    const clearsNomination = mark.reason === 'SchedulerError' && mark.nominatedNode === '';
+    if (isSame && !isChanging && !clearsNomination && nominated === (pod.status?.nominatedNodeName ?? ''))
+      return;
     const nominatedNode = mark.nominatedNode ?? this.#waiting.get(keyOf(pod))?.mark.nominatedNode;
     this.#waiting.set(keyOf(pod), { pod, mark: { reason: mark.reason, message, nominatedNode } });
-    if (this.#writing < writesMax) void this.#write();
+    if (this.#activeWriters < writesMax) void this.#write();
   }
 
   /** Discards the pending change of a pod that was bound or deleted. */
@@ -55,7 +56,7 @@ export class StatusWriter {
    */
   async finish(key: string): Promise<void> {
     this.drop(key);
-    await this.#running.get(key);
+    await this.#inFlight.get(key);
   }
 
   /** Announces the node to which the pod is being bound. The binding does not depend on this write. */
@@ -64,19 +65,19 @@ export class StatusWriter {
   }
 
   async #write(): Promise<void> {
-    this.#writing += 1;
+    this.#activeWriters += 1;
     for (let [next] = this.#waiting; next !== undefined; [next] = this.#waiting) {
       const [key, { pod, mark }] = next;
       this.#waiting.delete(key);
-      const write = Promise.resolve(this.#running.get(key)).then(() => this.#writeOne(pod, mark));
-      this.#running.set(key, write);
+      const write = Promise.resolve(this.#inFlight.get(key)).then(() => this.#writeOne(pod, mark));
+      this.#inFlight.set(key, write);
       await write;
-      if (this.#running.get(key) === write) this.#running.delete(key);
+      if (this.#inFlight.get(key) === write) this.#inFlight.delete(key);
     }
-    this.#writing -= 1;
+    this.#activeWriters -= 1;
   }
 
-  async #writeOne(pod: Pod, { reason, message, nominatedNode }: PodMark): Promise<void> {
+  async #writeOne(pod: Pod, { reason, message, nominatedNode }: SchedulingFailure): Promise<void> {
     const condition = {
       type: 'PodScheduled',
       status: 'False',

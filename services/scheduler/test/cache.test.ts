@@ -67,7 +67,7 @@ t.test('pods of a node that is added later count from then on', async (t) => {
 t.test('a snapshot copies only nodes that changed', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
-  for (let at = 0; at < 100; at += 1) cache.putNode(node(`n${at}`));
+  for (let index = 0; index < 100; index += 1) cache.putNode(node(`n${index}`));
   t.equal(snapshot.update(cache), 100);
   t.equal(snapshot.update(cache), 0);
   const untouched = snapshot.node('n1');
@@ -86,14 +86,14 @@ t.test('a snapshot copies only nodes that changed', async (t) => {
 t.test('the order of nodes alternates between zones', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
-  for (const [name, where] of [
+  for (const [name, zoneName] of [
     ['a1', 'a'],
     ['a2', 'a'],
     ['a3', 'a'],
     ['b1', 'b'],
     ['c1', 'c'],
   ] as const)
-    cache.putNode(node(name, { labels: { [zone]: where } }));
+    cache.putNode(node(name, { labels: { [zone]: zoneName } }));
   snapshot.update(cache);
   t.same(
     snapshot.nodes.map(({ name }) => name),
@@ -111,8 +111,8 @@ const byZone: DomainQuery = {
 t.test('counts by topology domain follow changes of nodes and pods', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
-  const put = (name: string, where: string, more = {}) =>
-    cache.putNode(node(name, { labels: { [zone]: where }, ...more }));
+  const put = (name: string, zoneName: string, more = {}) =>
+    cache.putNode(node(name, { labels: { [zone]: zoneName }, ...more }));
   const counts = () => {
     snapshot.update(cache);
     return Object.fromEntries([...snapshot.count(byZone).values()].map(([value, { pods }]) => [value, pods]));
@@ -136,8 +136,8 @@ t.test('counts that missed too many changes are computed again, with the same re
   cache.putNode(node('a', { labels: { [zone]: 'a' } }));
   snapshot.update(cache);
   snapshot.count(byZone);
-  for (let at = 0; at < 20_100; at += 1) {
-    if (at % 2 === 0) cache.assume(info('x'), 'a');
+  for (let index = 0; index < 20_100; index += 1) {
+    if (index % 2 === 0) cache.assume(info('x'), 'a');
     else cache.forget(info('x'));
     snapshot.update(cache);
   }
@@ -150,13 +150,13 @@ t.test('lowest() returns the lowest count, and can override the count of one dom
   const cache = new SchedulerCache();
   const counts = new DomainCounts(byZone);
   t.equal(counts.lowest(), 0, 'without domains');
-  for (const [name, where, pods] of [
+  for (const [name, zoneName, pods] of [
     ['a', 'a', 3],
     ['b', 'b', 1],
     ['c', 'c', 2],
   ] as const) {
-    cache.putNode(node(name, { labels: { [zone]: where } }));
-    for (let at = 0; at < pods; at += 1) cache.putPod(info(`${name}${at}`, { on: name }), name);
+    cache.putNode(node(name, { labels: { [zone]: zoneName } }));
+    for (let index = 0; index < pods; index += 1) cache.putPod(info(`${name}${index}`, { on: name }), name);
     counts.take(name, cache.node(name));
   }
   t.equal(counts.lowest(), 1);
@@ -182,13 +182,14 @@ t.test(
     cache.putNode(node('a', { labels: { [zone]: 'a' } }));
     for (const name of ['x', 'y']) cache.putPod(info(name, { on: 'a', ...anti }), 'a');
     snapshot.update(cache);
-    const held = () => [...snapshot.terms.held.requiredAnti.values()].map(({ domains }) => [...domains]);
-    t.same(held(), [[['a', 2]]]);
+    const antiAffinityDomains = () =>
+      [...snapshot.terms.held.requiredAnti.values()].map(({ domains }) => [...domains]);
+    t.same(antiAffinityDomains(), [[['a', 2]]]);
     cache.putNode(node('a', { labels: { [zone]: 'b' } }));
     snapshot.update(cache);
-    t.same(held(), [[['b', 2]]]);
+    t.same(antiAffinityDomains(), [[['b', 2]]]);
     for (const name of ['x', 'y']) cache.removePod(`default/${name}`);
     snapshot.update(cache);
-    t.same(held(), []);
+    t.same(antiAffinityDomains(), []);
   },
 );

@@ -5,14 +5,14 @@ import { cluster } from './support.js';
 const head = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
 const { handle } = cluster({ nodes: [] });
 
-function pluginsOf(text: string) {
+function profileOf(text: string) {
   const [first] = parseConfiguration(`${head}profiles: [${text}]`).profiles;
   if (first === undefined) throw new Error('no profile');
   return createProfile(first, handle);
 }
 
 t.test('the default profile runs all plugins in the order of Kubernetes', async (t) => {
-  const { plugins } = pluginsOf('{}');
+  const { plugins } = profileOf('{}');
   const names = Object.fromEntries(
     Object.entries(plugins).map(([point, all]) => [point, all.map(({ name }) => name)]),
   );
@@ -50,7 +50,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
 });
 
 t.test('plugins can be disabled and weighted at one extension point or at all of them', async (t) => {
-  const { plugins, weights } = pluginsOf(`{
+  const { plugins, weights } = profileOf(`{
     plugins: {
       multiPoint: { disabled: [{ name: InterPodAffinity }], enabled: [{ name: NodeAffinity, weight: 7 }] },
       filter: { disabled: [{ name: NodePorts }] },
@@ -82,7 +82,7 @@ t.test('several profiles, sampling and backoff', async (t) => {
   );
 });
 
-const wrong: readonly (readonly [string, string, RegExp])[] = [
+const invalidConfigs: readonly (readonly [string, string, RegExp])[] = [
   [
     'an old version',
     'apiVersion: kubescheduler.config.k8s.io/v1beta3\nkind: KubeSchedulerConfiguration',
@@ -108,12 +108,12 @@ const wrong: readonly (readonly [string, string, RegExp])[] = [
     /podMaxBackoffSeconds/,
   ],
 ];
-for (const [title, text, message] of wrong)
+for (const [title, text, message] of invalidConfigs)
   t.test(`refused: ${title}`, async (t) =>
     t.throws(() => parseConfiguration(text), { name: 'ConfigError', message }),
   );
 
-const wrongProfiles: readonly (readonly [string, string, RegExp])[] = [
+const invalidProfiles: readonly (readonly [string, string, RegExp])[] = [
   [
     'a plugin where it does nothing',
     '{ plugins: { score: { enabled: [{ name: NodeName }] } } }',
@@ -132,8 +132,8 @@ const wrongProfiles: readonly (readonly [string, string, RegExp])[] = [
     /increasing order/,
   ],
 ];
-for (const [title, text, message] of wrongProfiles)
-  t.test(`refused: ${title}`, async (t) => t.throws(() => pluginsOf(text), { name: 'ConfigError', message }));
+for (const [title, text, message] of invalidProfiles)
+  t.test(`refused: ${title}`, async (t) => t.throws(() => profileOf(text), { name: 'ConfigError', message }));
 
 t.test('each plugin checks the names and ranges of its arguments', async (t) => {
   const constraint = '{ maxSkew: 1, topologyKey: k, whenUnsatisfiable: DoNotSchedule }';
@@ -146,7 +146,7 @@ t.test('each plugin checks the names and ranges of its arguments', async (t) => 
     ['NodeResourcesFit', 'scoringStrategy: { kind: MostAllocated }', /unknown field/],
   ] as const) {
     const create = (text: string) => () =>
-      pluginsOf(`{ pluginConfig: [{ name: ${name}, args: { ${text} } }] }`);
+      profileOf(`{ pluginConfig: [{ name: ${name}, args: { ${text} } }] }`);
     t.throws(create(args), { message });
     t.throws(create('other: 1'), { message: /unknown field "other"/ });
     t.doesNotThrow(create(''));

@@ -5,7 +5,7 @@ import { requestsOf } from '../src/devices/requests.js';
 import { DeviceSearch } from '../src/devices/search.js';
 import { listerOf, node } from './support.js';
 
-const head = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
+const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
 const request = (name: string, fields: object = {}) => ({
   name,
   exactly: { deviceClassName: 'gpu', ...fields },
@@ -15,17 +15,17 @@ const onBus = (bus: number) => ({
 });
 
 function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1): ResourceSlice {
-  const devices = buses.map((int, at) => ({ name: String(at), attributes: { bus: { int } } }));
+  const devices = buses.map((int, index) => ({ name: String(index), attributes: { bus: { int } } }));
   return {
-    ...head('ResourceSlice'),
+    ...baseObject('ResourceSlice'),
     spec: { driver: 'd', nodeName: 'a', devices, pool: { name: 'a', generation, resourceSliceCount } },
   };
 }
 
 function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
   const requests = requestsOf(
-    [{ ...head('ResourceClaim'), spec: { devices } }],
-    listerOf([{ ...head('DeviceClass'), spec: {} }]),
+    [{ ...baseObject('ResourceClaim'), spec: { devices } }],
+    listerOf([{ ...baseObject('DeviceClass'), spec: {} }]),
   );
   const result =
     typeof requests === 'string'

@@ -4,39 +4,47 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import type { ClusterEvent, NodeEventKind, PodEventKind } from '../src/queue/cluster-event.js';
 import { HintTable } from '../src/queue/hint-table.js';
 import {
-  awayFrom,
   cluster,
   container,
-  type NodeShape,
+  type NodeOptions,
   near,
   node,
-  type PodShape,
+  type PodOptions,
   pod,
-  spreading,
   termFor,
+  withAntiAffinity,
   withRequests,
+  withZoneSpread,
   zone,
 } from './support.js';
 import { claim } from './volume-objects.js';
 
-const ofNode = (kind: NodeEventKind, before?: NodeShape, after?: NodeShape): ClusterEvent => ({
+const nodeEvent = (kind: NodeEventKind, before?: NodeOptions, after?: NodeOptions): ClusterEvent => ({
   kind,
   node: { before: before && node('a', before), after: after && node('a', after) },
 });
-const ofPod = (kind: PodEventKind, before?: PodShape, after?: PodShape): ClusterEvent => ({
+const podEvent = (kind: PodEventKind, before?: PodOptions, after?: PodOptions): ClusterEvent => ({
   kind,
   pod: { before: before && pod('x', before), after: after && pod('x', after) },
 });
-const joins = (shape: NodeShape) => ofNode('Node/Add', undefined, shape);
-const labelled = (before: NodeShape, after: NodeShape) => ofNode('Node/UpdateLabel', before, after);
-const tainted = (before: NodeShape, after: NodeShape) => ofNode('Node/UpdateTaint', before, after);
-const comes = (shape: PodShape) => ofPod('AssignedPod/Add', undefined, shape);
-const goes = (shape: PodShape) => ofPod('AssignedPod/Delete', shape);
-const relabelled = (before: PodShape, after: PodShape) => ofPod('AssignedPod/UpdateLabel', before, after);
-const shrinks = (after: PodShape) => ofPod('AssignedPod/ScaleDown', withRequests('2', '2Gi'), after);
-const tolerates = (key?: string) =>
-  ofPod('TargetPod/UpdateToleration', {}, { tolerations: [{ key: 'other' }, { key, operator: 'Exists' }] });
-const claimChanges = (name: string): ClusterEvent => ({
+const nodeAdded = (shape: NodeOptions) => nodeEvent('Node/Add', undefined, shape);
+const nodeLabelsChanged = (before: NodeOptions, after: NodeOptions) =>
+  nodeEvent('Node/UpdateLabel', before, after);
+const taintsChanged = (before: NodeOptions, after: NodeOptions) =>
+  nodeEvent('Node/UpdateTaint', before, after);
+const podAdded = (shape: PodOptions) => podEvent('AssignedPod/Add', undefined, shape);
+const podDeleted = (shape: PodOptions) => podEvent('AssignedPod/Delete', shape);
+const podLabelsChanged = (before: PodOptions, after: PodOptions) =>
+  podEvent('AssignedPod/UpdateLabel', before, after);
+const podScaledDown = (after: PodOptions) =>
+  podEvent('AssignedPod/ScaleDown', withRequests('2', '2Gi'), after);
+const tolerationAdded = (key?: string) =>
+  podEvent(
+    'TargetPod/UpdateToleration',
+    {},
+    { tolerations: [{ key: 'other' }, { key, operator: 'Exists' }] },
+  );
+const pvcChanged = (name: string): ClusterEvent => ({
   kind: 'PersistentVolumeClaim/Change',
   object: claim(name),
 });
@@ -59,109 +67,118 @@ const claims = (...names: string[]) => ({
 const cases: [
   plugin: string,
   waitsFor: string,
-  PodShape,
+  PodOptions,
   helpful: ClusterEvent[],
   useless: ClusterEvent[],
 ][] = [
-  ['NodeName', 'its node', { on: 'a' }, [joins({})], [{ kind: 'Node/Add', node: { after: node('b') } }]],
+  ['NodeName', 'its node', { on: 'a' }, [nodeAdded({})], [{ kind: 'Node/Add', node: { after: node('b') } }]],
   [
     'NodeAffinity',
     'a node that begins to match',
     { nodeSelector: east.labels },
-    [joins(east), labelled({}, east)],
-    [joins({}), labelled(east, east), labelled(east, {})],
+    [nodeAdded(east), nodeLabelsChanged({}, east)],
+    [nodeAdded({}), nodeLabelsChanged(east, east), nodeLabelsChanged(east, {})],
   ],
   [
     'NodeUnschedulable',
     'a schedulable node or a toleration',
     {},
-    [joins({}), tainted(cordon, {}), tolerates()],
-    [joins(cordon), tainted(taint, {}), tainted(cordon, cordon), tolerates('k')],
+    [nodeAdded({}), taintsChanged(cordon, {}), tolerationAdded()],
+    [nodeAdded(cordon), taintsChanged(taint, {}), taintsChanged(cordon, cordon), tolerationAdded('k')],
   ],
   [
     'TaintToleration',
     'a node without the taint',
     {},
-    [joins({}), tainted(taint, {})],
-    [joins(taint), tainted({}, {})],
+    [nodeAdded({}), taintsChanged(taint, {})],
+    [nodeAdded(taint), taintsChanged({}, {})],
   ],
-  ['NodePorts', 'its port', port(80), [goes(port(80))], [goes(port(81))]],
+  ['NodePorts', 'its port', port(80), [podDeleted(port(80))], [podDeleted(port(81))]],
   [
     'NodeResourcesFit',
     'a node with enough of everything',
     { containers: [container(amounts)] },
-    [joins({ more: amounts })],
-    ['pods', ...Object.keys(amounts)].map((name) => joins({ more: { ...amounts, [name]: '0' } })),
+    [nodeAdded({ more: amounts })],
+    ['pods', ...Object.keys(amounts)].map((name) => nodeAdded({ more: { ...amounts, [name]: '0' } })),
   ],
   [
     'NodeResourcesFit',
     'a resource that it requests',
     withRequests('1'),
-    [shrinks(withRequests('1', '2Gi'))],
-    [shrinks(withRequests('2', '1Gi'))],
+    [podScaledDown(withRequests('1', '2Gi'))],
+    [podScaledDown(withRequests('2', '1Gi'))],
   ],
   [
     'InterPodAffinity',
     'a pod to be near',
     near(termFor('web')),
-    [comes(web), relabelled({}, web), labelled({}, east)],
-    [comes({}), relabelled(web, web), labelled({}, web)],
+    [podAdded(web), podLabelsChanged({}, web), nodeLabelsChanged({}, east)],
+    [podAdded({}), podLabelsChanged(web, web), nodeLabelsChanged({}, web)],
   ],
   [
     'InterPodAffinity',
     'the end of a pod that it avoids',
-    awayFrom(termFor('web'), termFor('db')),
-    [goes(web), relabelled(web, {})],
-    [comes(web), goes({}), relabelled(web, web), labelled({}, web)],
+    withAntiAffinity(termFor('web'), termFor('db')),
+    [podDeleted(web), podLabelsChanged(web, {})],
+    [podAdded(web), podDeleted({}), podLabelsChanged(web, web), nodeLabelsChanged({}, web)],
   ],
   [
     'InterPodAffinity',
     'the end of a pod that avoids it',
     web,
-    [goes(awayFrom(termFor('web'))), labelled({}, east)],
-    [goes(awayFrom(termFor('db'))), relabelled(awayFrom(termFor('web')), awayFrom(termFor('web')))],
+    [podDeleted(withAntiAffinity(termFor('web'))), nodeLabelsChanged({}, east)],
+    [
+      podDeleted(withAntiAffinity(termFor('db'))),
+      podLabelsChanged(withAntiAffinity(termFor('web')), withAntiAffinity(termFor('web'))),
+    ],
   ],
   [
     'PodTopologySpread',
     'a change of the counts or domains',
-    spreading(),
+    withZoneSpread(),
     [
-      comes(web),
-      goes(web),
-      joins(east),
-      ofNode('Node/Delete', east),
-      labelled({}, east),
-      tainted(east, east),
+      podAdded(web),
+      podDeleted(web),
+      nodeAdded(east),
+      nodeEvent('Node/Delete', east),
+      nodeLabelsChanged({}, east),
+      taintsChanged(east, east),
     ],
-    [comes({}), comes({ namespace: 'other', ...web }), relabelled(web, web), joins({}), labelled(east, east)],
+    [
+      podAdded({}),
+      podAdded({ namespace: 'other', ...web }),
+      podLabelsChanged(web, web),
+      nodeAdded({}),
+      nodeLabelsChanged(east, east),
+    ],
   ],
   [
     'PodTopologySpread',
     'a change of the nodes that it selects',
-    { nodeSelector: web.labels, ...spreading() },
-    [labelled(east, { labels: { ...east.labels, ...web.labels } })],
-    [joins(web)],
+    { nodeSelector: web.labels, ...withZoneSpread() },
+    [nodeLabelsChanged(east, { labels: { ...east.labels, ...web.labels } })],
+    [nodeAdded(web)],
   ],
   [
     'VolumeRestrictions',
     'one of its disks',
     disks('x', 'y'),
-    [goes(disks('y', 'z'))],
-    [goes(disks('z')), goes(claims('x'))],
+    [podDeleted(disks('y', 'z'))],
+    [podDeleted(disks('z')), podDeleted(claims('x'))],
   ],
   [
     'VolumeRestrictions',
     'its claim',
     claims('x'),
-    [goes(claims('x', 'y')), claimChanges('x')],
-    [goes({ namespace: 'other', ...claims('x') }), claimChanges('y')],
+    [podDeleted(claims('x', 'y')), pvcChanged('x')],
+    [podDeleted({ namespace: 'other', ...claims('x') }), pvcChanged('y')],
   ],
   [
     'DynamicResources',
     'the devices of a failed binding',
     {},
-    [goes({ resourceClaims: [] })],
-    [goes({}), goes({ resourceClaims: [], started: '2026-01-01T00:00:00Z' })],
+    [podDeleted({ resourceClaims: [] })],
+    [podDeleted({}), podDeleted({ resourceClaims: [], started: '2026-01-01T00:00:00Z' })],
   ],
 ];
 

@@ -6,7 +6,7 @@ import { cluster, listerOf, node, outcome, pod } from './support.js';
 import { claim, meta, onHost, storageClasses, volume } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
-const head = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
+const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
 const withClaim = pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
 
 t.test('a pod with a RestartAllContainers rule needs a node that declares the feature', async (t) => {
@@ -26,11 +26,13 @@ t.test('a tainted device goes only to a request that tolerates the taint', async
     const devices = [{ name: 'broken', taints: [{ key: 'broken', effect: 'NoExecute' }] }, { name: 'good' }];
     const pool = { name: 'b', generation: 1, resourceSliceCount: 1 };
     const listers = {
-      resourceClaims: listerOf([{ ...head('gpu'), metadata: meta('gpu'), spec: { devices: { requests } } }]),
-      deviceClasses: listerOf([{ ...head('gpu'), spec: {} }]),
-      resourceSlices: listerOf([{ ...head('b'), spec: { driver: 'd', nodeName: 'b', devices, pool } }]),
+      resourceClaims: listerOf([
+        { ...baseObject('gpu'), metadata: meta('gpu'), spec: { devices: { requests } } },
+      ]),
+      deviceClasses: listerOf([{ ...baseObject('gpu'), spec: {} }]),
+      resourceSlices: listerOf([{ ...baseObject('b'), spec: { driver: 'd', nodeName: 'b', devices, pool } }]),
       deviceTaintRules: listerOf([
-        { ...head('hot'), spec: { deviceSelector: { device }, taint: { key: 'hot', effect } } },
+        { ...baseObject('hot'), spec: { deviceSelector: { device }, taint: { key: 'hot', effect } } },
       ]),
     };
     return outcome(
@@ -60,8 +62,8 @@ t.test('a CSI driver can keep pods from the nodes that lack it', async (t) => {
   const listers = {
     storageClasses,
     claims: listerOf([claim('data', { storageClassName: 'made' })]),
-    csiDrivers: listerOf([{ ...head(name), spec: { preventPodSchedulingIfMissing: true } }]),
-    csiNodes: listerOf([{ ...head('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
+    csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
+    csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
   };
   t.equal(outcome(cluster({ nodes, listers }).decide(withClaim)), 'b');
 });

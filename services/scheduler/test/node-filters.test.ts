@@ -14,10 +14,10 @@ interface Case {
   readonly config?: string;
 }
 
-const none = (nodes: number, why: string) => `0/${nodes} nodes are available: ${why}.`;
+const noNodesMessage = (nodes: number, why: string) => `0/${nodes} nodes are available: ${why}.`;
 const tainted = (effect: string, value = 'v') => node('a', { taints: [{ key: 'k', value, effect }] });
 const tolerating = (...tolerations: Toleration[]) => pod('p', { tolerations });
-const affinity = (
+const podWithAffinity = (
   key: string,
   operator: string,
   values?: string[],
@@ -32,7 +32,7 @@ const affinity = (
       },
     },
   });
-const ports = (
+const podWithHostPort = (
   name: string,
   hostPort: number,
   more: { hostIP?: string; protocol?: string; on?: string } = {},
@@ -43,9 +43,9 @@ const ports = (
     containers: [container({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
   });
 };
-const noAffinity = none(1, "1 node(s) didn't match Pod's node affinity/selector");
-const noPort = none(1, "1 node(s) didn't have free ports for the requested pod ports");
-const noTaint = none(1, '1 node(s) had untolerated taint(s)');
+const affinityMismatch = noNodesMessage(1, "1 node(s) didn't match Pod's node affinity/selector");
+const portConflict = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
+const untoleratedTaint = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
 const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
 const gpu = (amount: string) => ({ containers: [container({ 'example.com/gpu': amount })] });
 const fitConfig = (args: string) => `
@@ -59,26 +59,26 @@ const resources: readonly Case[] = [
     title: 'one millicore too much',
     wanted: pod('p', withRequests('4001m')),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient cpu'),
+    want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'memory',
     wanted: pod('p', withRequests('1', '9Gi')),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient memory'),
+    want: noNodesMessage(1, '1 Insufficient memory'),
   },
   {
     title: 'both missing resources are reported',
     wanted: pod('p', withRequests('5', '9Gi')),
     nodes: [node('a'), node('b')],
-    want: none(2, '2 Insufficient cpu, 2 Insufficient memory'),
+    want: noNodesMessage(2, '2 Insufficient cpu, 2 Insufficient memory'),
   },
   {
     title: 'the requests of bound pods count',
     wanted: pod('p', withRequests('2')),
     nodes: [node('a')],
     there: [pod('x', { on: 'a', ...withRequests('2500m') })],
-    want: none(1, '1 Insufficient cpu'),
+    want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a pod that asks for nothing fits a full node',
@@ -92,19 +92,19 @@ const resources: readonly Case[] = [
     wanted: pod('p'),
     nodes: [node('a', { pods: '1' })],
     there: [pod('x', { on: 'a' })],
-    want: none(1, '1 Too many pods'),
+    want: noNodesMessage(1, '1 Too many pods'),
   },
   {
     title: 'too many pods and too little cpu',
     wanted: pod('p', withRequests('5')),
     nodes: [node('a', { pods: '0' })],
-    want: none(1, '1 Insufficient cpu, 1 Too many pods'),
+    want: noNodesMessage(1, '1 Insufficient cpu, 1 Too many pods'),
   },
   {
     title: 'an extended resource that no node has',
     wanted: pod('p', gpu('1')),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient example.com/gpu'),
+    want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an extended resource',
@@ -117,7 +117,7 @@ const resources: readonly Case[] = [
     wanted: pod('p', gpu('1')),
     nodes: [node('a', { more: { 'example.com/gpu': '1' } })],
     there: [pod('x', { on: 'a', ...gpu('1') })],
-    want: none(1, '1 Insufficient example.com/gpu'),
+    want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an ignored extended resource',
@@ -137,7 +137,7 @@ const resources: readonly Case[] = [
     title: 'ephemeral storage',
     wanted: pod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
     nodes: [node('a', { more: { 'ephemeral-storage': '1Gi' } })],
-    want: none(1, '1 Insufficient ephemeral-storage'),
+    want: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {
     title: 'the largest init container, not their sum',
@@ -152,7 +152,7 @@ const resources: readonly Case[] = [
     title: 'an init container larger than the node',
     wanted: pod('p', { ...withRequests('1'), initContainers: [container({ cpu: '5' })] }),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient cpu'),
+    want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a sidecar runs beside the containers',
@@ -161,7 +161,7 @@ const resources: readonly Case[] = [
       initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' })],
     }),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient cpu'),
+    want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a sidecar runs beside later init containers',
@@ -170,13 +170,13 @@ const resources: readonly Case[] = [
       initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' }), container({ cpu: '3' })],
     }),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient cpu'),
+    want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'overhead comes on top',
     wanted: pod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
     nodes: [node('a')],
-    want: none(1, '1 Insufficient cpu'),
+    want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'requests of the whole pod replace the sum',
@@ -191,7 +191,7 @@ const placement: readonly Case[] = [
     title: 'a cordoned node',
     wanted: pod('p'),
     nodes: [node('a', { unschedulable: true })],
-    want: none(1, '1 node(s) were unschedulable'),
+    want: noNodesMessage(1, '1 node(s) were unschedulable'),
   },
   {
     title: 'a cordoned node for a pod that tolerates it',
@@ -210,10 +210,10 @@ const placement: readonly Case[] = [
     title: 'a requested node that is not there',
     wanted: pod('p', { on: 'x' }),
     nodes: [node('a')],
-    want: none(1, "1 node(s) didn't match the requested node name"),
+    want: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
   },
-  { title: 'NoSchedule', wanted: pod('p'), nodes: [tainted('NoSchedule')], want: noTaint },
-  { title: 'NoExecute', wanted: pod('p'), nodes: [tainted('NoExecute')], want: noTaint },
+  { title: 'NoSchedule', wanted: pod('p'), nodes: [tainted('NoSchedule')], want: untoleratedTaint },
+  { title: 'NoExecute', wanted: pod('p'), nodes: [tainted('NoExecute')], want: untoleratedTaint },
   {
     title: 'PreferNoSchedule rejects no pod',
     wanted: pod('p'),
@@ -224,7 +224,7 @@ const placement: readonly Case[] = [
     title: 'a taint without a value',
     wanted: pod('p'),
     nodes: [tainted('NoSchedule', '')],
-    want: none(1, '1 node(s) had untolerated taint(s)'),
+    want: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'tolerated by Exists',
@@ -248,13 +248,13 @@ const placement: readonly Case[] = [
     title: 'another value',
     wanted: tolerating({ key: 'k', operator: 'Equal', value: 'w' }),
     nodes: [tainted('NoSchedule')],
-    want: noTaint,
+    want: untoleratedTaint,
   },
   {
     title: 'another effect',
     wanted: tolerating({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
     nodes: [tainted('NoSchedule')],
-    want: noTaint,
+    want: untoleratedTaint,
   },
   {
     title: 'an empty key with Exists tolerates all',
@@ -266,7 +266,7 @@ const placement: readonly Case[] = [
     title: 'an empty key with Equal tolerates nothing',
     wanted: tolerating({ operator: 'Equal', value: 'v' }),
     nodes: [tainted('NoSchedule')],
-    want: noTaint,
+    want: untoleratedTaint,
   },
   {
     title: 'one untolerated taint is enough',
@@ -279,7 +279,7 @@ const placement: readonly Case[] = [
         ],
       }),
     ],
-    want: none(1, '1 node(s) had untolerated taint(s)'),
+    want: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'nodeSelector',
@@ -291,48 +291,63 @@ const placement: readonly Case[] = [
     title: 'nodeSelector that nothing matches',
     wanted: pod('p', { nodeSelector: { disk: 'hdd' } }),
     nodes: [ssd],
-    want: noAffinity,
+    want: affinityMismatch,
   },
   {
     title: 'every label of nodeSelector counts',
     wanted: pod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
     nodes: [ssd],
-    want: noAffinity,
+    want: affinityMismatch,
   },
-  { title: 'In', wanted: affinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssd], want: 'a' },
-  { title: 'NotIn', wanted: affinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: noAffinity },
-  { title: 'NotIn of an absent label', wanted: affinity('x', 'NotIn', ['ssd']), nodes: [ssd], want: 'a' },
-  { title: 'Exists', wanted: affinity('disk', 'Exists'), nodes: [ssd], want: 'a' },
-  { title: 'DoesNotExist', wanted: affinity('disk', 'DoesNotExist'), nodes: [ssd], want: noAffinity },
-  { title: 'Gt', wanted: affinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
-  { title: 'Gt of an equal number', wanted: affinity('size', 'Gt', ['5']), nodes: [ssd], want: noAffinity },
-  { title: 'Lt', wanted: affinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
+  { title: 'In', wanted: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssd], want: 'a' },
+  { title: 'NotIn', wanted: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: affinityMismatch },
+  {
+    title: 'NotIn of an absent label',
+    wanted: podWithAffinity('x', 'NotIn', ['ssd']),
+    nodes: [ssd],
+    want: 'a',
+  },
+  { title: 'Exists', wanted: podWithAffinity('disk', 'Exists'), nodes: [ssd], want: 'a' },
+  {
+    title: 'DoesNotExist',
+    wanted: podWithAffinity('disk', 'DoesNotExist'),
+    nodes: [ssd],
+    want: affinityMismatch,
+  },
+  { title: 'Gt', wanted: podWithAffinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
+  {
+    title: 'Gt of an equal number',
+    wanted: podWithAffinity('size', 'Gt', ['5']),
+    nodes: [ssd],
+    want: affinityMismatch,
+  },
+  { title: 'Lt', wanted: podWithAffinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
   {
     title: 'Lt of a value that is not a number',
-    wanted: affinity('disk', 'Lt', ['6']),
+    wanted: podWithAffinity('disk', 'Lt', ['6']),
     nodes: [ssd],
-    want: noAffinity,
+    want: affinityMismatch,
   },
   {
     title: 'matchFields by name',
-    wanted: affinity('metadata.name', 'In', ['b'], 'matchFields'),
+    wanted: podWithAffinity('metadata.name', 'In', ['b'], 'matchFields'),
     nodes: [node('a'), node('b')],
     want: 'b',
   },
   {
     title: 'matchFields of a node that is not there',
-    wanted: affinity('metadata.name', 'In', ['x'], 'matchFields'),
+    wanted: podWithAffinity('metadata.name', 'In', ['x'], 'matchFields'),
     nodes: [node('a'), node('b')],
-    want: none(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
+    want: noNodesMessage(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
     title: 'matchFields of a node that is full: others are not looked at',
     wanted: {
-      ...affinity('metadata.name', 'In', ['a'], 'matchFields'),
-      spec: { ...affinity('metadata.name', 'In', ['a'], 'matchFields').spec, ...withRequests('5') },
+      ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields'),
+      spec: { ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields').spec, ...withRequests('5') },
     },
     nodes: [node('a'), node('b')],
-    want: none(2, "1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
+    want: noNodesMessage(2, "1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
     title: 'an empty term matches nothing',
@@ -342,7 +357,7 @@ const placement: readonly Case[] = [
       },
     }),
     nodes: [ssd],
-    want: noAffinity,
+    want: affinityMismatch,
   },
   {
     title: 'terms are alternatives',
@@ -380,19 +395,22 @@ const placement: readonly Case[] = [
       },
     }),
     nodes: [ssd],
-    want: noAffinity,
+    want: affinityMismatch,
   },
   {
     title: 'nodeSelector and affinity must both hold',
-    wanted: pod('p', { nodeSelector: { x: 'y' }, affinity: affinity('disk', 'Exists').spec?.affinity ?? {} }),
+    wanted: pod('p', {
+      nodeSelector: { x: 'y' },
+      affinity: podWithAffinity('disk', 'Exists').spec?.affinity ?? {},
+    }),
     nodes: [ssd],
-    want: noAffinity,
+    want: affinityMismatch,
   },
   {
     title: "the profile's added affinity",
     wanted: pod('p'),
     nodes: [node('b')],
-    want: none(1, "1 node(s) didn't match scheduler-enforced node affinity"),
+    want: noNodesMessage(1, "1 node(s) didn't match scheduler-enforced node affinity"),
     config: `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
@@ -406,65 +424,68 @@ profiles:
   },
   {
     title: 'a free host port',
-    wanted: ports('p', 80),
+    wanted: podWithHostPort('p', 80),
     nodes: [node('a')],
-    there: [ports('x', 81, { on: 'a' })],
+    there: [podWithHostPort('x', 81, { on: 'a' })],
     want: 'a',
   },
   {
     title: 'a taken host port',
-    wanted: ports('p', 80),
+    wanted: podWithHostPort('p', 80),
     nodes: [node('a')],
-    there: [ports('x', 80, { on: 'a' })],
-    want: noPort,
+    there: [podWithHostPort('x', 80, { on: 'a' })],
+    want: portConflict,
   },
   {
     title: 'another protocol',
-    wanted: ports('p', 80),
+    wanted: podWithHostPort('p', 80),
     nodes: [node('a')],
-    there: [ports('x', 80, { on: 'a', protocol: 'UDP' })],
+    there: [podWithHostPort('x', 80, { on: 'a', protocol: 'UDP' })],
     want: 'a',
   },
   {
     title: 'another address',
-    wanted: ports('p', 80, { hostIP: '127.0.0.1' }),
+    wanted: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
-    there: [ports('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
+    there: [podWithHostPort('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
     want: 'a',
   },
   {
     title: '0.0.0.0 conflicts with every address',
-    wanted: ports('p', 80, { hostIP: '127.0.0.1' }),
+    wanted: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
-    there: [ports('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
-    want: noPort,
+    there: [podWithHostPort('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
+    want: portConflict,
   },
 ];
 
-const texts: readonly Case[] = [
+const messageCases: readonly Case[] = [
   { title: 'no nodes', wanted: pod('p'), nodes: [], want: 'no nodes available to schedule pods' },
   {
     title: 'reasons are sorted as text',
     wanted: pod('p', withRequests('5')),
-    nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((candidate, at) => ({
+    nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((candidate, index) => ({
       ...candidate,
-      metadata: { ...candidate.metadata, name: `n${at}` },
+      metadata: { ...candidate.metadata, name: `n${index}` },
     })),
-    want: none(3, '1 Insufficient cpu, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable'),
+    want: noNodesMessage(
+      3,
+      '1 Insufficient cpu, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable',
+    ),
   },
   {
     title: '10 sorts before 2',
     wanted: pod('p', withRequests('5')),
     nodes: [
-      ...Array.from({ length: 10 }, (_, at) => node(`n${at}`)),
+      ...Array.from({ length: 10 }, (_, index) => node(`n${index}`)),
       node('x', { unschedulable: true }),
       node('y', { unschedulable: true }),
     ],
-    want: none(12, '10 Insufficient cpu, 2 node(s) were unschedulable'),
+    want: noNodesMessage(12, '10 Insufficient cpu, 2 node(s) were unschedulable'),
   },
 ];
 
-for (const { title, wanted, nodes, there, want, config } of [...resources, ...placement, ...texts]) {
+for (const { title, wanted, nodes, there, want, config } of [...resources, ...placement, ...messageCases]) {
   t.test(title, async (t) => {
     const shape = {
       nodes,

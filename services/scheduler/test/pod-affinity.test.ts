@@ -1,6 +1,6 @@
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterShape, cluster, listerOf, node, outcome, pod, scoresOf, zone } from './support.js';
+import { type ClusterOptions, cluster, listerOf, node, outcome, pod, scoresOf, zone } from './support.js';
 
 const nodes = [
   node('a1', { labels: { [zone]: 'a' } }),
@@ -12,17 +12,17 @@ const term = (app: string, more: Partial<PodAffinityTerm> = {}): PodAffinityTerm
   labelSelector: { matchLabels: { app } },
   ...more,
 });
-const near = (...required: PodAffinityTerm[]) => ({
+const withAffinity = (...required: PodAffinityTerm[]) => ({
   affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
 });
-const far = (...required: PodAffinityTerm[]) => ({
+const withAntiAffinity = (...required: PodAffinityTerm[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
 });
 const host = { topologyKey: 'kubernetes.io/hostname' };
 const db = (on: string, more: Parameters<typeof pod>[1] = {}) =>
   pod('db', { on, labels: { app: 'db' }, ...more });
-const none = (why: string, count = 3) => `0/3 nodes are available: ${count} ${why}.`;
-const friends = none("node(s) didn't match pod affinity rules");
+const noNodesMessage = (why: string, count = 3) => `0/3 nodes are available: ${count} ${why}.`;
+const affinityMismatch = noNodesMessage("node(s) didn't match pod affinity rules");
 const namespaces = listerOf<Namespace>(
   ['default', 'prod', 'dev'].map((name) => ({
     apiVersion: 'v1',
@@ -31,70 +31,76 @@ const namespaces = listerOf<Namespace>(
   })),
 );
 
-const filters: readonly (Partial<ClusterShape> & {
+const filterCases: readonly (Partial<ClusterOptions> & {
   title: string;
   wanted: Pod;
   want: string | readonly string[];
 })[] = [
   {
     title: 'affinity: into the zone of the pod',
-    wanted: pod('p', near(term('db'))),
+    wanted: pod('p', withAffinity(term('db'))),
     pods: [db('b1')],
     want: 'b1',
   },
-  { title: 'affinity: no pod matches', wanted: pod('p', near(term('db'))), want: friends },
+  { title: 'affinity: no pod matches', wanted: pod('p', withAffinity(term('db'))), want: affinityMismatch },
   {
     title: 'affinity: the first pod of a group with affinity to itself',
-    wanted: pod('p', { labels: { app: 'db' }, ...near(term('db')) }),
+    wanted: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
     want: 'a1',
   },
   {
     title: 'affinity: the second of a group follows the first',
-    wanted: pod('p', { labels: { app: 'db' }, ...near(term('db')) }),
+    wanted: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
     pods: [db('b1')],
     want: 'b1',
   },
   {
     title: 'affinity: another namespace does not count',
-    wanted: pod('p', near(term('db'))),
+    wanted: pod('p', withAffinity(term('db'))),
     pods: [db('b1', { namespace: 'prod' })],
-    want: friends,
+    want: affinityMismatch,
   },
   {
     title: 'affinity: a named namespace counts',
-    wanted: pod('p', near(term('db', { namespaces: ['prod'] }))),
+    wanted: pod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
     pods: [db('b1', { namespace: 'prod' })],
     want: 'b1',
   },
   {
     title: 'affinity: namespaces by their labels',
-    wanted: pod('p', near(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
+    wanted: pod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
     pods: [db('b1', { namespace: 'prod' }), db('a1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: an empty namespaceSelector means all',
-    wanted: pod('p', near(term('db', { namespaceSelector: {} }))),
+    wanted: pod('p', withAffinity(term('db', { namespaceSelector: {} }))),
     pods: [db('b1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: a node without the label',
-    wanted: pod('p', near(term('db', { topologyKey: 'rack' }))),
+    wanted: pod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
     pods: [db('b1')],
-    want: friends,
+    want: affinityMismatch,
   },
   {
     title: 'affinity: one pod must match all terms',
-    wanted: pod('p', near(term('db'), { ...term('x'), labelSelector: { matchLabels: { tier: 'back' } } })),
+    wanted: pod(
+      'p',
+      withAffinity(term('db'), { ...term('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
+    ),
     pods: [db('b1'), pod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
     want: 'a2',
   },
   {
     title: "affinity: matchLabelKeys requires the pod's own value",
-    wanted: pod('p', { labels: { version: '2' }, ...near(term('db', { matchLabelKeys: ['version'] })) }),
+    wanted: pod('p', {
+      labels: { version: '2' },
+      ...withAffinity(term('db', { matchLabelKeys: ['version'] })),
+    }),
     pods: [
       db('a1', { labels: { app: 'db', version: '1' } }),
       pod('new', { on: 'b1', labels: { app: 'db', version: '2' } }),
@@ -103,7 +109,10 @@ const filters: readonly (Partial<ClusterShape> & {
   },
   {
     title: 'affinity: mismatchLabelKeys demands another value',
-    wanted: pod('p', { labels: { tenant: 'x' }, ...near(term('db', { mismatchLabelKeys: ['tenant'] })) }),
+    wanted: pod('p', {
+      labels: { tenant: 'x' },
+      ...withAffinity(term('db', { mismatchLabelKeys: ['tenant'] })),
+    }),
     pods: [
       db('a1', { labels: { app: 'db', tenant: 'x' } }),
       pod('new', { on: 'b1', labels: { app: 'db', tenant: 'y' } }),
@@ -112,97 +121,97 @@ const filters: readonly (Partial<ClusterShape> & {
   },
   {
     title: 'anti-affinity: out of the zone',
-    wanted: pod('p', far(term('db'))),
+    wanted: pod('p', withAntiAffinity(term('db'))),
     pods: [db('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: by host',
-    wanted: pod('p', far(term('db', host))),
+    wanted: pod('p', withAntiAffinity(term('db', host))),
     pods: [db('a1'), pod('y', { on: 'b1', labels: { app: 'db' } })],
     want: 'a2',
   },
   {
     title: 'anti-affinity: nowhere left',
-    wanted: pod('p', far(term('db'))),
+    wanted: pod('p', withAntiAffinity(term('db'))),
     pods: [db('a1'), pod('y', { on: 'b1', labels: { app: 'db' } })],
-    want: none("node(s) didn't match pod anti-affinity rules"),
+    want: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
   },
   {
     title: 'anti-affinity: a node without the label is fine',
-    wanted: pod('p', far(term('db', { topologyKey: 'rack' }))),
+    wanted: pod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
     pods: [db('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: each term applies separately',
-    wanted: pod('p', far(term('db', host), term('x', host))),
+    wanted: pod('p', withAntiAffinity(term('db', host), term('x', host))),
     pods: [db('a1'), pod('y', { on: 'a2', labels: { app: 'x' } })],
     want: 'b1',
   },
   {
     title: 'symmetry: the anti-affinity of an existing pod applies',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('a1', far(term('web')))],
+    pods: [db('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: everywhere',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('a1', far(term('web'))), pod('y', { on: 'b1', ...far(term('web')) })],
-    want: none("node(s) didn't satisfy existing pods anti-affinity rules"),
+    pods: [db('a1', withAntiAffinity(term('web'))), pod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
+    want: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
     title: "symmetry: an existing pod's term covers only its own namespace",
     wanted: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [db('a1', far(term('web')))],
+    pods: [db('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: by the labels of the namespace',
     wanted: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [db('a1', far(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
+    pods: [db('a1', withAntiAffinity(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'reasons of different nodes',
-    wanted: pod('p', { labels: { app: 'web' }, ...near(term('db')) }),
-    pods: [db('a1', far(term('web')))],
+    wanted: pod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
+    pods: [db('a1', withAntiAffinity(term('web')))],
     want: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
 ];
 
-for (const { title, wanted, want, ...shape } of filters) {
+for (const { title, wanted, want, ...shape } of filterCases) {
   t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(wanted)), want));
 }
 
 const weighted = (weight: number, app: string) => [{ weight, podAffinityTerm: term(app) }];
-const likes = (weight: number, app: string) => ({
+const preferredAffinity = (weight: number, app: string) => ({
   affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weighted(weight, app) } },
 });
-const dislikes = (weight: number, app: string) => ({
+const preferredAntiAffinity = (weight: number, app: string) => ({
   affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weighted(weight, app) } },
 });
-const args = (text: string) => `
+const configWithArgs = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: InterPodAffinity, args: ${text} }] }]`;
 
-const scores: readonly (Partial<ClusterShape> & {
+const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
   wanted: Pod;
   want: Record<string, number> | undefined;
 })[] = [
   {
     title: 'preferred: the zone with the pod',
-    wanted: pod('p', likes(5, 'db')),
+    wanted: pod('p', preferredAffinity(5, 'db')),
     pods: [db('a1')],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred: more pods weigh more',
-    wanted: pod('p', likes(5, 'db')),
+    wanted: pod('p', preferredAffinity(5, 'db')),
     pods: [
       db('a1'),
       pod('x', { on: 'a2', labels: { app: 'db' } }),
@@ -212,46 +221,46 @@ const scores: readonly (Partial<ClusterShape> & {
   },
   {
     title: 'preferred anti: away from the pod',
-    wanted: pod('p', dislikes(5, 'db')),
+    wanted: pod('p', preferredAntiAffinity(5, 'db')),
     pods: [db('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
-  { title: 'no pod matches', wanted: pod('p', likes(5, 'db')), want: undefined },
+  { title: 'no pod matches', wanted: pod('p', preferredAffinity(5, 'db')), want: undefined },
   {
     title: 'symmetry: preferred affinity of an existing pod',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', likes(3, 'web'))],
+    pods: [db('b1', preferredAffinity(3, 'web'))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'symmetry: preferred anti-affinity of an existing pod',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', dislikes(3, 'web'))],
+    pods: [db('b1', preferredAntiAffinity(3, 'web'))],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'symmetry: required affinity of an existing pod has weight 1',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', near(term('web')))],
+    pods: [db('b1', withAffinity(term('web')))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'hardPodAffinityWeight 0',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', near(term('web')))],
+    pods: [db('b1', withAffinity(term('web')))],
     want: undefined,
-    config: args('{ hardPodAffinityWeight: 0 }'),
+    config: configWithArgs('{ hardPodAffinityWeight: 0 }'),
   },
   {
     title: 'ignorePreferredTermsOfExistingPods',
     wanted: pod('p', { labels: { app: 'web' } }),
-    pods: [db('b1', likes(3, 'web'))],
+    pods: [db('b1', preferredAffinity(3, 'web'))],
     want: undefined,
-    config: args('{ ignorePreferredTermsOfExistingPods: true }'),
+    config: configWithArgs('{ ignorePreferredTermsOfExistingPods: true }'),
   },
 ];
 
-for (const { title, wanted, want, ...shape } of scores) {
+for (const { title, wanted, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
     t.same(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'InterPodAffinity'), want),
   );

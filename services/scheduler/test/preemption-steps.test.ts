@@ -3,31 +3,31 @@ import { type Pod, statusErrors } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {
-  awayFrom,
-  type ClusterShape,
+  type ClusterOptions,
   cluster,
   configOf,
   listerOf,
   near,
   node,
-  type PodShape,
+  type PodOptions,
   pod,
-  spreading,
   termFor,
+  withAntiAffinity,
   withRequests,
+  withZoneSpread,
   zone,
 } from './support.js';
-import { boundTo, nodes, user, using, volume } from './volume-objects.js';
+import { boundPvc, nodes, podWithPvcs, user, volume } from './volume-objects.js';
 
 const web = { labels: { app: 'web' } };
-const whole = withRequests('4');
-const high = (shape: PodShape = whole) => pod('high', { priority: 100, ...shape });
-const onlyA = [
+const fillsNode = withRequests('4');
+const highPriorityPod = (shape: PodOptions = fillsNode) => pod('high', { priority: 100, ...shape });
+const onlyASchedulable = [
   node('a', { labels: { [zone]: 'a' } }),
   node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
 ];
 
-async function victimsOf(shape: ClusterShape, wanted: Pod): Promise<string> {
+async function victimsOf(shape: ClusterOptions, wanted: Pod): Promise<string> {
   const { decide, preempted } = cluster(shape);
   decide(wanted);
   await settled();
@@ -39,30 +39,35 @@ async function victimsOf(shape: ClusterShape, wanted: Pod): Promise<string> {
 
 t.test('only the pods that block the preemptor are preempted', async (t) => {
   const bystanders = [pod('idle', { on: 'a' }), pod('foreign', { on: 'a', namespace: 'other', ...web })];
-  const cases: [string, placed: PodShape, wanted: PodShape, victims: string][] = [
-    ['anti-affinity', web, awayFrom(termFor('web')), 'x'],
-    ["the victim's anti-affinity", awayFrom(termFor('web'), termFor('db')), web, 'x'],
-    ['spreading', web, spreading(), 'x'],
-    ['affinity to the victim', { ...web, ...whole }, { ...whole, ...near(termFor('web')) }, ''],
-    ['affinity to its own group', { ...web, ...whole }, { ...web, ...whole, ...near(termFor('web')) }, 'x'],
+  const cases: [string, placed: PodOptions, wanted: PodOptions, victims: string][] = [
+    ['anti-affinity', web, withAntiAffinity(termFor('web')), 'x'],
+    ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), web, 'x'],
+    ['spreading', web, withZoneSpread(), 'x'],
+    ['affinity to the victim', { ...web, ...fillsNode }, { ...fillsNode, ...near(termFor('web')) }, ''],
+    [
+      'affinity to its own group',
+      { ...web, ...fillsNode },
+      { ...web, ...fillsNode, ...near(termFor('web')) },
+      'x',
+    ],
   ];
   for (const [title, placed, wanted, victims] of cases)
     t.equal(
       await victimsOf(
-        { nodes: onlyA, pods: [pod('x', { on: 'a', ...placed }), ...bystanders] },
-        high(wanted),
+        { nodes: onlyASchedulable, pods: [pod('x', { on: 'a', ...placed }), ...bystanders] },
+        highPriorityPod(wanted),
       ),
       victims,
       title,
     );
   const listers = {
-    claims: listerOf([boundTo('data', 'v', { accessModes: ['ReadWriteOncePod'] })]),
+    claims: listerOf([boundPvc('data', 'v', { accessModes: ['ReadWriteOncePod'] })]),
     volumes: listerOf([volume('v')]),
   };
   t.equal(
     await victimsOf(
       { nodes, listers, pods: [user('x', 'b', 'data'), ...bystanders] },
-      high(using('data').spec),
+      highPriorityPod(podWithPvcs('data').spec),
     ),
     'x',
     'ReadWriteOncePod',
@@ -71,7 +76,7 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
 
 t.test('the search stops with enough candidates, if one of them violates no disruption budget', async (t) => {
   const names = [...'abcd'];
-  const pods = names.map((on, at) => pod(on, { on, priority: 9 - at, labels: { on }, ...whole }));
+  const pods = names.map((on, index) => pod(on, { on, priority: 9 - index, labels: { on }, ...fillsNode }));
   const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
     {
       apiVersion: 'policy/v1',
@@ -91,14 +96,14 @@ t.test('the search stops with enough candidates, if one of them violates no disr
     const config = configOf('DefaultPreemption', { minCandidateNodesAbsolute, minCandidateNodesPercentage });
     const listers = { disruptionBudgets: listerOf(budgets) };
     t.equal(
-      await victimsOf({ nodes: names.map((name) => node(name)), pods, config, listers }, high()),
+      await victimsOf({ nodes: names.map((name) => node(name)), pods, config, listers }, highPriorityPod()),
       victim,
     );
   }
 });
 
 t.test('a nominated pod waits only for victims of preemption, on a node that it can still use', async (t) => {
-  const cases: [PodShape, condition: object, victims: string][] = [
+  const cases: [PodOptions, condition: object, victims: string][] = [
     [{}, {}, ''],
     [{ deleting: false }, {}, 'y'],
     [{ priority: 100 }, {}, 'y'],
@@ -112,10 +117,13 @@ t.test('a nominated pod waits only for victims of preemption, on a node that it 
     ];
     const pods = [
       { ...pod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
-      pod('y', { on: 'a', ...whole }),
+      pod('y', { on: 'a', ...fillsNode }),
     ];
     t.equal(
-      await victimsOf({ nodes: onlyA, pods }, { ...high(), status: { nominatedNodeName: shape.on ?? 'a' } }),
+      await victimsOf(
+        { nodes: onlyASchedulable, pods },
+        { ...highPriorityPod(), status: { nominatedNodeName: shape.on ?? 'a' } },
+      ),
       victims,
     );
   }
@@ -128,8 +136,8 @@ t.test('a pod is held back while its victims are deleted, and lower nominations 
     [true, true, ['retry']],
   ] as const) {
     const { decide, handle, nominator, profile } = cluster({
-      nodes: onlyA,
-      pods: [pod('x', { on: 'a', ...whole })],
+      nodes: onlyASchedulable,
+      pods: [pod('x', { on: 'a', ...fillsNode })],
     });
     const calls: string[] = [];
     for (const name of ['activate', 'retry'] as const) handle[name] = () => calls.push(name);
@@ -137,8 +145,8 @@ t.test('a pod is held back while its victims are deleted, and lower nominations 
     if (isRefused) handle.actions.preempt = () => Promise.reject(statusErrors.internal('no'));
     for (const priority of [99, 100]) nominator.set(createPodInfo(pod(`p${priority}`, { priority })), 'a');
     const isHeld = () =>
-      profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(high())));
-    decide(high());
+      profile.plugins.preEnqueue.some((plugin) => plugin.preEnqueue?.(createPodInfo(highPriorityPod())));
+    decide(highPriorityPod());
     if (isDue) t.ok(isHeld());
     await settled();
     t.strictSame([calls, isHeld()], [['default/p99', ...expected], false]);
@@ -154,5 +162,5 @@ t.test('the priority of a victim counts before its age', async (t) => {
       ...withRequests('2'),
     }),
   );
-  t.equal(await victimsOf({ nodes: onlyA, pods }, high(withRequests('2'))), 'p1');
+  t.equal(await victimsOf({ nodes: onlyASchedulable, pods }, highPriorityPod(withRequests('2'))), 'p1');
 });

@@ -1,11 +1,11 @@
 import type { Node, Pod, PodDisruptionBudget } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterShape, cluster, listerOf, node, pod, withRequests } from './support.js';
+import { type ClusterOptions, cluster, listerOf, node, pod, withRequests } from './support.js';
 
-const high = (more: Parameters<typeof pod>[1] = {}) =>
+const highPriorityPod = (more: Parameters<typeof pod>[1] = {}) =>
   pod('high', { priority: 100, ...withRequests('3'), ...more });
-const low = (name: string, on: string, more: Parameters<typeof pod>[1] = {}) =>
+const lowPriorityPod = (name: string, on: string, more: Parameters<typeof pod>[1] = {}) =>
   pod(name, { on, priority: 0, ...withRequests('2'), ...more });
 const budget = (
   app: string,
@@ -20,11 +20,11 @@ const budget = (
 });
 const budgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
 const [a, b] = [node('a'), node('b')];
-const all = (count: number, why: string) => `0/${count} nodes are available: ${count} ${why}.`;
-const noHelp = (count: number) =>
-  ` no new claims to deallocate, preemption: ${all(count, 'Preemption is not helpful for scheduling')}`;
+const noNodesMessage = (count: number, why: string) => `0/${count} nodes are available: ${count} ${why}.`;
+const notHelpful = (count: number) =>
+  ` no new claims to deallocate, preemption: ${noNodesMessage(count, 'Preemption is not helpful for scheduling')}`;
 
-interface Case extends Partial<ClusterShape> {
+interface Case extends Partial<ClusterOptions> {
   readonly title: string;
   readonly nodes: readonly Node[];
   /** The pod to schedule. */
@@ -38,23 +38,23 @@ const cases: readonly Case[] = [
   {
     title: 'a pod with a lower priority is preempted',
     nodes: [a],
-    pods: [low('x', 'a')],
+    pods: [lowPriorityPod('x', 'a')],
     node: 'a',
     victims: ['x'],
-    message: all(1, 'Insufficient cpu'),
+    message: noNodesMessage(1, 'Insufficient cpu'),
   },
   {
     title: 'only as many as needed, the least important',
     nodes: [a],
-    pods: [low('x', 'a', { priority: 5 }), low('y', 'a', { priority: 1 })],
-    wanted: high({ ...withRequests('2') }),
+    pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
+    wanted: highPriorityPod({ ...withRequests('2') }),
     node: 'a',
     victims: ['y'],
   },
   {
     title: 'all that are needed',
     nodes: [a],
-    pods: [low('x', 'a'), low('y', 'a')],
+    pods: [lowPriorityPod('x', 'a'), lowPriorityPod('y', 'a')],
     node: 'a',
     victims: ['x', 'y'],
   },
@@ -62,56 +62,59 @@ const cases: readonly Case[] = [
     title: 'among equal priorities, the youngest pod is preempted',
     nodes: [a],
     pods: [
-      low('old', 'a', { started: '2026-01-01T00:00:00Z' }),
-      low('new', 'a', { started: '2026-02-01T00:00:00Z' }),
+      lowPriorityPod('old', 'a', { started: '2026-01-01T00:00:00Z' }),
+      lowPriorityPod('new', 'a', { started: '2026-02-01T00:00:00Z' }),
     ],
-    wanted: high({ ...withRequests('2') }),
+    wanted: highPriorityPod({ ...withRequests('2') }),
     node: 'a',
     victims: ['new'],
   },
   {
     title: 'pods with the same priority stay',
     nodes: [a],
-    pods: [low('x', 'a', { priority: 100 })],
-    message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${all(1, 'No preemption victims found for incoming pod')}`,
+    pods: [lowPriorityPod('x', 'a', { priority: 100 })],
+    message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'No preemption victims found for incoming pod')}`,
   },
   {
     title: 'a node that is too small for the pod in any case',
     nodes: [a],
-    pods: [low('x', 'a')],
-    wanted: high({ ...withRequests('5') }),
-    message: `${all(1, 'Insufficient cpu')}${noHelp(1)}`,
+    pods: [lowPriorityPod('x', 'a')],
+    wanted: highPriorityPod({ ...withRequests('5') }),
+    message: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpful(1)}`,
   },
   {
     title: 'a taint is not helped by preemption',
     nodes: [node('a', { taints: [{ key: 'k', effect: 'NoSchedule' }] })],
-    pods: [low('x', 'a')],
-    message: `${all(1, 'node(s) had untolerated taint(s)')}${noHelp(1)}`,
+    pods: [lowPriorityPod('x', 'a')],
+    message: `${noNodesMessage(1, 'node(s) had untolerated taint(s)')}${notHelpful(1)}`,
   },
   {
     title: 'reasons of several nodes',
     nodes: [a, node('b', { unschedulable: true })],
-    pods: [low('x', 'a', { priority: 100 })],
+    pods: [lowPriorityPod('x', 'a', { priority: 100 })],
     message:
       '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. no new claims to deallocate, preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.',
   },
   {
     title: 'preempting all lower-priority pods frees too little',
     nodes: [a],
-    pods: [low('x', 'a', { ...withRequests('1') }), low('y', 'a', { priority: 100, ...withRequests('3') })],
-    message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${all(1, 'Insufficient cpu')}`,
+    pods: [
+      lowPriorityPod('x', 'a', { ...withRequests('1') }),
+      lowPriorityPod('y', 'a', { priority: 100, ...withRequests('3') }),
+    ],
+    message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'Insufficient cpu')}`,
   },
   {
     title: 'preemptionPolicy Never',
     nodes: [a],
-    pods: [low('x', 'a')],
-    wanted: high({ preemptionPolicy: 'Never' }),
-    message: `${all(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
+    pods: [lowPriorityPod('x', 'a')],
+    wanted: highPriorityPod({ preemptionPolicy: 'Never' }),
+    message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
     title: 'the node without a violated budget',
     nodes: [a, b],
-    pods: [low('x', 'a', { labels: { app: 'x' } }), low('y', 'b', { priority: 5 })],
+    pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...budgets(budget('x', 0)),
     node: 'b',
     victims: ['y'],
@@ -119,7 +122,7 @@ const cases: readonly Case[] = [
   {
     title: 'a budget that allows it',
     nodes: [a, b],
-    pods: [low('x', 'a', { labels: { app: 'x' } }), low('y', 'b', { priority: 5 })],
+    pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...budgets(budget('x', 1)),
     node: 'a',
     victims: ['x'],
@@ -127,7 +130,7 @@ const cases: readonly Case[] = [
   {
     title: 'a budget holds only as long as there is another way',
     nodes: [a],
-    pods: [low('x', 'a', { labels: { app: 'x' } })],
+    pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } })],
     ...budgets(budget('x', 0)),
     node: 'a',
     victims: ['x'],
@@ -135,7 +138,7 @@ const cases: readonly Case[] = [
   {
     title: 'a pod that is evicted already violates nothing',
     nodes: [a, b],
-    pods: [low('x', 'a', { labels: { app: 'x' } }), low('y', 'b', { priority: 5 })],
+    pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...budgets(budget('x', 0, { x: 'now' })),
     node: 'a',
     victims: ['x'],
@@ -143,16 +146,16 @@ const cases: readonly Case[] = [
   {
     title: 'pods whose budget would be violated are spared first',
     nodes: [a],
-    pods: [low('x', 'a', { labels: { app: 'x' } }), low('y', 'a', { priority: 5 })],
+    pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'a', { priority: 5 })],
     ...budgets(budget('x', 0)),
-    wanted: high({ ...withRequests('2') }),
+    wanted: highPriorityPod({ ...withRequests('2') }),
     node: 'a',
     victims: ['y'],
   },
   {
     title: 'the node whose most important victim has the lowest priority',
     nodes: [a, b],
-    pods: [low('x', 'a', { priority: 5 }), low('y', 'b', { priority: 3 })],
+    pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'b', { priority: 3 })],
     node: 'b',
     victims: ['y'],
   },
@@ -160,12 +163,12 @@ const cases: readonly Case[] = [
     title: 'the smallest sum of priorities',
     nodes: [a, b],
     pods: [
-      low('x1', 'a', { priority: 5, ...withRequests('2') }),
-      low('x2', 'a', { priority: 5, ...withRequests('2') }),
-      low('y1', 'b', { priority: 5, ...withRequests('2') }),
-      low('y2', 'b', { priority: 1, ...withRequests('2') }),
+      lowPriorityPod('x1', 'a', { priority: 5, ...withRequests('2') }),
+      lowPriorityPod('x2', 'a', { priority: 5, ...withRequests('2') }),
+      lowPriorityPod('y1', 'b', { priority: 5, ...withRequests('2') }),
+      lowPriorityPod('y2', 'b', { priority: 1, ...withRequests('2') }),
     ],
-    wanted: high({ ...withRequests('4') }),
+    wanted: highPriorityPod({ ...withRequests('4') }),
     node: 'b',
     victims: ['y1', 'y2'],
   },
@@ -173,11 +176,11 @@ const cases: readonly Case[] = [
     title: 'the fewest victims',
     nodes: [a, b],
     pods: [
-      low('x1', 'a', { ...withRequests('2') }),
-      low('x2', 'a', { ...withRequests('2') }),
-      low('y', 'b', { ...withRequests('4') }),
+      lowPriorityPod('x1', 'a', { ...withRequests('2') }),
+      lowPriorityPod('x2', 'a', { ...withRequests('2') }),
+      lowPriorityPod('y', 'b', { ...withRequests('4') }),
     ],
-    wanted: high({ ...withRequests('4') }),
+    wanted: highPriorityPod({ ...withRequests('4') }),
     node: 'b',
     victims: ['y'],
   },
@@ -185,8 +188,8 @@ const cases: readonly Case[] = [
     title: 'the latest start',
     nodes: [a, b],
     pods: [
-      low('x', 'a', { started: '2026-01-01T00:00:00Z' }),
-      low('y', 'b', { started: '2026-02-01T00:00:00Z' }),
+      lowPriorityPod('x', 'a', { started: '2026-01-01T00:00:00Z' }),
+      lowPriorityPod('y', 'b', { started: '2026-02-01T00:00:00Z' }),
     ],
     node: 'b',
     victims: ['y'],
@@ -242,27 +245,34 @@ const cases: readonly Case[] = [
   },
 ];
 
-for (const { title, wanted = high(), node: wantedNode, victims = [], message, ...shape } of cases) {
+for (const {
+  title,
+  wanted = highPriorityPod(),
+  node: expectedNode,
+  victims = [],
+  message,
+  ...shape
+} of cases) {
   t.test(title, async (t) => {
-    const world = cluster(shape);
-    const decision = world.decide(wanted);
+    const testCluster = cluster(shape);
+    const decision = testCluster.decide(wanted);
     t.equal(decision.kind, 'unfit');
     if (decision.kind !== 'unfit') return;
-    t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, wantedNode);
+    t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, expectedNode);
     await new Promise((resolve) => setImmediate(resolve));
-    t.same(world.preempted.sort(), victims.map((name) => `${name} for high on ${wantedNode}`).sort());
+    t.same(testCluster.preempted.sort(), victims.map((name) => `${name} for high on ${expectedNode}`).sort());
     if (message !== undefined) t.equal(decision.message, message);
   });
 }
 
 t.test('while its victims terminate, a pod preempts no others', async (t) => {
-  const going = low('x', 'a', { deleting: true });
-  going.status = {
+  const terminating = lowPriorityPod('x', 'a', { deleting: true });
+  terminating.status = {
     conditions: [{ type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' }],
   };
-  const wanted = high();
+  const wanted = highPriorityPod();
   wanted.status = { nominatedNodeName: 'a' };
-  const { decide, preempted } = cluster({ nodes: [a, b], pods: [going, low('y', 'b')] });
+  const { decide, preempted } = cluster({ nodes: [a, b], pods: [terminating, lowPriorityPod('y', 'b')] });
   const decision = decide(wanted);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
@@ -271,16 +281,23 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
 });
 
 t.test('resources for a nominated pod are not given to pods with a lower priority', async (t) => {
-  const world = cluster({ nodes: [a, b], pods: [low('y', 'b', { priority: 100, ...withRequests('3') })] });
-  world.nominator.set(createPodInfo(high()), 'a');
-  t.match(world.decide(pod('less', { priority: 1, ...withRequests('2') })), { kind: 'unfit' });
-  t.match(world.decide(pod('more', { priority: 200, ...withRequests('2') })), { kind: 'fits' });
-  t.match(world.decide(high()), { kind: 'fits', node: { name: 'a' } }, 'the nominated pod fits');
+  const testCluster = cluster({
+    nodes: [a, b],
+    pods: [lowPriorityPod('y', 'b', { priority: 100, ...withRequests('3') })],
+  });
+  testCluster.nominator.set(createPodInfo(highPriorityPod()), 'a');
+  t.match(testCluster.decide(pod('less', { priority: 1, ...withRequests('2') })), { kind: 'unfit' });
+  t.match(testCluster.decide(pod('more', { priority: 200, ...withRequests('2') })), { kind: 'fits' });
+  t.match(
+    testCluster.decide(highPriorityPod()),
+    { kind: 'fits', node: { name: 'a' } },
+    'the nominated pod fits',
+  );
 });
 
 t.test('a what-if request does not preempt pods', async (t) => {
-  const { decide, preempted } = cluster({ nodes: [a], pods: [low('x', 'a')] });
-  t.match(decide(high(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
+  const { decide, preempted } = cluster({ nodes: [a], pods: [lowPriorityPod('x', 'a')] });
+  t.match(decide(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
   t.same(preempted, []);
 });
 

@@ -1,13 +1,13 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { configured } from '../src/program.js';
+import { withConfigCopy } from '../src/program.js';
 
 t.test('kube-scheduler gets a copy of its configuration that names the kubeconfig', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
   const program = (...args: string[]) => ({ path: '/bin/kube-scheduler', args, directory: '/own' });
   const copyOf = async (args: string[], clusterPath: string) => {
-    const result = await configured(world, program(...args), clusterPath);
+    const result = await withConfigCopy(world, program(...args), clusterPath);
     const text = Buffer.from(await world.disk.readFile('/own/configuration.json')).toString();
     return [result.args, JSON.parse(text).clientConnection];
   };
@@ -15,7 +15,7 @@ t.test('kube-scheduler gets a copy of its configuration that names the kubeconfi
     await world.disk.makeDirectory('/etc');
     await world.disk.writeFileAtomic('/etc/mine.yaml', 'clientConnection: { qps: 5 }');
     await world.disk.writeFileAtomic('/etc/cluster.yaml', 'profiles: []');
-    t.same((await configured(world, program('--v=2'), '')).args, ['--v=2']);
+    t.same((await withConfigCopy(world, program('--v=2'), '')).args, ['--v=2']);
     const [copy, kubeconfig] = ['--config=/own/configuration.json', '/own/kubeconfig'];
     t.same(await copyOf([], '/etc/cluster.yaml'), [[copy], { kubeconfig }]);
     for (const args of [['--config', '/etc/mine.yaml'], ['--config=/etc/mine.yaml']])
@@ -23,7 +23,7 @@ t.test('kube-scheduler gets a copy of its configuration that names the kubeconfi
         ['--v=2', copy],
         { qps: 5, kubeconfig },
       ]);
-    await t.rejects(configured(world, program('--config=mine.yaml'), ''), /absolute path/);
+    await t.rejects(withConfigCopy(world, program('--config=mine.yaml'), ''), /absolute path/);
   };
   await Promise.all([work(), simulation.run({ untilMs: simulation.nowMs + 10_000 })]);
 });

@@ -36,8 +36,8 @@ function setUp(more: readonly Plugin[] = []) {
   return { queue, add, refuse, at, gated };
 }
 
-const deleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: pod('x', { on: 'a' }) } };
-const added = (...shape: Parameters<typeof node>): ClusterEvent => ({
+const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: pod('x', { on: 'a' }) } };
+const nodeAdded = (...shape: Parameters<typeof node>): ClusterEvent => ({
   kind: 'Node/Add',
   node: { after: node(...shape) },
 });
@@ -54,40 +54,40 @@ t.test('pods are sorted by priority, then by age', async (t) => {
 });
 
 t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
-  const { queue, add, refuse, at } = setUp();
+  const { queue, add, refuse, at: advanceTo } = setUp();
   add(pod('p'));
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
     refuse();
     t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
-    await at(nowMs + backoffMs - 1);
+    await advanceTo(nowMs + backoffMs - 1);
     t.equal(queue.sizes.active, 0, `not before ${backoffMs} ms`);
     nowMs += backoffMs;
-    await at(nowMs);
+    await advanceTo(nowMs);
     t.equal(queue.sizes.active, 1, `after ${backoffMs} ms`);
   }
 });
 
 t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
-  const { queue, add, refuse, at } = setUp();
+  const { queue, add, refuse: rejectNext, at: advanceTo } = setUp();
   add(pod('p'));
-  refuse('NodeResourcesFit');
-  queue.event(deleted);
+  rejectNext('NodeResourcesFit');
+  queue.event(podDeleted);
   t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
-  await at(1_000);
-  refuse('NodeResourcesFit');
-  await at(5_000);
-  queue.event(deleted);
+  await advanceTo(1_000);
+  rejectNext('NodeResourcesFit');
+  await advanceTo(5_000);
+  queue.event(podDeleted);
   t.same(queue.sizes, { active: 1, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
 t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
-  const { queue, add, refuse } = setUp();
+  const { queue, add, refuse: rejectNext } = setUp();
   add(pod('failed'));
-  refuse();
+  rejectNext();
   add(pod('refused', { priority: 10 }));
-  refuse('NodeResourcesFit');
-  queue.event(deleted);
+  rejectNext('NodeResourcesFit');
+  queue.event(podDeleted);
   add(pod('new'));
   t.same(
     [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name),
@@ -96,12 +96,12 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
 });
 
 t.test('pods that no event helps are tried again after five minutes', async (t) => {
-  const { queue, add, refuse, at } = setUp();
+  const { queue, add, refuse, at: advanceTo } = setUp();
   add(pod('p'));
   refuse('NodeResourcesFit');
-  await at(299_000);
+  await advanceTo(299_000);
   t.equal(queue.sizes.unschedulable, 1);
-  await at(330_000);
+  await advanceTo(330_000);
   t.equal(queue.sizes.active, 1);
 });
 
@@ -110,7 +110,7 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
   add(pod('p'));
   const queued = queue.tryTake();
   if (queued === undefined) throw new Error('nothing to take');
-  queue.event(deleted);
+  queue.event(podDeleted);
   queue.unschedulable(queued, queued.info, new Set(['NodeResourcesFit']));
   t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
 });
@@ -146,7 +146,7 @@ t.test('a pod is scheduled after its last gate was removed', async (t) => {
   add(before);
   t.same(gated, ['default/p']);
   t.equal(queue.tryTake(), undefined);
-  queue.event(deleted);
+  queue.event(podDeleted);
   t.equal(queue.tryTake(), undefined);
   const after = pod('p');
   queue.update(createPodInfo(after), [{ kind: 'TargetPod/GatesEliminated', pod: { before, after } }]);
@@ -171,7 +171,7 @@ t.test('take() waits, and ends when the queue is closed', async (t) => {
   t.equal(await second, undefined);
 });
 
-const update = (
+const nodeUpdated = (
   kind: 'Node/UpdateLabel' | 'Node/UpdateTaint' | 'Node/UpdateAllocatable',
   before: Parameters<typeof node>[1],
   after: Parameters<typeof node>[1],
@@ -215,85 +215,85 @@ const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title:
     {
       plugin: 'NodeResourcesFit',
       wanted: pod('p', withRequests('2')),
-      event: deleted,
+      event: podDeleted,
       title: 'a pod goes',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
       wanted: pod('p', withRequests('2')),
-      event: added('b'),
+      event: nodeAdded('b'),
       title: 'a large node comes',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
       wanted: pod('p', withRequests('5')),
-      event: added('b'),
+      event: nodeAdded('b'),
       title: 'a small node comes',
       helps: false,
     },
     {
       plugin: 'NodeResourcesFit',
       wanted: pod('p', withRequests('2')),
-      event: update('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
+      event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
       title: 'a node grows',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
       wanted: pod('p', withRequests('2')),
-      event: update('Node/UpdateLabel', {}, { labels: { x: '' } }),
+      event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: '' } }),
       title: 'a label changes',
       helps: false,
     },
     {
       plugin: 'TaintToleration',
       wanted: pod('p'),
-      event: update('Node/UpdateTaint', taint, {}),
+      event: nodeUpdated('Node/UpdateTaint', taint, {}),
       title: 'the taint goes',
       helps: true,
     },
     {
       plugin: 'TaintToleration',
       wanted: pod('p'),
-      event: update('Node/UpdateTaint', {}, taint),
+      event: nodeUpdated('Node/UpdateTaint', {}, taint),
       title: 'a taint comes',
       helps: false,
     },
-    { plugin: 'TaintToleration', wanted: pod('p'), event: deleted, title: 'a pod goes', helps: false },
+    { plugin: 'TaintToleration', wanted: pod('p'), event: podDeleted, title: 'a pod goes', helps: false },
     {
       plugin: 'NodeUnschedulable',
       wanted: pod('p'),
-      event: update('Node/UpdateTaint', { unschedulable: true }, {}),
+      event: nodeUpdated('Node/UpdateTaint', { unschedulable: true }, {}),
       title: 'uncordon',
       helps: true,
     },
     {
       plugin: 'NodeUnschedulable',
       wanted: pod('p'),
-      event: added('b', { unschedulable: true }),
+      event: nodeAdded('b', { unschedulable: true }),
       title: 'a cordoned node comes',
       helps: false,
     },
     {
       plugin: 'NodeAffinity',
       wanted: pod('p', { nodeSelector: { x: 'y' } }),
-      event: update('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
+      event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
       title: 'the label comes',
       helps: true,
     },
     {
       plugin: 'NodeAffinity',
       wanted: pod('p', { nodeSelector: { x: 'y' } }),
-      event: update('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
+      event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
       title: 'another label comes',
       helps: false,
     },
     {
       plugin: 'NodeAffinity',
       wanted: pod('p', { nodeSelector: { x: 'y' } }),
-      event: added('b'),
+      event: nodeAdded('b'),
       title: 'a node without the label',
       helps: false,
     },
@@ -321,7 +321,7 @@ const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title:
     {
       plugin: 'InterPodAffinity',
       wanted: pod('p', antiWeb),
-      event: deleted,
+      event: podDeleted,
       title: 'an unrelated pod is deleted',
       helps: false,
     },
@@ -342,21 +342,21 @@ const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title:
     {
       plugin: 'PodTopologySpread',
       wanted: pod('p', spreadWeb),
-      event: deleted,
+      event: podDeleted,
       title: 'a pod it does not count goes',
       helps: false,
     },
     {
       plugin: 'PodTopologySpread',
       wanted: pod('p', spreadWeb),
-      event: added('b'),
+      event: nodeAdded('b'),
       title: 'a domain comes',
       helps: true,
     },
     {
       plugin: 'NodePorts',
       wanted: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
-      event: deleted,
+      event: podDeleted,
       title: 'a pod without the port goes',
       helps: false,
     },

@@ -3,12 +3,12 @@ import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 
 /** Tests the requests of a pod during a resize (KEP-1287). */
-function pod(requested: string, held: string | undefined, reason?: string): Pod {
+function pod(requested: string, allocated: string | undefined, reason?: string): Pod {
   const status = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
   const reported: ContainerStatus =
-    held === undefined
+    allocated === undefined
       ? status
-      : { ...status, allocatedResources: { cpu: held }, resources: { requests: { cpu: held } } };
+      : { ...status, allocatedResources: { cpu: allocated }, resources: { requests: { cpu: allocated } } };
   const pending = { type: 'PodResizePending', status: 'True', reason: reason ?? '' };
   return {
     apiVersion: 'v1',

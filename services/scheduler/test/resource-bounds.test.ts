@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
-import { cluster, configOf, container, fitting, node, pod, scoresOf, withRequests } from './support.js';
+import { cluster, configOf, container, feasibleNodes, node, pod, scoresOf, withRequests } from './support.js';
 
 const fit = 'NodeResourcesFit';
 const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
@@ -9,7 +9,7 @@ const tenOfEach = { more: Object.fromEntries(resources.map((name) => [name, '10'
 const requesting = (requests: Record<string, string>, on?: string) =>
   pod(on ?? 'p', { on, containers: [container(requests)] });
 
-function refusal(used: Record<string, string>, wanted: Record<string, string>, pods = '2'): string {
+function filterResult(used: Record<string, string>, wanted: Record<string, string>, pods = '2'): string {
   const { cache, snapshot } = cluster({
     nodes: [node('a', { pods, ...tenOfEach })],
     pods: [requesting(used, 'a')],
@@ -23,17 +23,20 @@ function refusal(used: Record<string, string>, wanted: Record<string, string>, p
 
 for (const name of resources) {
   t.test(`${name}: a pod may take all that is left; preemption helps up to the node's size`, async (t) => {
-    const [forNow, forEver] = [`unschedulable: Insufficient ${name}`, `unresolvable: Insufficient ${name}`];
+    const [unschedulable, unresolvable] = [
+      `unschedulable: Insufficient ${name}`,
+      `unresolvable: Insufficient ${name}`,
+    ];
     t.strictSame(
-      ['6', '7', '10', '11'].map((amount) => refusal({ [name]: '4' }, { [name]: amount })),
-      ['fits', forNow, forNow, forEver],
+      ['6', '7', '10', '11'].map((amount) => filterResult({ [name]: '4' }, { [name]: amount })),
+      ['fits', unschedulable, unschedulable, unresolvable],
     );
     t.equal(
-      refusal({ [name]: '12' }, { cpu: '1', memory: '1', [name]: '0' }),
+      filterResult({ [name]: '12' }, { cpu: '1', memory: '1', [name]: '0' }),
       'fits',
       'overcommitted, but not requested',
     );
-    t.equal(refusal({}, { [name]: '11' }, '1'), `unresolvable: Too many pods, Insufficient ${name}`);
+    t.equal(filterResult({}, { [name]: '11' }, '1'), `unresolvable: Too many pods, Insufficient ${name}`);
   });
 
   t.test(`${name}: the score counts bound pods and the new one, but no absent resource`, async (t) => {
@@ -47,14 +50,17 @@ for (const name of resources) {
 }
 
 t.test('a pod without requests needs only a free pod slot', async (t) => {
-  t.strictSame([refusal({}, {}, '2'), refusal({}, {}, '1')], ['fits', 'unschedulable: Too many pods']);
+  t.strictSame(
+    [filterResult({}, {}, '2'), filterResult({}, {}, '1')],
+    ['fits', 'unschedulable: Too many pods'],
+  );
 });
 
 t.test('resources are ignored by name or by group', async (t) => {
   const config = configOf(fit, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
-  const world = cluster({ config, nodes: [node('a')] });
+  const testCluster = cluster({ config, nodes: [node('a')] });
   t.strictSame(
-    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => fitting(world, requesting({ [name]: '1' }))),
+    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => feasibleNodes(testCluster, requesting({ [name]: '1' }))),
     ['a', '', 'a'],
   );
 });

@@ -3,17 +3,17 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { cluster, fitting, listerOf, node, outcome, pod } from './support.js';
+import { cluster, feasibleNodes, listerOf, node, outcome, pod } from './support.js';
 import { meta, onHost } from './volume-objects.js';
 
-const head = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
+const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
 const claim = (
   name: string,
   status: ResourceClaim['status'] = {},
   metadata = {},
   deviceClassName = 'gpu',
 ): ResourceClaim => ({
-  ...head('ResourceClaim'),
+  ...baseObject('ResourceClaim'),
   metadata: { resourceVersion: '1', ...meta(name), ...metadata },
   spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName } }] } },
   status,
@@ -22,11 +22,11 @@ const allocatedOn = (name: string, ...users: string[]) => ({
   allocation: { nodeSelector: onHost(name).nodeAffinity.required },
   reservedFor: users.map((user) => ({ resource: 'pods', name: user, uid: `uid-default-${user}` })),
 });
-const using = (...names: string[]) =>
+const podWithClaims = (...names: string[]) =>
   pod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });
 
 /** Nodes a and b, and one device on b. */
-function withClaims(...claims: ResourceClaim[]) {
+function clusterWithClaims(...claims: ResourceClaim[]) {
   const spec = {
     driver: 'd',
     nodeName: 'b',
@@ -34,12 +34,12 @@ function withClaims(...claims: ResourceClaim[]) {
     pool: { name: 'b', generation: 1, resourceSliceCount: 1 },
   };
   const writes: string[] = [];
-  const world = cluster({
+  const testCluster = cluster({
     nodes: [node('a'), node('b')],
     listers: {
       resourceClaims: listerOf(claims),
-      deviceClasses: listerOf([{ spec: {}, ...head('DeviceClass') }]),
-      resourceSlices: listerOf([{ spec, ...head('ResourceSlice') }]),
+      deviceClasses: listerOf([{ spec: {}, ...baseObject('DeviceClass') }]),
+      resourceSlices: listerOf([{ spec, ...baseObject('ResourceSlice') }]),
     },
     actions: {
       deallocateClaim: async ({ metadata }) => void writes.push(`free ${metadata.name}`),
@@ -51,7 +51,7 @@ function withClaims(...claims: ResourceClaim[]) {
       },
     },
   });
-  const { profile, snapshot, nominator, handle, cache } = world;
+  const { profile, snapshot, nominator, handle, cache } = testCluster;
   const plugin = profile.plugins.reserve.find(({ name }) => name === 'DynamicResources');
   const reserve = (wanted: Pod) => {
     const info = createPodInfo(wanted);
@@ -64,12 +64,12 @@ function withClaims(...claims: ResourceClaim[]) {
       throw new Error('no node');
     return { bind: () => plugin?.preBind?.(info, 'b'), undo: () => plugin?.unreserve?.(info, 'b') };
   };
-  return { writes, reserve, plugin, ...world };
+  return { writes, reserve, plugin, ...testCluster };
 }
 
 t.test('a pod runs where its devices are, and waits for claims that it cannot use', async (t) => {
   const ownedBy = (uid: string, controller = true) => ({ ownerReferences: [{ uid, controller }] });
-  const { decide, plugin } = withClaims(
+  const { decide, plugin } = clusterWithClaims(
     claim('own', {}, ownedBy('uid-default-p')),
     claim('foreign', {}, ownedBy('other')),
     claim('loose', {}, ownedBy('uid-default-p', false)),
@@ -84,14 +84,14 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     status: { resourceClaimStatuses: [{ name: 'c', resourceClaimName }] },
   });
   for (const [wanted, expected, isQueued] of [
-    [using('own', 'own'), /^b$/, true],
-    [using('near', 'anywhere'), /^b$/, true],
+    [podWithClaims('own', 'own'), /^b$/, true],
+    [podWithClaims('near', 'anywhere'), /^b$/, true],
     [generated('own'), /^b$/, true],
     [generated(), /^a$/, true],
-    [using('own', 'foreign'), /2 cannot allocate all claims/, true],
-    [using('odd'), /class tpu does not exist/, true],
-    [using('absent'), /could not find/, false],
-    [using('going'), /is being deleted/, false],
+    [podWithClaims('own', 'foreign'), /2 cannot allocate all claims/, true],
+    [podWithClaims('odd'), /class tpu does not exist/, true],
+    [podWithClaims('absent'), /could not find/, false],
+    [podWithClaims('going'), /is being deleted/, false],
     [templated, /not created yet/, false],
     [generated('foreign'), /pod is not owner/, false],
     [generated('loose'), /pod is not owner/, false],
@@ -102,27 +102,27 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
 });
 
 t.test('a reserved device is unavailable to other pods until its binding fails', async (t) => {
-  const world = withClaims(claim('x'), claim('y'));
-  const { bind, undo } = world.reserve(using('x'));
-  t.equal(fitting(world, using('y')), '');
-  t.match(outcome(world.decide(using('x'))), /in the process of being allocated/);
-  world.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
+  const testCluster = clusterWithClaims(claim('x'), claim('y'));
+  const { bind, undo } = testCluster.reserve(podWithClaims('x'));
+  t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
+  t.match(outcome(testCluster.decide(podWithClaims('x'))), /in the process of being allocated/);
+  testCluster.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
   t.match(await bind(), { code: 'error', reasons: ['no'] });
   undo();
-  t.equal(fitting(world, using('y')), 'b');
+  t.equal(feasibleNodes(testCluster, podWithClaims('y')), 'b');
 });
 
 t.test('only missing allocations and reservations are written, and a written one stays', async (t) => {
-  const world = withClaims(
+  const testCluster = clusterWithClaims(
     claim('x'),
     claim('y'),
     claim('shared', allocatedOn('b', 'q')),
     claim('mine', allocatedOn('b', 'p')),
   );
-  const { bind, undo } = world.reserve(using('x', 'shared', 'mine'));
-  t.strictSame([await bind(), world.writes], [undefined, ['x: gpu-0', 'shared: as it is']]);
+  const { bind, undo } = testCluster.reserve(podWithClaims('x', 'shared', 'mine'));
+  t.strictSame([await bind(), testCluster.writes], [undefined, ['x: gpu-0', 'shared: as it is']]);
   undo();
-  t.equal(fitting(world, using('y')), '');
+  t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
 });
 
 t.test('a claim on an unusable node loses its devices, unless another pod uses it', async (t) => {
@@ -130,15 +130,15 @@ t.test('a claim on an unusable node loses its devices, unless another pod uses i
     [['p'], /deallocation of/, ['free x']],
     [['p', 'q'], /still not schedulable/, []],
   ] as const) {
-    const { decide, writes } = withClaims(claim('x', allocatedOn('gone', ...users)));
-    t.match(decide(using('x')), { message });
+    const { decide, writes } = clusterWithClaims(claim('x', allocatedOn('gone', ...users)));
+    t.match(decide(podWithClaims('x')), { message });
     t.strictSame(writes, expected);
   }
 });
 
 t.test('a pod is tried again if its claim changes, or if another one frees its devices', async (t) => {
-  const table = new HintTable(withClaims(claim('x')).profile);
-  const helps = (object: ResourceClaim, before?: ResourceClaim, wanted = using('x')) =>
+  const table = new HintTable(clusterWithClaims(claim('x')).profile);
+  const helps = (object: ResourceClaim, before?: ResourceClaim, wanted = podWithClaims('x')) =>
     table.helps('DynamicResources', createPodInfo(wanted), { kind: 'ResourceClaim/Change', object, before });
   const [own, other, busy] = [claim('x'), claim('y'), claim('y', allocatedOn('b'))];
   t.strictSame(
@@ -146,7 +146,7 @@ t.test('a pod is tried again if its claim changes, or if another one frees its d
     [true, true, true],
   );
   t.strictSame(
-    [helps(own, own), helps(other), helps(busy, busy), helps(own, undefined, using('x', 'z'))],
+    [helps(own, own), helps(other), helps(busy, busy), helps(own, undefined, podWithClaims('x', 'z'))],
     [false, false, false, false],
   );
 });

@@ -5,7 +5,7 @@ import { Metrics, silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { parseConfiguration } from '../src/config/configuration.js';
-import { annotatedDecision, decisionAnnotation } from '../src/record/retained-decision.js';
+import { decisionAnnotation, parseDecisionAnnotation } from '../src/record/retained-decision.js';
 import { Scheduler } from '../src/scheduler.js';
 import { node, pod, withRequests } from './support.js';
 import { claim, storageClass } from './volume-objects.js';
@@ -29,17 +29,17 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi(), kubernet
   });
   const stop = new AbortController();
   let nowMs = 0;
-  const run = async (forMs: number) => {
+  const advance = async (forMs: number) => {
     nowMs += forMs;
     await simulation.run({ untilMs: nowMs });
   };
   scheduler.start();
   const leading = scheduler.lead(stop.signal);
-  await run(100);
+  await advance(100);
   t.teardown(async () => {
     stop.abort();
     scheduler.stop();
-    await run(100);
+    await advance(100);
     await leading;
   });
   const on = (name: string) => (api.get('pods', `default/${name}`) as Pod | undefined)?.spec?.nodeName;
@@ -48,40 +48,40 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi(), kubernet
       ({ type }) => type === 'PodScheduled',
     );
   const put = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, run, on, condition, put, metrics, kept };
+  return { api, scheduler, run: advance, on, condition, put, metrics, kept };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, run, on: nodeOf, put } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   for (const name of ['p', 'q']) put(pod(name, withRequests('1', '1Gi')));
   await run(1_000);
-  t.same([on('p'), on('q')].sort(), ['a', 'b']);
+  t.same([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
   t.match(
     api.events.find(({ name }) => name === 'p'),
-    { reason: 'Scheduled', message: `Successfully assigned default/p to ${on('p')}` },
+    { reason: 'Scheduled', message: `Successfully assigned default/p to ${nodeOf('p')}` },
   );
 });
 
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, run, on, condition, put } = await setUp(t);
+    const { api, run: advance, on, condition, put } = await setUp(t);
     put(pod('p', withRequests('2')));
-    await run(500);
+    await advance(500);
     t.match(condition('p'), {
       status: 'False',
       reason: 'Unschedulable',
       message: 'no nodes available to schedule pods',
     });
     api.put('nodes', node('small', { cpu: '1' }));
-    await run(5_000);
+    await advance(5_000);
     const message =
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
     t.match(condition('p'), { reason: 'Unschedulable', message });
     t.match(api.events.at(-1), { reason: 'FailedScheduling', message });
     api.put('nodes', node('large'));
-    await run(5_000);
+    await advance(5_000);
     t.equal(on('p'), 'large');
   },
 );
@@ -89,32 +89,32 @@ t.test(
 t.test('a burst of pods never exceeds the capacity of a node, although the watch is late', async (t) => {
   const { api, run, on, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
-  const names = Array.from({ length: 20 }, (_, at) => `p${at}`);
+  const names = Array.from({ length: 20 }, (_, index) => `p${index}`);
   for (const name of names) put(pod(name, withRequests('1')));
   await run(2_000);
   const used = new Map<string, number>();
   for (const name of names) {
-    const where = on(name);
-    if (where !== undefined) used.set(where, (used.get(where) ?? 0) + 1);
+    const nodeName = on(name);
+    if (nodeName !== undefined) used.set(nodeName, (used.get(nodeName) ?? 0) + 1);
   }
   t.same([...used.values()], [4, 4, 4]);
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, run, on, condition, put } = await setUp(t);
+  const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.refuse = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
   put(pod('p', withRequests('4')));
-  await run(500);
-  t.equal(on('p'), undefined);
+  await advance(500);
+  t.equal(nodeOf('p'), undefined);
   t.match(condition('p'), { status: 'False', reason: 'SchedulerError', message: /refused/ });
   api.refuse = undefined;
-  await run(3_000);
-  t.equal(on('p'), 'a');
+  await advance(3_000);
+  t.equal(nodeOf('p'), 'a');
 });
 
 t.test('pods whose volumes are never provisioned do not delay others, and can be deleted', async (t) => {
-  const { api, run, on, put, metrics } = await setUp(t);
+  const { api, run: advance, on, put, metrics } = await setUp(t);
   api.put('nodes', node('a', { cpu: '100' }));
   const late = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
   api.put('storageclasses', {
@@ -123,7 +123,7 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     metadata: { name: 'late' },
     ...late,
   });
-  const names = Array.from({ length: 70 }, (_, at) => `db-${at}`);
+  const names = Array.from({ length: 70 }, (_, index) => `db-${index}`);
   for (const claimName of names) {
     const spec = { storageClassName: 'late', accessModes: ['ReadWriteOnce'] };
     const metadata = { name: claimName, namespace: 'default' };
@@ -131,60 +131,60 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
     put(pod(claimName, { volumes, ...withRequests('1') }));
   }
-  await run(2_000);
+  await advance(2_000);
   put(pod('web', withRequests('20')));
-  await run(2_000);
+  await advance(2_000);
   t.equal(on('web'), 'a');
   for (const name of names) api.remove('pods', `default/${name}`);
-  await run(1_000);
-  const ended = 'scheduler_schedule_attempts_total{result="error",profile="default-scheduler"} 70';
-  t.ok(metrics.text().includes(`${ended}\n`));
+  await advance(1_000);
+  const failedAttempts = 'scheduler_schedule_attempts_total{result="error",profile="default-scheduler"} 70';
+  t.ok(metrics.text().includes(`${failedAttempts}\n`));
   t.notOk(api.events.some(({ name, reason }) => names.includes(name) && reason === 'FailedScheduling'));
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, run: advance, on: nodeOf, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(pod('x', { on: 'a', ...withRequests('4') }));
   put(pod('p', withRequests('4')));
-  await run(500);
-  t.equal(on('p'), undefined);
+  await advance(500);
+  t.equal(nodeOf('p'), undefined);
   api.remove('pods', 'default/x');
-  await run(2_000);
-  t.equal(on('p'), 'a');
+  await advance(2_000);
+  t.equal(nodeOf('p'), 'a');
 });
 
 t.test('a terminated pod frees its resources', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, run: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
   const job = pod('x', { on: 'a', ...withRequests('4') });
   put(job);
   put(pod('p', withRequests('4')));
-  await run(500);
+  await advance(500);
   put({ ...job, status: { phase: 'Succeeded' } });
-  await run(2_000);
+  await advance(2_000);
   t.equal(on('p'), 'a');
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, run, on, condition, put, scheduler } = await setUp(t);
+  const { api, run: advance, on, condition, put, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
   put(pod('p', { schedulingGates: [{ name: 'g' }] }));
-  await run(1_000);
+  await advance(1_000);
   t.equal(condition('p'), undefined, 'the condition is left to the apiserver');
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
   put(pod('p'));
-  await run(1_000);
+  await advance(1_000);
   t.equal(on('p'), 'a');
 });
 
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, run: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(pod('low', { on: 'a', priority: 0, ...withRequests('4') }));
-  await run(100);
+  await advance(100);
   put(pod('high', { priority: 10, ...withRequests('4') }));
-  await run(50);
+  await advance(50);
   t.equal(api.get('pods', 'default/low'), undefined);
   t.match(
     api.events.find(({ reason }) => reason === 'Preempted'),
@@ -194,21 +194,21 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 });
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, run: advance, on, put } = await setUp(t);
   api.put('nodes', node('a'));
   put(pod('low', { on: 'a', ...withRequests('4') }));
-  await run(100);
+  await advance(100);
   api.refuse = (method) => (method === 'DELETE' ? 500 : undefined);
   put(pod('high', { priority: 10, ...withRequests('4') }));
-  await run(500);
+  await advance(500);
   t.equal(api.count('DELETE pods'), 1);
   api.refuse = undefined;
-  await run(1_000);
+  await advance(1_000);
   t.equal(on('high'), 'a');
 });
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
-  const { api, run, on, put } = await setUp(t);
+  const { api, run: advance, on, put } = await setUp(t);
   const add = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
@@ -224,10 +224,10 @@ t.test('pods that arrive together get different devices, also after a failed wri
   );
   for (const name of names)
     add('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
-  await run(100);
+  await advance(100);
   api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
   for (const name of names) put(pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
-  await run(5_000);
+  await advance(5_000);
   t.same(names.map(on), [undefined, 'a', 'a']);
   t.same(
     JSON.stringify(api.list('resourceclaims'))
@@ -243,27 +243,27 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
-  const { api, run, on, put } = await setUp(t, config);
+  const { api, run: advance, on: nodeOf, put } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   put(pod('x', { on: 'a', ...withRequests('1') }));
   put(pod('spread', withRequests('1')));
-  await run(500);
-  t.equal(on('spread'), 'b');
+  await advance(500);
+  t.equal(nodeOf('spread'), 'b');
   put(pod('packed', { schedulerName: 'packer', ...withRequests('1') }));
   put(pod('stranger', { schedulerName: 'somebody-else' }));
   api.remove('pods', 'default/spread');
-  await run(500);
-  t.equal(on('packed'), 'a');
-  t.equal(on('stranger'), undefined);
+  await advance(500);
+  t.equal(nodeOf('packed'), 'a');
+  t.equal(nodeOf('stranger'), undefined);
 });
 
 t.test('decisions are stored; a what-if request changes nothing', async (t) => {
-  const { api, run, scheduler, put } = await setUp(t);
+  const { api, run: advance, scheduler, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
-  await run(100);
+  await advance(100);
   put(pod('p', withRequests('1')));
-  await run(500);
+  await advance(500);
   t.match(scheduler.decisions('default/p'), [
     {
       outcome: 'scheduled',
@@ -278,31 +278,31 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
     message: '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable.',
   });
   t.match(scheduler.whatIf(pod('q', withRequests('1'))), { outcome: 'scheduled', node: 'a' });
-  await run(500);
+  await advance(500);
   t.equal(api.writes.length, before);
   t.same(scheduler.decisions('default/q'), []);
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
-  const { api, run, put, on, kept } = await setUp(t);
+  const { api, run: advance, put, on: nodeOf, kept } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
-  await run(100);
+  await advance(100);
   put(pod('p', withRequests('1')));
-  await run(500);
+  await advance(500);
   const { uid, annotations } = api.get('pods', 'default/p')?.metadata ?? {};
   t.equal(annotations, undefined);
-  const scores = { length: 5, 0: { node: on('p') } };
-  t.match(kept, [{ uid, decision: { node: on('p'), refused: [{ nodes: ['c'] }], scores } }]);
+  const scores = { length: 5, 0: { node: nodeOf('p') } };
+  t.match(kept, [{ uid, decision: { node: nodeOf('p'), refused: [{ nodes: ['c'] }], scores } }]);
 });
 
 t.test('failures of an unchanged pod become a series, whose count is written when it ends', async (t) => {
-  const { api, run, put } = await setUp(t);
+  const { api, run: advance, put } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   put(pod('p'));
-  await run(1_400_000);
+  await advance(1_400_000);
   t.match(api.list('events'), [{ action: 'Scheduling', series: undefined }, { series: { count: 2 } }]);
   api.remove('pods', 'default/p');
-  await run(800_000);
+  await advance(800_000);
   t.match(api.list('events'), { length: 2, 1: { series: { count: 4 } } });
 });
 
@@ -333,19 +333,23 @@ t.test('the annotation of an earlier release still explains its pod', async (t) 
     '{"scores":[[]]}',
     retained.replace('"attempt":1', '"attempt":"x"'),
   ])
-    t.equal(annotatedDecision('default/p', text), undefined, 'an annotation from another writer is ignored');
+    t.equal(
+      parseDecisionAnnotation('default/p', text),
+      undefined,
+      'an annotation from another writer is ignored',
+    );
 });
 
 t.test(
   'metrics have the names of kube-scheduler: attempts by result, waiting pods, preemptions',
   async (t) => {
-    const { api, run, on, put, metrics } = await setUp(t);
+    const { api, run: advance, on, put, metrics } = await setUp(t);
     api.put('nodes', node('a'));
     put(pod('p', withRequests('4')));
-    await run(1_000);
+    await advance(1_000);
     put(pod('waits', withRequests('4')));
-    await run(500);
-    const value = (line: string) =>
+    await advance(500);
+    const metricValue = (line: string) =>
       Number(
         metrics
           .text()
@@ -353,29 +357,29 @@ t.test(
           .find((sample) => sample.startsWith(`${line} `))
           ?.split(' ')[1],
       );
-    const of = (result: string) => `{result="${result}",profile="default-scheduler"}`;
-    t.equal(value(`scheduler_schedule_attempts_total${of('scheduled')}`), 1);
-    t.equal(value(`scheduler_scheduling_attempt_duration_seconds_count${of('scheduled')}`), 1);
-    t.ok(value(`scheduler_schedule_attempts_total${of('unschedulable')}`) >= 1);
-    t.equal(value('scheduler_pending_pods{queue="unschedulable"}'), 1);
-    t.equal(value('scheduler_pending_pods{queue="active"}'), 0);
-    t.equal(value('scheduler_scheduler_cache_size{type="nodes"}'), 1);
-    t.equal(value('scheduler_pod_scheduling_attempts_count'), 1);
-    t.equal(value('scheduler_preemption_attempts_total'), 0);
+    const labelsFor = (result: string) => `{result="${result}",profile="default-scheduler"}`;
+    t.equal(metricValue(`scheduler_schedule_attempts_total${labelsFor('scheduled')}`), 1);
+    t.equal(metricValue(`scheduler_scheduling_attempt_duration_seconds_count${labelsFor('scheduled')}`), 1);
+    t.ok(metricValue(`scheduler_schedule_attempts_total${labelsFor('unschedulable')}`) >= 1);
+    t.equal(metricValue('scheduler_pending_pods{queue="unschedulable"}'), 1);
+    t.equal(metricValue('scheduler_pending_pods{queue="active"}'), 0);
+    t.equal(metricValue('scheduler_scheduler_cache_size{type="nodes"}'), 1);
+    t.equal(metricValue('scheduler_pod_scheduling_attempts_count'), 1);
+    t.equal(metricValue('scheduler_preemption_attempts_total'), 0);
     put(pod('important', { ...withRequests('4'), priority: 1_000 }));
-    await run(5_000);
+    await advance(5_000);
     t.equal(on('important'), 'a');
-    t.equal(value('scheduler_preemption_attempts_total'), 1);
-    t.equal(value('scheduler_preemption_victims_sum'), 1);
+    t.equal(metricValue('scheduler_preemption_attempts_total'), 1);
+    t.equal(metricValue('scheduler_preemption_victims_sum'), 1);
   },
 );
 
 t.test('a pod waits until its ResourceClaim exists and is allocated, then follows the devices', async (t) => {
-  const { api, run, on, condition, put } = await setUp(t);
+  const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(pod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
-  await run(1_000);
-  t.same([on('p'), condition('p')], [undefined, undefined]);
+  await advance(1_000);
+  t.same([nodeOf('p'), condition('p')], [undefined, undefined]);
   const claim = {
     apiVersion: 'resource.k8s.io/v1',
     kind: 'ResourceClaim',
@@ -383,33 +387,33 @@ t.test('a pod waits until its ResourceClaim exists and is allocated, then follow
     spec: { devices: { requests: [{ name: 'gpu' }] } },
   };
   api.put('resourceclaims', claim);
-  await run(1_000);
+  await advance(1_000);
   t.match(condition('p')?.message, '3 cannot allocate all claims');
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['b'] }] }];
   api.put('resourceclaims', { ...claim, status: { allocation: { nodeSelector: { nodeSelectorTerms } } } });
-  await run(3_000);
-  t.equal(on('p'), 'b');
+  await advance(3_000);
+  t.equal(nodeOf('p'), 'b');
 });
 
 t.test('a pod that waits for its volume is nominated to its node, until the binding fails', async (t) => {
   const api = new MemoryApi();
-  const { run } = await setUp(t, defaults, api, newestVersion);
+  const { run: advance } = await setUp(t, defaults, api, newestVersion);
   const nominated = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));
   api.put('persistentvolumeclaims', claim('data'));
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
   const containers = [{ name: 'main', resources: { requests: { cpu: '2' } } }];
-  await run(100);
+  await advance(100);
   api.put('pods', pod('db', { volumes, containers }));
-  await run(1_000);
+  await advance(1_000);
   t.equal(nominated(), 'a');
   api.put('pods', pod('web', { containers }));
-  await run(1_000);
+  await advance(1_000);
   t.equal(api.count('POST pods/binding'), 1, 'the nominated pod counts once');
   api.refuse = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
   api.put('persistentvolumeclaims', claim('data'));
-  await run(10_000);
+  await advance(10_000);
   t.equal(nominated(), undefined);
   t.ok(api.count('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');
 });

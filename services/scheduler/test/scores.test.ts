@@ -1,9 +1,9 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { feasibleNodesWanted } from '../src/framework/schedule-pod.js';
-import { type ClusterShape, cluster, container, node, pod, scoresOf, withRequests } from './support.js';
+import { type ClusterOptions, cluster, container, node, pod, scoresOf, withRequests } from './support.js';
 
-interface Case extends ClusterShape {
+interface Case extends ClusterOptions {
   readonly title: string;
   readonly plugin: string;
   /** The pod to schedule. */
@@ -18,15 +18,15 @@ const strategy = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: ${text} } }] }]`;
-const two = [node('a'), node('b')];
-const half = pod('x', { on: 'a', ...withRequests('2', '4Gi') });
-const preferring = (weight: number, key: string) => ({
+const twoNodes = [node('a'), node('b')];
+const podUsingHalfOfA = pod('x', { on: 'a', ...withRequests('2', '4Gi') });
+const preferredTerm = (weight: number, key: string) => ({
   weight,
   preference: { matchExpressions: [{ key, operator: 'Exists' }] },
 });
-const prefers = (...terms: ReturnType<typeof preferring>[]) =>
+const podPreferring = (...terms: ReturnType<typeof preferredTerm>[]) =>
   pod('p', { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } } });
-const soft = (...keys: string[]) => keys.map((key) => ({ key, effect: 'PreferNoSchedule' }));
+const softTaints = (...keys: string[]) => keys.map((key) => ({ key, effect: 'PreferNoSchedule' }));
 const image = (sizeMi: number, name = 'web:latest') => ({
   images: [{ names: [name], sizeBytes: sizeMi * 1024 * 1024 }],
 });
@@ -37,15 +37,15 @@ const cases: readonly Case[] = [
     title: 'LeastAllocated: the mean of what is left',
     plugin: fit,
     wanted: pod('p', withRequests('1', '2Gi')),
-    nodes: two,
+    nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'LeastAllocated: bound pods count',
     plugin: fit,
     wanted: pod('p', withRequests('1', '2Gi')),
-    nodes: two,
-    pods: [half],
+    nodes: twoNodes,
+    pods: [podUsingHalfOfA],
     want: { a: 25, b: 75 },
   },
   // 100m of 4000m leaves 97 %, 200 MiB of 8 GiB leaves 97 %.
@@ -53,15 +53,15 @@ const cases: readonly Case[] = [
     title: 'LeastAllocated: a pod that asks for nothing counts as 100m and 200 MiB',
     plugin: fit,
     wanted: pod('p'),
-    nodes: two,
+    nodes: twoNodes,
     want: { a: 97, b: 97 },
   },
   {
     title: 'MostAllocated packs',
     plugin: fit,
     wanted: pod('p', withRequests('1', '2Gi')),
-    nodes: two,
-    pods: [half],
+    nodes: twoNodes,
+    pods: [podUsingHalfOfA],
     want: { a: 75, b: 25 },
     config: strategy('{ type: MostAllocated }'),
   },
@@ -69,7 +69,7 @@ const cases: readonly Case[] = [
     title: 'MostAllocated with weights',
     plugin: fit,
     wanted: pod('p', withRequests('1', '4Gi')),
-    nodes: two,
+    nodes: twoNodes,
     want: { a: 31, b: 31 },
     config: strategy(
       '{ type: MostAllocated, resources: [{ name: cpu, weight: 3 }, { name: memory, weight: 1 }] }',
@@ -79,8 +79,8 @@ const cases: readonly Case[] = [
     title: 'RequestedToCapacityRatio follows its shape',
     plugin: fit,
     wanted: pod('p', withRequests('1', '2Gi')),
-    nodes: two,
-    pods: [half],
+    nodes: twoNodes,
+    pods: [podUsingHalfOfA],
     want: { a: 75, b: 25 },
     config: strategy(
       '{ type: RequestedToCapacityRatio, requestedToCapacityRatio: { shape: [{ utilization: 0, score: 0 }, { utilization: 100, score: 10 }] } }',
@@ -90,8 +90,8 @@ const cases: readonly Case[] = [
     title: 'RequestedToCapacityRatio with a falling shape',
     plugin: fit,
     wanted: pod('p', withRequests('1', '2Gi')),
-    nodes: two,
-    pods: [half],
+    nodes: twoNodes,
+    pods: [podUsingHalfOfA],
     want: { a: 25, b: 75 },
     config: strategy(
       '{ type: RequestedToCapacityRatio, requestedToCapacityRatio: { shape: [{ utilization: 0, score: 10 }, { utilization: 100, score: 0 }] } }',
@@ -117,7 +117,7 @@ const cases: readonly Case[] = [
     title: 'balance: equal shares',
     plugin: balanced,
     wanted: pod('p', withRequests('2', '4Gi')),
-    nodes: two,
+    nodes: twoNodes,
     want: { a: 100, b: 100 },
   },
   // 3/4 and 1/4: half of the difference is 0.25.
@@ -125,14 +125,14 @@ const cases: readonly Case[] = [
     title: 'balance: unequal shares',
     plugin: balanced,
     wanted: pod('p', withRequests('3', '2Gi')),
-    nodes: two,
+    nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'balance: a pod that evens out',
     plugin: balanced,
     wanted: pod('p', withRequests('1', '4Gi')),
-    nodes: two,
+    nodes: twoNodes,
     pods: [pod('x', { on: 'a', ...withRequests('1') })],
     want: { a: 100, b: 87 },
   },
@@ -140,29 +140,29 @@ const cases: readonly Case[] = [
     title: 'balance: no score for a pod without requests',
     plugin: balanced,
     wanted: pod('p'),
-    nodes: two,
+    nodes: twoNodes,
     want: undefined,
   },
   {
     title: 'preferred nodes by weight',
     plugin: 'NodeAffinity',
-    wanted: prefers(preferring(2, 'x'), preferring(6, 'y')),
+    wanted: podPreferring(preferredTerm(2, 'x'), preferredTerm(6, 'y')),
     nodes: [node('a', { labels: { x: '' } }), node('b', { labels: { x: '', y: '' } }), node('c')],
     want: { a: 25, b: 100, c: 0 },
   },
-  { title: 'nothing preferred', plugin: 'NodeAffinity', wanted: pod('p'), nodes: two, want: undefined },
+  { title: 'nothing preferred', plugin: 'NodeAffinity', wanted: pod('p'), nodes: twoNodes, want: undefined },
   {
     title: 'PreferNoSchedule taints count against a node',
     plugin: 'TaintToleration',
     wanted: pod('p'),
-    nodes: [node('a', { taints: soft('k', 'l') }), node('b', { taints: soft('k') }), node('c')],
+    nodes: [node('a', { taints: softTaints('k', 'l') }), node('b', { taints: softTaints('k') }), node('c')],
     want: { a: 0, b: 50, c: 100 },
   },
   {
     title: 'tolerated PreferNoSchedule taints do not count',
     plugin: 'TaintToleration',
     wanted: pod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
-    nodes: [node('a', { taints: soft('k') }), node('b', { taints: soft('l') })],
+    nodes: [node('a', { taints: softTaints('k') }), node('b', { taints: softTaints('l') })],
     want: { a: 100, b: 0 },
   },
   // 511.5 MiB on half of the nodes: (255.75 - 23) / (1000 - 23) of 100.
@@ -238,7 +238,7 @@ for (const [nodes, percentage, want] of [
 }
 
 t.test('the next search starts where the last one ended', async (t) => {
-  const nodes = Array.from({ length: 300 }, (_, at) => node(`n${at}`));
+  const nodes = Array.from({ length: 300 }, (_, index) => node(`n${index}`));
   const { decide } = cluster({ nodes });
   const seen = new Set<string>();
   for (let round = 0; round < 3; round += 1) {

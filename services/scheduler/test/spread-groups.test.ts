@@ -4,31 +4,31 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   cluster,
   configOf,
-  fitting,
+  feasibleNodes,
   listerOf,
   node,
-  type PodShape,
+  type PodOptions,
   pod,
-  spreading,
+  withZoneSpread,
   zone,
 } from './support.js';
 import { meta, nodes } from './volume-objects.js';
 
 t.test('pods with the same selector but other policies do not share their counts', async (t) => {
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
-  const world = cluster({
+  const testCluster = cluster({
     nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
     pods: [pod('x', { on: 'a', labels: { app: 'web' } })],
   });
-  const [nodeSelector, honoring] = [{ [zone]: 'a' }, spreading({ nodeTaintsPolicy: 'Honor' })];
-  const cases: [PodShape, string][] = [
-    [spreading(), ''],
+  const [nodeSelector, honoring] = [{ [zone]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
+  const cases: [PodOptions, string][] = [
+    [withZoneSpread(), ''],
     [honoring, 'a'],
     [{ tolerations: [{ operator: 'Exists' }], ...honoring }, 'b'],
-    [{ nodeSelector, ...spreading() }, 'a'],
-    [{ nodeSelector, ...spreading({ nodeAffinityPolicy: 'Ignore' }) }, ''],
+    [{ nodeSelector, ...withZoneSpread() }, 'a'],
+    [{ nodeSelector, ...withZoneSpread({ nodeAffinityPolicy: 'Ignore' }) }, ''],
   ];
-  for (const [shape, expected] of cases) t.equal(fitting(world, pod('p', shape)), expected);
+  for (const [shape, expected] of cases) t.equal(feasibleNodes(testCluster, pod('p', shape)), expected);
 });
 
 t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
@@ -36,10 +36,10 @@ t.test("default constraints count the pods that match the pod's Services and its
   const config = configOf('PodTopologySpread', { defaultingType: 'List', defaultConstraints });
   const [app, tier] = [{ app: 'web' }, { tier: 'front' }];
   // Zone a has more pods with both labels, and zone b has more with either of them.
-  const pods = [{ ...app, ...tier }, app, app, tier, tier].map((labels, at) =>
-    pod(`x${at}`, { labels, on: at === 0 ? 'a' : 'b' }),
+  const pods = [{ ...app, ...tier }, app, app, tier, tier].map((labels, index) =>
+    pod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
   );
-  const object = <Spec>(kind: string, spec: Spec) =>
+  const listerWith = <Spec>(kind: string, spec: Spec) =>
     listerOf([{ apiVersion: 'v1', kind, metadata: meta('web'), spec }]);
   for (const [apiVersion, kind, selector, expected] of [
     ['apps/v1', 'ReplicaSet', undefined, 'a'],
@@ -51,20 +51,20 @@ t.test("default constraints count the pods that match the pod's Services and its
     ['other/v1', 'ReplicationController', undefined, 'ab'],
   ] as const) {
     const listers = {
-      services: object('Service', { selector }),
-      replicaSets: object('ReplicaSet', { selector: { matchLabels: app } }),
-      replicationControllers: object('ReplicationController', { selector: app }),
+      services: listerWith('Service', { selector }),
+      replicaSets: listerWith('ReplicaSet', { selector: { matchLabels: app } }),
+      replicationControllers: listerWith('ReplicationController', { selector: app }),
     };
     const wanted = pod('p', { labels: { ...app, ...tier } });
     wanted.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
-    t.equal(fitting(cluster({ nodes, pods, config, listers }), wanted), expected, kind);
+    t.equal(feasibleNodes(cluster({ nodes, pods, config, listers }), wanted), expected, kind);
   }
 });
 
 t.test('a nominated pod in the emptiest zone raises the minimum, too', async (t) => {
-  const world = cluster({ nodes, pods: [pod('x', { on: 'b', ...spreading() })] });
-  world.nominator.set(createPodInfo(pod('first', spreading())), 'a');
-  t.equal(fitting(world, pod('p', spreading())), 'a');
-  world.nominator.set(createPodInfo(pod('second', spreading())), 'a');
-  t.equal(fitting(world, pod('p', spreading())), '');
+  const testCluster = cluster({ nodes, pods: [pod('x', { on: 'b', ...withZoneSpread() })] });
+  testCluster.nominator.set(createPodInfo(pod('first', withZoneSpread())), 'a');
+  t.equal(feasibleNodes(testCluster, pod('p', withZoneSpread())), 'a');
+  testCluster.nominator.set(createPodInfo(pod('second', withZoneSpread())), 'a');
+  t.equal(feasibleNodes(testCluster, pod('p', withZoneSpread())), '');
 });

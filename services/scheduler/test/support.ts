@@ -11,7 +11,7 @@ import { Nominator } from '../src/queue/nominator.js';
 export const hostname = 'kubernetes.io/hostname';
 export const zone = 'topology.kubernetes.io/zone';
 
-export interface NodeShape {
+export interface NodeOptions {
   readonly cpu?: string;
   readonly memory?: string;
   readonly pods?: string;
@@ -23,7 +23,7 @@ export interface NodeShape {
   readonly images?: { names: string[]; sizeBytes: number }[];
 }
 
-export function node(name: string, shape: NodeShape = {}): Node {
+export function node(name: string, shape: NodeOptions = {}): Node {
   const { cpu = '4', memory = '8Gi', pods = '110', labels = {}, taints, unschedulable, more, images } = shape;
   return {
     apiVersion: 'v1',
@@ -38,7 +38,7 @@ export function node(name: string, shape: NodeShape = {}): Node {
 }
 
 type Spec = Partial<NonNullable<Pod['spec']>>;
-export interface PodShape extends Spec {
+export interface PodOptions extends Spec {
   readonly labels?: Record<string, string>;
   readonly namespace?: string;
   /** The node to which the pod is bound. */
@@ -48,7 +48,7 @@ export interface PodShape extends Spec {
   readonly deleting?: boolean;
 }
 
-export function pod(name: string, shape: PodShape = {}): Pod {
+export function pod(name: string, shape: PodOptions = {}): Pod {
   const { labels = {}, namespace = 'default', on, started, owner, deleting, ...spec } = shape;
   const ownerReferences =
     owner === undefined
@@ -95,7 +95,7 @@ export function listerOf<T extends KubeObject>(objects: readonly T[]): Lister<T>
   };
 }
 
-export interface ClusterShape {
+export interface ClusterOptions {
   readonly nodes: readonly Node[];
   /** Pods with spec.nodeName are already bound. */
   readonly pods?: readonly Pod[];
@@ -118,7 +118,7 @@ export interface TestCluster {
   decide(wanted: Pod, options?: { readonly dryRun?: boolean }): Decision;
 }
 
-export function cluster(shape: ClusterShape): TestCluster {
+export function cluster(shape: ClusterOptions): TestCluster {
   const { nodes, pods = [], listers = {}, config, actions = {} } = shape;
   const cache = new SchedulerCache();
   for (const member of nodes) cache.putNode(member);
@@ -126,7 +126,7 @@ export function cluster(shape: ClusterShape): TestCluster {
   const snapshot = new Snapshot();
   const nominator = new Nominator();
   const preempted: string[] = [];
-  const nothing = async () => {};
+  const noop = async () => {};
   const handle: Handle = {
     kubernetesVersion: shape.kubernetesVersion,
     listers: {
@@ -153,19 +153,19 @@ export function cluster(shape: ClusterShape): TestCluster {
     },
     nominations: nominator,
     actions: {
-      bind: nothing,
+      bind: noop,
       preempt: async (victim: PodInfo, preemptor: PodInfo, nodeName: string) => {
         preempted.push(`${victim.pod.metadata.name} for ${preemptor.pod.metadata.name} on ${nodeName}`);
       },
-      clearNomination: nothing,
-      selectNode: nothing,
-      bindVolume: nothing,
+      clearNomination: noop,
+      selectNode: noop,
+      bindVolume: noop,
       reserveClaim: async (claim) => claim,
-      deallocateClaim: nothing,
+      deallocateClaim: noop,
       ...actions,
     },
     random: { int: () => 0 },
-    sleep: nothing,
+    sleep: noop,
     activate: () => {},
     retry: () => {},
     now: () => 0,
@@ -201,12 +201,12 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
   const scores = decision.scored?.plugins.find(({ name }) => name === plugin)?.scores;
   return scores === undefined
     ? undefined
-    : Object.fromEntries(decision.feasible.map(({ name }, at) => [name, scores[at] ?? Number.NaN]));
+    : Object.fromEntries(decision.feasible.map(({ name }, index) => [name, scores[index] ?? Number.NaN]));
 }
 
 /** Returns the names of the nodes on which the pod fits, concatenated: 'ab' for nodes a and b. */
-export function fitting(world: TestCluster, wanted: Pod): string {
-  const decision = world.decide(wanted, { dryRun: true });
+export function feasibleNodes(testCluster: TestCluster, wanted: Pod): string {
+  const decision = testCluster.decide(wanted, { dryRun: true });
   return decision.kind === 'fits'
     ? decision.feasible
         .map(({ name }) => name)
@@ -233,12 +233,12 @@ type Term = ReturnType<typeof termFor>;
 export const near = (...terms: Term[]) => ({
   affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
 });
-export const awayFrom = (...terms: Term[]) => ({
+export const withAntiAffinity = (...terms: Term[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
 });
 
 /** A pod of the app web, which is spread over zones. */
-export const spreading = (more: object = {}) => ({
+export const withZoneSpread = (more: object = {}) => ({
   labels: { app: 'web' },
   topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termFor('web'), ...more }],
 });

@@ -1,7 +1,7 @@
 import type { Pod, ReplicaSet, Service, TopologySpreadConstraint } from '@kubelab/api';
 import t from 'tap';
 import {
-  type ClusterShape,
+  type ClusterOptions,
   cluster,
   hostname,
   listerOf,
@@ -24,10 +24,10 @@ const constraint = (more: Partial<TopologySpreadConstraint> = {}): TopologySprea
   labelSelector: { matchLabels: { app: 'a' } },
   ...more,
 });
-const spread = (...topologySpreadConstraints: TopologySpreadConstraint[]) =>
+const podWithSpread = (...topologySpreadConstraints: TopologySpreadConstraint[]) =>
   pod('p', { labels: { app: 'a' }, topologySpreadConstraints });
 let counter = 0;
-const there = (
+const boundPod = (
   on: string,
   labels: Record<string, string> = { app: 'a' },
   more: Parameters<typeof pod>[1] = {},
@@ -35,9 +35,9 @@ const there = (
   counter += 1;
   return pod(`x${counter}`, { on, labels, ...more });
 };
-const skewed = (count: number, all = 3) =>
+const skewMessage = (count: number, all = 3) =>
   `0/${all} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
-const inA = {
+const inZoneA = {
   affinity: {
     nodeAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: {
@@ -48,128 +48,138 @@ const inA = {
 };
 const taintedC = node('c1', { labels: { [zone]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
 
-const filters: readonly (Partial<ClusterShape> & { title: string; wanted: Pod; want: string })[] = [
-  { title: 'the emptier zone', wanted: spread(constraint()), pods: [there('a1')], want: 'b1' },
+const filterCases: readonly (Partial<ClusterOptions> & { title: string; wanted: Pod; want: string })[] = [
+  { title: 'the emptier zone', wanted: podWithSpread(constraint()), pods: [boundPod('a1')], want: 'b1' },
   {
     title: 'even zones, either of them',
-    wanted: spread(constraint()),
-    pods: [there('a1'), there('b1')],
+    wanted: podWithSpread(constraint()),
+    pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'a larger skew is allowed',
-    wanted: spread(constraint({ maxSkew: 2, topologyKey: zone }), constraint({ topologyKey: hostname })),
-    pods: [there('a1'), there('b1')],
+    wanted: podWithSpread(
+      constraint({ maxSkew: 2, topologyKey: zone }),
+      constraint({ topologyKey: hostname }),
+    ),
+    pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'by host',
-    wanted: spread(constraint({ topologyKey: hostname })),
-    pods: [there('a1'), there('b1')],
+    wanted: podWithSpread(constraint({ topologyKey: hostname })),
+    pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'no place keeps the skew',
-    wanted: spread(constraint()),
-    pods: [there('a1')],
+    wanted: podWithSpread(constraint()),
+    pods: [boundPod('a1')],
     nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zone]: 'b' }, cpu: '0', pods: '0' })],
     want: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'a node without the label',
-    wanted: spread(constraint({ topologyKey: 'rack' })),
+    wanted: podWithSpread(constraint({ topologyKey: 'rack' })),
     want: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
   },
   {
     title: 'nodes without the label are no domain',
-    wanted: spread(constraint()),
+    wanted: podWithSpread(constraint()),
     nodes: [...nodes, node('c')],
-    pods: [there('a1'), there('b1')],
+    pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'pods of other namespaces do not count',
-    wanted: spread(constraint()),
-    pods: [there('b1', { app: 'a' }, { namespace: 'other' })],
+    wanted: podWithSpread(constraint()),
+    pods: [boundPod('b1', { app: 'a' }, { namespace: 'other' })],
     want: 'a1',
   },
   {
     title: 'terminating pods do not count',
-    wanted: spread(constraint()),
-    pods: [there('a1'), there('b1', { app: 'a' }, { deleting: true })],
+    wanted: podWithSpread(constraint()),
+    pods: [boundPod('a1'), boundPod('b1', { app: 'a' }, { deleting: true })],
     want: 'b1',
   },
   {
     title: 'other pods do not count',
-    wanted: spread(constraint()),
-    pods: [there('a1', { app: 'b' }), there('b1')],
+    wanted: podWithSpread(constraint()),
+    pods: [boundPod('a1', { app: 'b' }), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'a pod that does not select itself',
-    wanted: { ...spread(constraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
-    pods: [there('a1')],
+    wanted: { ...podWithSpread(constraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
+    pods: [boundPod('a1')],
     want: 'b1',
   },
   {
     title: 'minDomains: too few domains count as an empty one',
-    wanted: spread(constraint({ minDomains: 3 })),
-    pods: [there('a1'), there('b1')],
-    want: skewed(3),
+    wanted: podWithSpread(constraint({ minDomains: 3 })),
+    pods: [boundPod('a1'), boundPod('b1')],
+    want: skewMessage(3),
   },
   {
     title: 'minDomains: enough domains',
-    wanted: spread(constraint({ minDomains: 2 })),
-    pods: [there('a1'), there('b1')],
+    wanted: podWithSpread(constraint({ minDomains: 2 })),
+    pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'nodeAffinityPolicy Honor: domains it may not use do not count',
-    wanted: { ...spread(constraint()), spec: { ...spread(constraint()).spec, containers: [], ...inA } },
-    pods: [there('a1')],
+    wanted: {
+      ...podWithSpread(constraint()),
+      spec: { ...podWithSpread(constraint()).spec, containers: [], ...inZoneA },
+    },
+    pods: [boundPod('a1')],
     want: 'a2',
   },
   {
     title: 'nodeAffinityPolicy Ignore: domains that the pod may not use count',
     wanted: {
-      ...spread(constraint()),
-      spec: { ...spread(constraint({ nodeAffinityPolicy: 'Ignore' })).spec, containers: [], ...inA },
+      ...podWithSpread(constraint()),
+      spec: {
+        ...podWithSpread(constraint({ nodeAffinityPolicy: 'Ignore' })).spec,
+        containers: [],
+        ...inZoneA,
+      },
     },
-    pods: [there('a1')],
+    pods: [boundPod('a1')],
     want: "0/3 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 2 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Ignore: a tainted domain counts',
-    wanted: spread(constraint()),
+    wanted: podWithSpread(constraint()),
     nodes: [...nodes, taintedC],
-    pods: [there('a1'), there('b1')],
+    pods: [boundPod('a1'), boundPod('b1')],
     want: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Honor: a tainted domain does not count',
-    wanted: spread(constraint({ nodeTaintsPolicy: 'Honor' })),
+    wanted: podWithSpread(constraint({ nodeTaintsPolicy: 'Honor' })),
     nodes: [...nodes, taintedC],
-    pods: [there('a1'), there('b1')],
+    pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'matchLabelKeys: only the same revision counts',
     wanted: {
-      ...spread(constraint({ matchLabelKeys: ['rev'] })),
+      ...podWithSpread(constraint({ matchLabelKeys: ['rev'] })),
       metadata: { name: 'p', namespace: 'default', labels: { app: 'a', rev: '2' } },
     },
-    pods: [there('b1', { app: 'a', rev: '1' }), there('a1', { app: 'a', rev: '2' })],
+    pods: [boundPod('b1', { app: 'a', rev: '1' }), boundPod('a1', { app: 'a', rev: '2' })],
     want: 'b1',
   },
   {
     title: 'two constraints must both hold',
-    wanted: spread(constraint(), constraint({ topologyKey: hostname })),
-    pods: [there('b1')],
+    wanted: podWithSpread(constraint(), constraint({ topologyKey: hostname })),
+    pods: [boundPod('b1')],
     want: 'a1',
   },
 ];
 
-for (const { title, wanted, want, ...shape } of filters) {
+for (const { title, wanted, want, ...shape } of filterCases) {
   t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(wanted)), want));
 }
 
@@ -191,56 +201,56 @@ const replicaSets = listerOf<ReplicaSet>([
     spec: { selector: { matchLabels: { app: 'a' } } },
   },
 ]);
-const args = (text: string) => `
+const configWithArgs = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: PodTopologySpread, args: ${text} }] }]`;
 const plain = pod('p', { labels: { app: 'a' } });
 
-const scores: readonly (Partial<ClusterShape> & {
+const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
   wanted: Pod;
   want: Record<string, number> | undefined;
 })[] = [
-  { title: 'no pods: equal scores', wanted: spread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
+  { title: 'no pods: equal scores', wanted: podWithSpread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
   // Zone a has two pods, which gives 2 ln 4 = 3; the other zone has none, which gives 0.
   {
     title: 'fewer is better',
-    wanted: spread(soft()),
-    pods: [there('a1'), there('a2')],
+    wanted: podWithSpread(soft()),
+    pods: [boundPod('a1'), boundPod('a2')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'by host',
-    wanted: spread(soft({ topologyKey: hostname })),
-    pods: [there('a1'), there('a1'), there('a2')],
+    wanted: podWithSpread(soft({ topologyKey: hostname })),
+    pods: [boundPod('a1'), boundPod('a1'), boundPod('a2')],
     want: { a1: 0, a2: 33, b1: 100 },
   },
   {
     title: 'a larger maxSkew reduces the difference',
-    wanted: spread(soft({ maxSkew: 5 })),
-    pods: [there('a1')],
+    wanted: podWithSpread(soft({ maxSkew: 5 })),
+    pods: [boundPod('a1')],
     want: { a1: 80, a2: 80, b1: 100 },
   },
   {
     title: 'a node without the label gets nothing',
-    wanted: spread(soft()),
+    wanted: podWithSpread(soft()),
     nodes: [...nodes, node('c')],
-    pods: [there('a1')],
+    pods: [boundPod('a1')],
     want: { a1: 0, a2: 0, b1: 100, c: 0 },
   },
   {
     title: 'defaults: pods of a Service',
     wanted: plain,
     listers: { services },
-    pods: [there('a1')],
+    pods: [boundPod('a1')],
     want: { a1: 66, a2: 88, b1: 100 },
   },
   {
     title: 'defaults: pods of a ReplicaSet',
     wanted: pod('p', { labels: { app: 'a' }, owner: { kind: 'ReplicaSet', name: 'rs' } }),
     listers: { replicaSets },
-    pods: [there('a1')],
+    pods: [boundPod('a1')],
     want: { a1: 66, a2: 88, b1: 100 },
   },
   {
@@ -248,13 +258,13 @@ const scores: readonly (Partial<ClusterShape> & {
     wanted: plain,
     listers: { services },
     nodes: [node('x'), node('y')],
-    pods: [there('x')],
+    pods: [boundPod('x')],
     want: { x: 66, y: 100 },
   },
-  { title: 'defaults: a bare pod', wanted: plain, pods: [there('a1')], want: undefined },
+  { title: 'defaults: a bare pod', wanted: plain, pods: [boundPod('a1')], want: undefined },
   {
     title: 'defaults: none when the pod has its own',
-    wanted: spread(constraint({ maxSkew: 9 })),
+    wanted: podWithSpread(constraint({ maxSkew: 9 })),
     listers: { services },
     want: undefined,
   },
@@ -262,9 +272,9 @@ const scores: readonly (Partial<ClusterShape> & {
     title: 'defaults of the profile',
     wanted: plain,
     listers: { services },
-    pods: [there('a1')],
+    pods: [boundPod('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
-    config: args(
+    config: configWithArgs(
       `{ defaultingType: List, defaultConstraints: [{ maxSkew: 1, topologyKey: ${zone}, whenUnsatisfiable: ScheduleAnyway }] }`,
     ),
   },
@@ -272,13 +282,13 @@ const scores: readonly (Partial<ClusterShape> & {
     title: 'an empty list of the profile',
     wanted: plain,
     listers: { services },
-    pods: [there('a1')],
+    pods: [boundPod('a1')],
     want: undefined,
-    config: args('{ defaultingType: List }'),
+    config: configWithArgs('{ defaultingType: List }'),
   },
 ];
 
-for (const { title, wanted, want, ...shape } of scores) {
+for (const { title, wanted, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
     t.same(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'PodTopologySpread'), want),
   );

@@ -4,17 +4,26 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { volumeBinding } from '../src/plugins/volume-binding.js';
 import { cluster, listerOf, pod } from './support.js';
-import { boundTo, claim, meta, nodes, onHost, storageClasses, using, volume } from './volume-objects.js';
+import {
+  boundPvc,
+  claim,
+  meta,
+  nodes,
+  onHost,
+  podWithPvcs,
+  storageClasses,
+  volume,
+} from './volume-objects.js';
 
-const made = claim('data', { storageClassName: 'made' });
-const selected = {
-  ...made,
+const dynamicPvc = claim('data', { storageClassName: 'made' });
+const pvcWithSelectedNode = {
+  ...dynamicPvc,
   metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...meta('data') },
 };
 
 /** Reserves node a for a pod with these claims. */
-function reserved(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
-  const wanted = using(...claims.map(({ metadata }) => metadata.name));
+function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
+  const wanted = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
   const state = { claims, pods: [wanted], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };
   const writes: string[] = [];
   const { handle, cache } = cluster({
@@ -53,8 +62,12 @@ function reserved(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) 
 }
 
 t.test('the smallest PVC gets the smallest volume', async (t) => {
-  const claims = [claim('large', { resources: { requests: { storage: '2Gi' } } }), claim('small'), made];
-  const { writes, bind, reserve } = reserved(
+  const claims = [
+    claim('large', { resources: { requests: { storage: '2Gi' } } }),
+    claim('small'),
+    dynamicPvc,
+  ];
+  const { writes, bind, reserve } = reserveNodeA(
     claims,
     ['3Gi', '2Gi', '9Gi'].map((storage) => volume(storage, { capacity: { storage } })),
   );
@@ -64,25 +77,25 @@ t.test('the smallest PVC gets the smallest volume', async (t) => {
 });
 
 t.test('a PVC keeps its chosen node until the binding times out', async (t) => {
-  const { state, bind, reserve } = reserved([made], []);
+  const { state, bind, reserve } = reserveNodeA([dynamicPvc], []);
   t.notOk(reserve('b'));
   t.strictSame([await bind(), state.nowMs], ['binding volumes: context deadline exceeded', 2_000]);
   t.ok(reserve('b'));
 });
 
 t.test('the wait for a volume ends as soon as its outcome is known', async (t) => {
-  const cases: [(state: ReturnType<typeof reserved>['state']) => unknown, RegExp][] = [
-    [({ claims }) => claims.fill(boundTo('data', 'near')), /^bound$/],
-    [({ claims }) => claims.fill(boundTo('data', 'far')), /pv "far" node affinity doesn't match node "a"/],
-    [({ claims }) => claims.fill(made), /provisioning failed for PVC "data"/],
+  const cases: [(state: ReturnType<typeof reserveNodeA>['state']) => unknown, RegExp][] = [
+    [({ claims }) => claims.fill(boundPvc('data', 'near')), /^bound$/],
+    [({ claims }) => claims.fill(boundPvc('data', 'far')), /pv "far" node affinity doesn't match node "a"/],
+    [({ claims }) => claims.fill(dynamicPvc), /provisioning failed for PVC "data"/],
     [({ claims }) => claims.pop(), /"data" not found/],
     [({ pods }) => pods.pop(), /pod does not exist any more/],
     [({ pods }) => pods.fill(pod('p', { deleting: true })), /pod does not exist any more/],
     [({ nodes }) => nodes.shift(), /node "a" not found/],
   ];
   for (const [change, expected] of cases) {
-    const { state, writes, bind } = reserved(
-      [selected],
+    const { state, writes, bind } = reserveNodeA(
+      [pvcWithSelectedNode],
       [volume('near', onHost('a')), volume('far', onHost('b'))],
     );
     state.meanwhile = () => change(state);
@@ -93,7 +106,7 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
 
 t.test('a refused write fails the binding, and an unexpected error is rethrown', async (t) => {
   const bindWith = (error: Error) => {
-    const { handle, bind } = reserved([made], []);
+    const { handle, bind } = reserveNodeA([dynamicPvc], []);
     handle.actions.selectNode = () => Promise.reject(error);
     return bind();
   };

@@ -1,22 +1,22 @@
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { cluster, fitting, listerOf, node, outcome, pod, zone } from './support.js';
+import { cluster, feasibleNodes, listerOf, node, outcome, pod, zone } from './support.js';
 import {
-  boundTo,
+  boundPvc,
   claim,
   csi,
   csiNode,
   meta,
   nodes,
   onHost,
+  podWithPvcs,
   storageClass,
   storageClasses,
   user,
-  using,
   volume,
 } from './volume-objects.js';
 
-const head = <Kind extends string>(kind: Kind, name: string) => ({
+const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
   apiVersion: 'storage.k8s.io/v1',
   kind,
   metadata: { name },
@@ -49,7 +49,7 @@ t.test('a PVC gets a free volume that matches it, or the one that names it', asy
   ];
   for (const [title, volumes, expected] of cases) {
     const listers = { storageClasses, claims: listerOf([data]), volumes: listerOf(volumes) };
-    t.equal(fitting(cluster({ nodes, listers }), using('data')), expected, title);
+    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs('data')), expected, title);
   }
 });
 
@@ -66,9 +66,9 @@ t.test('a PVC that names a volume counts as bound only when the binder has compl
     volumes: listerOf([volume('v', { storageClassName: 'x', ...onHost('b') })]),
   };
   const { decide } = cluster({ nodes, listers });
-  t.equal(outcome(decide(using('done'))), 'b');
-  t.match(outcome(decide(using('late', 'begun'))), /unbound immediate/);
-  t.match(outcome(decide(using('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
+  t.equal(outcome(decide(podWithPvcs('done'))), 'b');
+  t.match(outcome(decide(podWithPvcs('late', 'begun'))), /unbound immediate/);
+  t.match(outcome(decide(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
 });
 
 t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t) => {
@@ -86,15 +86,15 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
       claims: listerOf([claim('p-v', { storageClassName: 'made' }, { metadata })]),
     };
     t.equal(
-      fitting(cluster({ nodes, listers }), pod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
+      feasibleNodes(cluster({ nodes, listers }), pod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
       expected,
     );
   }
 });
 
 t.test('a volume is provisioned where its driver reports enough capacity (KEP-1472)', async (t) => {
-  const room = {
-    ...head('CSIStorageCapacity', 'b'),
+  const storageCapacity = {
+    ...baseObject('CSIStorageCapacity', 'b'),
     storageClassName: 'made',
     capacity: '1Gi',
     nodeTopology: { matchLabels: { [zone]: 'b' } },
@@ -109,13 +109,15 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
     const listers = {
       storageClasses,
       claims: listerOf([claim('data', { storageClassName: 'made' })]),
-      csiDrivers: listerOf([{ ...head('CSIDriver', 'kubelab.dev/local'), spec: { storageCapacity: true } }]),
+      csiDrivers: listerOf([
+        { ...baseObject('CSIDriver', 'kubelab.dev/local'), spec: { storageCapacity: true } },
+      ]),
       storageCapacities: listerOf([
-        { ...room, capacity: '1Mi' },
-        { ...room, ...difference },
+        { ...storageCapacity, capacity: '1Mi' },
+        { ...storageCapacity, ...difference },
       ]),
     };
-    t.equal(fitting(cluster({ nodes, listers }), using('data')), expected);
+    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs('data')), expected);
   }
 });
 
@@ -127,13 +129,13 @@ t.test("a node's limit counts attached volumes, and those that will be provision
       claim('x'),
       claim('y'),
       claim('free', { storageClassName: 'free' }),
-      boundTo('attached', 'v'),
-      boundTo('plain', 'w'),
+      boundPvc('attached', 'v'),
+      boundPvc('plain', 'w'),
     ]),
     volumes: listerOf([volume('v', csi('1')), volume('w')]),
     csiNodes: listerOf([csiNode('a', 1), csiNode('b', 1)]),
     volumeAttachments: listerOf(
-      [spec, { ...spec, source: {} }].map((spec) => ({ spec, ...head('VolumeAttachment', 'v') })),
+      [spec, { ...spec, source: {} }].map((spec) => ({ spec, ...baseObject('VolumeAttachment', 'v') })),
     ),
   };
   for (const [names, expected] of [
@@ -141,7 +143,7 @@ t.test("a node's limit counts attached volumes, and those that will be provision
     [['x', 'y'], ''],
     [['attached', 'plain'], 'ab'],
   ] as const)
-    t.equal(fitting(cluster({ nodes, listers }), using(...names)), expected, names.join());
+    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs(...names)), expected, names.join());
 });
 
 t.test('pods on a node share a disk only if both are read-only, and never share an EBS volume', async (t) => {
@@ -159,7 +161,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
     const wanted = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
     t.strictSame(
       wanted.map((first) =>
-        fitting(cluster({ nodes, pods }), pod('p', { volumes: [first, disk('own', false)] })),
+        feasibleNodes(cluster({ nodes, pods }), pod('p', { volumes: [first, disk('own', false)] })),
       ),
       [readers, 'b', 'b', 'ab'],
     );
@@ -172,10 +174,10 @@ t.test(
     const region = { 'topology.kubernetes.io/region': 'r' };
     const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
     const more = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
-    const world = cluster({
+    const testCluster = cluster({
       nodes: [...nodes, ...more],
-      listers: { volumes, claims: listerOf([boundTo('data', 'v')]) },
+      listers: { volumes, claims: listerOf([boundPvc('data', 'v')]) },
     });
-    t.equal(fitting(world, using('data')), 'cd');
+    t.equal(feasibleNodes(testCluster, podWithPvcs('data')), 'cd');
   },
 );

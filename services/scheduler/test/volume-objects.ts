@@ -18,7 +18,7 @@ export const claim = (
   },
   ...extra,
 });
-export const boundTo = (
+export const boundPvc = (
   name: string,
   volumeName: string,
   more: NonNullable<PersistentVolumeClaim['spec']> = {},
@@ -64,16 +64,16 @@ export const storageClasses = listerOf([
   storageClass('now', 'kubelab.dev/local', { volumeBindingMode: 'Immediate' }),
 ]);
 export const nodes = [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' } })];
-export const using = (...names: string[]) =>
+export const podWithPvcs = (...names: string[]) =>
   pod('p', {
     volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
   });
-export const user = (name: string, on: string, ...names: string[]): Pod => ({
-  ...using(...names),
+export const user = (name: string, nodeName: string, ...names: string[]): Pod => ({
+  ...podWithPvcs(...names),
   metadata: meta(name),
-  spec: { ...using(...names).spec, containers: [], nodeName: on },
+  spec: { ...podWithPvcs(...names).spec, containers: [], nodeName },
 });
-export const none = (why: string, head = '0/2 nodes are available:') => `${head} ${why}.`;
+export const noNodesMessage = (why: string, head = '0/2 nodes are available:') => `${head} ${why}.`;
 export const csiNode = (name: string, count: number): CSINode => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'CSINode',

@@ -2,23 +2,23 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterShape, cluster, listerOf, outcome, pod, zone } from './support.js';
+import { type ClusterOptions, cluster, listerOf, outcome, pod, zone } from './support.js';
 import {
-  boundTo,
+  boundPvc,
   claim,
   csi,
   csiNode,
   meta,
   nodes,
-  none,
+  noNodesMessage,
   onHost,
+  podWithPvcs,
   storageClasses,
   user,
-  using,
   volume,
 } from './volume-objects.js';
 
-interface Case extends Partial<ClusterShape> {
+interface Case extends Partial<ClusterOptions> {
   readonly title: string;
   /** The pod to schedule. */
   readonly wanted: Pod;
@@ -32,128 +32,128 @@ interface Case extends Partial<ClusterShape> {
 const cases: readonly Case[] = [
   {
     title: 'a claim that is not there',
-    wanted: using('data'),
-    want: none('persistentvolumeclaim "data" not found'),
+    wanted: podWithPvcs('data'),
+    want: noNodesMessage('persistentvolumeclaim "data" not found'),
   },
   {
     title: 'an ephemeral claim that is not made yet',
     wanted: pod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
-    want: none('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
+    want: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
   },
   {
     title: 'a claim that is lost',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
-    want: none('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
+    want: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
   },
   {
     title: 'a claim that is being deleted',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', {}, { metadata: { ...meta('data'), deletionTimestamp: 'now' } })],
-    want: none('persistentvolumeclaim "data" is being deleted'),
+    want: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
     title: 'an unbound claim that does not wait for its pod',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: 'now' })],
-    want: none('pod has unbound immediate PersistentVolumeClaims'),
+    want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'an unbound claim of no class',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: '' })],
-    want: none('pod has unbound immediate PersistentVolumeClaims'),
+    want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'a bound volume determines the node',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
     volumes: [volume('v', onHost('b'))],
     want: 'b',
   },
   {
     title: 'a bound volume that no node reaches',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
     volumes: [volume('v', onHost('x'))],
-    want: none("2 node(s) didn't match PersistentVolume's node affinity"),
+    want: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
     title: 'a bound volume that is not there',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
-    want: none('persistentvolume "v" not found'),
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
+    want: noNodesMessage('persistentvolume "v" not found'),
   },
   {
     title: 'WaitForFirstConsumer: the node with a volume',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', onHost('b'))],
     want: 'b',
   },
   {
     title: 'WaitForFirstConsumer: no volume anywhere',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data')],
-    want: none("2 node(s) didn't find available persistent volumes to bind"),
+    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is too small',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { resources: { requests: { storage: '2Gi' } } })],
     volumes: [volume('v')],
-    want: none("2 node(s) didn't find available persistent volumes to bind"),
+    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume of another class',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', { storageClassName: 'x' })],
-    want: none("2 node(s) didn't find available persistent volumes to bind"),
+    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume without the access mode',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { accessModes: ['ReadWriteMany'] })],
     volumes: [volume('v')],
-    want: none("2 node(s) didn't find available persistent volumes to bind"),
+    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is promised to another claim',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', { claimRef: { name: 'other', namespace: 'default' } })],
-    want: none("2 node(s) didn't find available persistent volumes to bind"),
+    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that names the claim',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', { ...onHost('b'), claimRef: { name: 'data', namespace: 'default' } })],
     want: 'b',
   },
   {
     title: 'two claims want two volumes',
-    wanted: using('x', 'y'),
+    wanted: podWithPvcs('x', 'y'),
     claims: [claim('x'), claim('y')],
     volumes: [volume('v1', onHost('a')), volume('v2', onHost('b')), volume('v3', onHost('b'))],
     want: 'b',
   },
   {
     title: 'a claim that is provisioned fits anywhere',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: 'made' })],
     want: 'a',
   },
   {
     title: 'allowedTopologies',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: 'zonal' })],
     want: 'b',
   },
   {
     title: 'a node was selected before',
-    wanted: using('data'),
+    wanted: podWithPvcs('data'),
     claims: [
       claim(
         'data',
@@ -165,39 +165,39 @@ const cases: readonly Case[] = [
   },
   {
     title: 'zone labels of a bound volume',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
     volumes: [volume('v', {}, { [zone]: 'b' })],
     want: 'b',
   },
   {
     title: 'zone labels that no node has',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
     volumes: [volume('v', {}, { [zone]: 'c' })],
-    want: none('2 node(s) had no available volume zone'),
+    want: noNodesMessage('2 node(s) had no available volume zone'),
   },
   {
     title: 'several zones in one label',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
     volumes: [volume('v', {}, { [zone]: 'b__c' })],
     want: 'b',
   },
   {
     title: 'ReadWriteOncePod in use',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v', { accessModes: ['ReadWriteOncePod'] })],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v', { accessModes: ['ReadWriteOncePod'] })],
     volumes: [volume('v')],
     pods: [user('x', 'a', 'data')],
-    want: none(
+    want: noNodesMessage(
       '2 node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
     ),
   },
   {
     title: 'ReadWriteOnce may be shared',
-    wanted: using('data'),
-    claims: [boundTo('data', 'v')],
+    wanted: podWithPvcs('data'),
+    claims: [boundPvc('data', 'v')],
     volumes: [volume('v', onHost('a'))],
     pods: [user('x', 'a', 'data')],
     want: 'a',
@@ -219,8 +219,8 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a node at its volume limit is rejected',
-    wanted: using('y'),
-    claims: [boundTo('x', 'v1'), boundTo('y', 'v2')],
+    wanted: podWithPvcs('y'),
+    claims: [boundPvc('x', 'v1'), boundPvc('y', 'v2')],
     volumes: [volume('v1', csi('1')), volume('v2', csi('2'))],
     csiNodes: [csiNode('a', 1), csiNode('b', 1)],
     pods: [user('x', 'a', 'x')],
@@ -228,9 +228,9 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a volume attached already counts once',
-    wanted: using('x'),
+    wanted: podWithPvcs('x'),
     nodes: nodes.slice(0, 1),
-    claims: [boundTo('x', 'v1')],
+    claims: [boundPvc('x', 'v1')],
     volumes: [volume('v1', csi('1'))],
     csiNodes: [csiNode('a', 1)],
     pods: [user('x', 'a', 'x')],
@@ -238,11 +238,11 @@ const cases: readonly Case[] = [
   },
   {
     title: 'all nodes are at their volume limit',
-    wanted: using('y'),
-    claims: [boundTo('y', 'v2')],
+    wanted: podWithPvcs('y'),
+    claims: [boundPvc('y', 'v2')],
     volumes: [volume('v2', csi('2'))],
     csiNodes: [csiNode('a', 0), csiNode('b', 0)],
-    want: none('2 node(s) exceed max volume count'),
+    want: noNodesMessage('2 node(s) exceed max volume count'),
   },
 ];
 
@@ -259,32 +259,32 @@ const listers = ({
 
 for (const { title, wanted, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
   t.test(title, async (t) => {
-    const world = cluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
-    t.equal(outcome(world.decide(wanted)), want);
+    const testCluster = cluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
+    t.equal(outcome(testCluster.decide(wanted)), want);
   });
 }
 
 t.test('a volume that is reserved for one pod is not used for the next one', async (t) => {
-  const world = cluster({
+  const testCluster = cluster({
     nodes,
     listers: listers({ claims: [claim('x'), claim('y')], volumes: [volume('v', onHost('b'))] }),
   });
-  const [plugin] = world.profile.plugins.reserve;
-  const info = createPodInfo(using('x'));
-  const where = world.snapshot.node('b') ?? world.cache.node('b');
-  if (where === undefined) throw new Error('no node b');
-  t.equal(plugin?.reserve?.(info, where), undefined);
-  t.match(outcome(world.decide(using('y'))), /didn't find available persistent volumes/);
+  const [plugin] = testCluster.profile.plugins.reserve;
+  const info = createPodInfo(podWithPvcs('x'));
+  const nodeInfo = testCluster.snapshot.node('b') ?? testCluster.cache.node('b');
+  if (nodeInfo === undefined) throw new Error('no node b');
+  t.equal(plugin?.reserve?.(info, nodeInfo), undefined);
+  t.match(outcome(testCluster.decide(podWithPvcs('y'))), /didn't find available persistent volumes/);
   plugin?.unreserve?.(info, 'b');
-  t.equal(outcome(world.decide(using('y'))), 'b');
+  t.equal(outcome(testCluster.decide(podWithPvcs('y'))), 'b');
 });
 
 t.test('a pod is bound after its PVCs', async (t) => {
   const data = claim('data', { storageClassName: 'made' });
   const selections: string[] = [];
-  const world = cluster({
+  const testCluster = cluster({
     nodes,
-    listers: { ...listers({ claims: [data] }), pods: listerOf([using('data')]) },
+    listers: { ...listers({ claims: [data] }), pods: listerOf([podWithPvcs('data')]) },
     actions: {
       selectNode: async (selected, name) => {
         selections.push(`${selected.metadata.name} on ${name}`);
@@ -294,11 +294,11 @@ t.test('a pod is bound after its PVCs', async (t) => {
       },
     },
   });
-  const [plugin] = world.profile.plugins.reserve;
-  const where = world.cache.node('a');
-  if (where === undefined) throw new Error('no node a');
-  const info = createPodInfo(using('data'));
-  plugin?.reserve?.(info, where);
+  const [plugin] = testCluster.profile.plugins.reserve;
+  const nodeInfo = testCluster.cache.node('a');
+  if (nodeInfo === undefined) throw new Error('no node a');
+  const info = createPodInfo(podWithPvcs('data'));
+  plugin?.reserve?.(info, nodeInfo);
   t.equal(await plugin?.preBind?.(info, 'a'), undefined);
   t.same(selections, ['data on a']);
 });

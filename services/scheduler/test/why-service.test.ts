@@ -5,8 +5,8 @@ import { whyService } from '../src/record/why-service.js';
 import { pod } from './support.js';
 
 const requests: string[] = [];
-const record = (of: string): DecisionRecord => ({
-  pod: of,
+const record = (podKey: string): DecisionRecord => ({
+  pod: podKey,
   timeMs: 0,
   tookMs: 0,
   attempt: 1,
@@ -25,8 +25,8 @@ const serviceOf = (leads: boolean) =>
   whyService({
     leads,
     synced: true,
-    decisions: (of) => [record(of)],
-    findPod: (of) => (of === 'default/p' ? pod('p', { on: 'a' }) : undefined),
+    decisions: (podKey) => [record(podKey)],
+    findPod: (podKey) => (podKey === 'default/p' ? pod('p', { on: 'a' }) : undefined),
     whatIf: ({ metadata, spec }) => {
       requests.push(`${metadata.name} by ${spec?.schedulerName ?? 'nobody'}`);
       return record(metadata.name);

@@ -28,27 +28,31 @@ export async function runExplore(options: {
       statesMax,
       core,
       plantedBug,
-      progress: (states, depth) => progress(`${textOf(bounds)}: ${states} states, ${depth} steps deep `),
+      progress: (states, depth) =>
+        progress(`${formatBounds(bounds)}: ${states} states, ${depth} steps deep `),
     });
     progress('');
     if (json) print(JSON.stringify({ bounds, ...found }));
-    else for (const line of linesOf(bounds, found)) print(line);
+    else for (const line of formatResult(bounds, found)) print(line);
     if (found.violation !== undefined) return false;
   }
   return true;
 }
 
-function textOf({ members, campaigns, proposals, crashes, deviations }: Bounds): string {
+function formatBounds({ members, campaigns, proposals, crashes, deviations }: Bounds): string {
   return `${members} members, ${campaigns} campaigns, ${proposals} proposals, ${crashes} crashes, ${deviations} deviations`;
 }
 
-function linesOf(bounds: Bounds, { states, transitions, depth, complete, violation }: Exploration): string[] {
+function formatResult(
+  bounds: Bounds,
+  { states, transitions, depth, complete, violation }: Exploration,
+): string[] {
   const size = `${states} states, ${transitions} steps between them, runs of up to ${depth} steps`;
   if (violation !== undefined)
     return [
-      `${textOf(bounds)}: violated (${size})`,
+      `${formatBounds(bounds)}: violated (${size})`,
       ...violation.story.map((line) => `  ${line}`),
       violation.message,
     ];
-  return [`${textOf(bounds)}: ${complete ? 'every run looked at' : 'not all runs looked at'}; ${size}`];
+  return [`${formatBounds(bounds)}: ${complete ? 'every run looked at' : 'not all runs looked at'}; ${size}`];
 }

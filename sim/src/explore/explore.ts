@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { messageOf } from '@kubelab/world/helpers';
 import { Violation } from '../invariants.js';
-import { type Action, type Bounds, Group, type Subject } from './group.js';
+import { type Action, type Bounds, RaftGroup, type RaftUnderTest } from './group.js';
 
 /** Result of a search. `complete`: all runs within the bounds were searched, not only the shortest ones. */
 export interface Exploration {
@@ -15,13 +15,13 @@ export interface Exploration {
     | undefined;
 }
 
-export interface ExploreOptions extends Subject {
+export interface ExploreOptions extends RaftUnderTest {
   readonly statesMax: number;
   readonly progress?: (states: number, depth: number) => void;
 }
 
-interface Node {
-  readonly parent: Node | undefined;
+interface SearchNode {
+  readonly parent: SearchNode | undefined;
   readonly action: Action | undefined;
 }
 
@@ -33,57 +33,62 @@ interface Node {
  */
 export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   const { statesMax, progress } = options;
-  const known = new Set<string>([digest(new Group(bounds, options))]);
-  let level: Node[] = [{ parent: undefined, action: undefined }];
+  const visited = new Set<string>([digest(new RaftGroup(bounds, options))]);
+  let level: SearchNode[] = [{ parent: undefined, action: undefined }];
   let transitions = 0;
   let depth = 0;
-  const found = (violation: Exploration['violation'], complete: boolean) => {
-    return { states: known.size, transitions, depth, complete, violation };
+  const result = (violation: Exploration['violation'], complete: boolean) => {
+    return { states: visited.size, transitions, depth, complete, violation };
   };
   while (level.length > 0) {
-    const next: Node[] = [];
+    const next: SearchNode[] = [];
     for (const node of level) {
       const steps = stepsTo(node);
-      const here = replayed(bounds, options, steps);
-      const actions = here.enabled();
+      const current = replay(bounds, options, steps);
+      const actions = current.enabled();
       for (const action of actions) {
-        const group = action === actions.at(-1) ? here : replayed(bounds, options, steps);
-        const broken = attempt(group, action);
+        const group = action === actions.at(-1) ? current : replay(bounds, options, steps);
+        const failure = tryApply(group, action);
         transitions += 1;
-        if (broken !== undefined)
-          return found({ ...broken, story: timelineOf(bounds, options, [...steps, action]) }, false);
+        if (failure !== undefined)
+          return result({ ...failure, story: timelineOf(bounds, options, [...steps, action]) }, false);
         const key = digest(group);
-        if (known.has(key)) continue;
-        known.add(key);
+        if (visited.has(key)) continue;
+        visited.add(key);
         next.push({ parent: node, action });
-        if (known.size >= statesMax) return found(undefined, false);
+        if (visited.size >= statesMax) return result(undefined, false);
       }
     }
     if (next.length > 0) depth += 1;
-    progress?.(known.size, depth);
+    progress?.(visited.size, depth);
     level = next;
   }
-  return found(undefined, true);
+  return result(undefined, true);
 }
 
-function digest(group: Group): string {
+function digest(group: RaftGroup): string {
   return createHash('sha1').update(group.key).digest('base64');
 }
 
-function stepsTo(node: Node): Action[] {
+function stepsTo(node: SearchNode): Action[] {
   const steps: Action[] = [];
-  for (let at: Node | undefined = node; at?.action !== undefined; at = at.parent) steps.push(at.action);
+  for (
+    let ancestor: SearchNode | undefined = node;
+    ancestor?.action !== undefined;
+    ancestor = ancestor.parent
+  )
+    steps.push(ancestor.action);
   return steps.reverse();
 }
 
-function replayed(bounds: Bounds, subject: Subject, steps: readonly Action[]): Group {
-  const group = new Group(bounds, subject);
+function replay(bounds: Bounds, subject: RaftUnderTest, steps: readonly Action[]): RaftGroup {
+  const group = new RaftGroup(bounds, subject);
   for (const step of steps) group.apply(step);
   return group;
 }
 
 /** An exception in the Raft core counts as a violation too. */
-function attempt(group: Group, action: Action): { property: string; message: string } | undefined {
+function tryApply(group: RaftGroup, action: Action): { property: string; message: string } | undefined {
   try {
     group.apply(action);
     return undefined;
@@ -94,12 +99,12 @@ function attempt(group: Group, action: Action): { property: string; message: str
 }
 
 /** Returns a readable description of each step. */
-function timelineOf(bounds: Bounds, subject: Subject, steps: readonly Action[]): string[] {
-  const group = new Group(bounds, subject);
+function timelineOf(bounds: Bounds, subject: RaftUnderTest, steps: readonly Action[]): string[] {
+  const group = new RaftGroup(bounds, subject);
   const timeline: string[] = [];
   for (const step of steps) {
     timeline.push(group.describeAction(step));
-    attempt(group, step);
+    tryApply(group, step);
   }
   return [...timeline, group.describe()];
 }

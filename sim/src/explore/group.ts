@@ -57,7 +57,7 @@ interface Member {
 }
 
 /** The Raft implementation to search, and the bug that is planted, if any. */
-export interface Subject {
+export interface RaftUnderTest {
   /** Default: without planted bugs. */
   readonly core?: { readonly Raft: typeof Raft };
   /** Bugs in the persistence code lie outside the core, so the group's simulated disks imitate them. */
@@ -65,24 +65,24 @@ export interface Subject {
 }
 
 /** Raft members, with their disks and all undelivered messages. Only actions change it. */
-export class Group {
+export class RaftGroup {
   readonly #bounds: Bounds;
   readonly #plantedBug: StoreBug | undefined;
   readonly #Raft: typeof Raft;
   readonly #members: readonly Member[];
   readonly #invariants = new RaftInvariants();
-  readonly #left: { campaign: number; propose: number; crash: number; deviate: number };
+  readonly #remaining: { campaign: number; propose: number; crash: number; deviate: number };
   #proposed = 0;
   #pending: Pending[] = [];
   /** History that the properties are checked against: the leader of each term, and the entries applied. */
-  readonly #past = new Set<string>();
+  readonly #history = new Set<string>();
 
-  constructor(bounds: Bounds, { core, plantedBug }: Subject = {}) {
+  constructor(bounds: Bounds, { core, plantedBug }: RaftUnderTest = {}) {
     this.#bounds = bounds;
     this.#plantedBug = plantedBug;
     this.#Raft = core?.Raft ?? Raft;
     const { campaigns, proposals, crashes, deviations } = bounds;
-    this.#left = { campaign: campaigns, propose: proposals, crash: crashes, deviate: deviations };
+    this.#remaining = { campaign: campaigns, propose: proposals, crash: crashes, deviate: deviations };
     const hardState = { term: 0, votedFor: undefined, commit: 0 };
     this.#members = names.slice(0, bounds.members).map((name) => {
       const raft = this.#start(name, hardState, []);
@@ -95,14 +95,14 @@ export class Group {
    * so the first member starts it.
    */
   enabled(): Action[] {
-    if (this.#left.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
+    if (this.#remaining.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
     const actions: Action[] = this.#pending.length > 0 ? [{ type: 'next', place: 0 }] : [];
     for (const [at, { raft }] of this.#members.entries()) {
-      if (this.#left.campaign > 0 && raft.role !== 'leader') actions.push({ type: 'campaign', at });
-      if (this.#left.propose > 0 && raft.role === 'leader') actions.push({ type: 'propose', at });
-      if (this.#left.crash > 0) actions.push({ type: 'crash', at });
+      if (this.#remaining.campaign > 0 && raft.role !== 'leader') actions.push({ type: 'campaign', at });
+      if (this.#remaining.propose > 0 && raft.role === 'leader') actions.push({ type: 'propose', at });
+      if (this.#remaining.crash > 0) actions.push({ type: 'crash', at });
     }
-    if (this.#left.deviate === 0) return actions;
+    if (this.#remaining.deviate === 0) return actions;
     for (let place = 1; place < this.#pending.length; place += 1) actions.push({ type: 'next', place });
     if (this.#pending[0]?.type === 'message') actions.push({ type: 'lose' });
     return actions;
@@ -130,26 +130,26 @@ export class Group {
   apply(action: Action): void {
     switch (action.type) {
       case 'campaign':
-        this.#left.campaign -= 1;
+        this.#remaining.campaign -= 1;
         this.#expireElectionTimeout(this.#member(action.at));
         return;
       case 'propose': {
         const member = this.#member(action.at);
-        this.#left.propose -= 1;
+        this.#remaining.propose -= 1;
         this.#proposed += 1;
         member.raft.append([new Uint8Array([this.#proposed])]);
-        this.#settle(member);
+        this.#processReady(member);
         return;
       }
       case 'crash':
-        this.#left.crash -= 1;
+        this.#remaining.crash -= 1;
         this.#crash(action.at);
         return;
       case 'next':
-        this.#next(action.place);
+        this.#deliver(action.place);
         return;
       case 'lose':
-        this.#left.deviate -= 1;
+        this.#remaining.deviate -= 1;
         this.#pending.shift();
         return;
       default:
@@ -159,8 +159,10 @@ export class Group {
 
   /** Groups with equal keys have the same future and the same history for the properties. */
   get key(): string {
-    const pending = this.#pending.map((item) => (item.type === 'write' ? item.at : contentOf(item.message)));
-    return JSON.stringify([this.#members, pending, this.#left, [...this.#past].sort()]);
+    const pending = this.#pending.map((item) =>
+      item.type === 'write' ? item.at : formatMessage(item.message),
+    );
+    return JSON.stringify([this.#members, pending, this.#remaining, [...this.#history].sort()]);
   }
 
   /** Describes leaders, terms and commit indexes for people. */
@@ -195,14 +197,14 @@ export class Group {
     return member;
   }
 
-  #next(place: number): void {
-    if (place > 0) this.#left.deviate -= 1;
+  #deliver(place: number): void {
+    if (place > 0) this.#remaining.deviate -= 1;
     const [item] = this.#pending.splice(place, 1);
     if (item === undefined) throw new RangeError(`nothing waits at ${place}`);
     const member = this.#member(item.type === 'write' ? item.at : names.indexOf(item.message.to));
-    if (item.type === 'write') this.#written(member);
+    if (item.type === 'write') this.#finishWrite(member);
     else member.raft.step(item.message);
-    this.#settle(member);
+    this.#processReady(member);
   }
 
   #crash(at: number): void {
@@ -211,7 +213,7 @@ export class Group {
     this.#pending = this.#pending.filter((item) => item.type !== 'write' || item.at !== at);
     member.raft = this.#start(member.name, member.hardState, member.entries);
     this.#invariants.restarted(member.name);
-    this.#settle(member);
+    this.#processReady(member);
   }
 
   #send(messages: readonly RaftMessage[]): void {
@@ -219,30 +221,30 @@ export class Group {
   }
 
   /**
-   * Lets the election timeout of `first` expire. The leader's clock does not advance. The other followers'
-   * clocks advance until they are willing to vote.
+   * Lets the election timeout of `candidate` expire. The leader's clock does not advance. The other
+   * followers' clocks advance until they are willing to vote.
    */
-  #expireElectionTimeout(first: Member): void {
+  #expireElectionTimeout(candidate: Member): void {
     for (const member of this.#members) {
       const { raft } = member;
-      if (member === first || raft.role !== 'follower' || raft.leader === undefined) continue;
+      if (member === candidate || raft.role !== 'follower' || raft.leader === undefined) continue;
       while (raft.electionElapsed < electionTicks) raft.tick();
-      this.#settle(member);
+      this.#processReady(member);
     }
-    const { role, term } = first.raft;
+    const { role, term } = candidate.raft;
     // A follower starts with a pre-vote. A candidate that was not elected tries again.
     for (let tick = 0; tick < 2 * electionTicks; tick += 1) {
-      first.raft.tick();
-      if ((role === 'follower' && first.raft.role !== role) || first.raft.term !== term) break;
+      candidate.raft.tick();
+      if ((role === 'follower' && candidate.raft.role !== role) || candidate.raft.term !== term) break;
     }
-    this.#settle(first);
+    this.#processReady(candidate);
   }
 
   /**
    * Does what RaftNode does in its loop (services/etcd-raft/src/server/replication/raft-node.ts), one member
    * at a time.
    */
-  #settle(member: Member): void {
+  #processReady(member: Member): void {
     const { raft } = member;
     while (raft.hasReady(member.writing === undefined)) {
       const ready = raft.takeReady(member.writing === undefined);
@@ -255,8 +257,8 @@ export class Group {
   }
 
   #persist(member: Member, ready: Ready): void {
-    const forgets = this.#plantedBug === 'voteWithoutPersisting' && ready.entries.length === 0;
-    const writesNothing = (ready.hardState === undefined || forgets) && ready.entries.length === 0;
+    const skipsHardState = this.#plantedBug === 'voteWithoutPersisting' && ready.entries.length === 0;
+    const writesNothing = (ready.hardState === undefined || skipsHardState) && ready.entries.length === 0;
     if (writesNothing || this.#plantedBug === 'ackBeforeFsync') this.#send(ready.messagesAfterPersist);
     if (!writesNothing) {
       member.writing = ready;
@@ -264,7 +266,7 @@ export class Group {
     } else if (ready.hardState !== undefined) member.raft.persisted(ready);
   }
 
-  #written(member: Member): void {
+  #finishWrite(member: Member): void {
     const { writing } = member;
     if (writing === undefined) return;
     const [first] = writing.entries;
@@ -294,8 +296,8 @@ export class Group {
       applied,
       raft,
     });
-    if (role === 'leader') this.#past.add(`${term} ${name}`);
-    for (const entry of applied) this.#past.add(`${entry.index}:${entry.term}:${entry.data.join('.')}`);
+    if (role === 'leader') this.#history.add(`${term} ${name}`);
+    for (const entry of applied) this.#history.add(`${entry.index}:${entry.term}:${entry.data.join('.')}`);
   }
 }
 
@@ -303,11 +305,11 @@ function describePending(item: Pending | undefined, what: string): string {
   if (item === undefined) return 'nothing waits';
   return item.type === 'write'
     ? `${names[item.at]}'s disk has written`
-    : `${contentOf(item.message)} ${what}`;
+    : `${formatMessage(item.message)} ${what}`;
 }
 
 /** Everything that the receiver can see of a message. */
-function contentOf(message: RaftMessage): string {
+function formatMessage(message: RaftMessage): string {
   const { type, from, to, term } = message;
   switch (message.type) {
     case 'preVote':

@@ -1,5 +1,5 @@
 import type { Random } from '@kubelab/world';
-import { cutOff, type HostFault } from './host-fault.js';
+import { type HostFault, partitionHost } from './host-fault.js';
 
 /** An entry of a fault schedule. Any subset of the entries can be run by itself. */
 export interface ClusterEntry {
@@ -24,16 +24,16 @@ export interface FaultHosts {
 function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHosts): HostFault[] {
   const drawMs = (msMax = durationMsMax) => 200 + random.next() * random.next() * msMax;
   const direction = directions[random.int(directions.length)] ?? 'both';
-  const at = random.next();
-  if (at < 0.35 && !watchers.includes(target)) {
+  const roll = random.next();
+  if (roll < 0.35 && !watchers.includes(target)) {
     const wholeNode = target.startsWith('node-') && random.next() < 0.4;
     return [{ kind: 'kill', target, wholeNode, durationMs: drawMs(downMsMax) }];
   }
-  if (at < 0.5) return [{ kind: 'pause', target, durationMs: drawMs() }];
-  if (at < 0.7) return [cutOff(target, [...all, ...watchers], direction, drawMs())];
-  if (at < 0.88) {
+  if (roll < 0.5) return [{ kind: 'pause', target, durationMs: drawMs() }];
+  if (roll < 0.7) return [partitionHost(target, [...all, ...watchers], direction, drawMs())];
+  if (roll < 0.88) {
     const others = all.filter((other) => other !== target);
-    return [cutOff(target, [others[random.int(others.length)] ?? ''], direction, drawMs())];
+    return [partitionHost(target, [others[random.int(others.length)] ?? ''], direction, drawMs())];
   }
   const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawMs() };
   return [

@@ -9,7 +9,7 @@ export type HostFault = Fault & { readonly kind: 'kill' | 'pause' | 'partition' 
 /** `in` blocks messages to the host, `out` messages from it. */
 export type Direction = 'both' | 'in' | 'out';
 
-export function cutOff(
+export function partitionHost(
   host: string,
   hosts: readonly string[],
   direction: Direction,

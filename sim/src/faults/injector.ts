@@ -16,7 +16,7 @@ export interface InjectorDependencies {
 }
 
 /** Applies the effects of faults to the simulated world, as chaos-0 applies them to components. */
-export class Injector {
+export class FaultInjector {
   /** Times when something was broken or repaired. Leases may live longer afterwards. */
   readonly disturbedAtMs: number[] = [];
   readonly #dependencies: InjectorDependencies;

@@ -1,27 +1,27 @@
 import type { Simulation } from '@kubelab/world';
 import type { SimulatedStore } from '../cluster.js';
-import type { Operator } from '../operator.js';
+import type { EtcdAdmin } from '../operator.js';
 import type { SimulationRecorder } from '../recording.js';
-import { cutOff } from './host-fault.js';
-import { healthySyncMsMax, Injector } from './injector.js';
+import { partitionHost } from './host-fault.js';
+import { FaultInjector, healthySyncMsMax } from './injector.js';
 import {
   describeSimulatedFault,
+  type LeaderCrash,
   type SimulatedFault,
   type StoreEntry,
-  type Strike,
 } from './store-schedule.js';
 
 /** Longest duration of a hunt (a series of leader crashes), in case no leader is elected. */
 const huntMsMax = 6_000;
 const checkEveryMs = 5;
-const rotDownMs = 120;
+const corruptionDownMs = 120;
 
 /** Executes a schedule of faults, and repairs everything at the end. */
 export class FaultRunner {
   readonly #simulation: Simulation;
   readonly #store: SimulatedStore;
-  readonly #operator: Operator;
-  readonly injector: Injector;
+  readonly #operator: EtcdAdmin;
+  readonly injector: FaultInjector;
   /** Only one hunt runs at a time. */
   #huntUntilMs = 0;
   #isHealed = false;
@@ -29,10 +29,10 @@ export class FaultRunner {
   constructor(
     simulation: Simulation,
     store: SimulatedStore,
-    operator: Operator,
+    operator: EtcdAdmin,
     recorder: SimulationRecorder | undefined,
   ) {
-    this.injector = new Injector({
+    this.injector = new FaultInjector({
       simulation,
       recorder,
       hosts: () => store.members(),
@@ -59,14 +59,14 @@ export class FaultRunner {
       // A member whose disk failed has stopped permanently and must be restarted.
       if (hadDiskFault || !this.#store.isServing(name)) this.injector.crashAndRestart(name);
     });
-    this.#restartStopped();
+    this.#rollingRestart();
   }
 
   /**
    * Restarts all members once, one after the other, because a disk fault that has already ended
    * may have stopped some of them.
    */
-  #restartStopped(): void {
+  #rollingRestart(): void {
     this.#store.members().forEach((name, at) => {
       this.#simulation.schedule(1_500 + at * 1_500, () => this.injector.crashAndRestart(name));
     });
@@ -85,8 +85,8 @@ export class FaultRunner {
     const durationMs = fault.kind === 'failingDisk' ? fault.durationMs : 0;
     const text = describeSimulatedFault(fault, name);
     injector.announce(`${id}`, fault, text, fault.kind === 'rot' ? undefined : durationMs);
-    if (fault.kind === 'hunt') this.#hunt([...fault.strikes]);
-    else if (fault.kind === 'rot') this.#rot(name, fault.at);
+    if (fault.kind === 'hunt') this.#crashLeaders([...fault.strikes]);
+    else if (fault.kind === 'rot') this.#corruptLog(name, fault.at);
     else if (fault.kind === 'failingDisk') {
       this.#simulation.diskFaults(name).failing = true;
       injector.endAfter(durationMs, () => injector.repairDisk(name, 'failing'));
@@ -98,43 +98,44 @@ export class FaultRunner {
    * them alone; others can still replicate. All return soon. Entries of several terms are then on some of
    * the members (Raft paper, figure 8).
    */
-  #hunt(strikes: Strike[]): void {
+  #crashLeaders(strikes: LeaderCrash[]): void {
     if (this.#simulation.nowMs < this.#huntUntilMs) return;
     this.#huntUntilMs = this.#simulation.nowMs + huntMsMax;
-    const strikeNext = () => {
+    const crashNextLeader = () => {
       if (this.#simulation.nowMs >= this.#huntUntilMs) return;
       const leader = this.#store.leader();
-      if (leader === undefined) return this.#simulation.schedule(checkEveryMs, strikeNext);
+      if (leader === undefined) return this.#simulation.schedule(checkEveryMs, crashNextLeader);
       const strike = strikes.shift();
       if (strike === undefined) {
         this.#huntUntilMs = 0;
         return undefined;
       }
-      if (strike.cut) this.injector.inject(cutOff(leader, this.#store.members(), 'both', strike.aliveMs));
+      if (strike.cut)
+        this.injector.inject(partitionHost(leader, this.#store.members(), 'both', strike.aliveMs));
       return this.#simulation.schedule(strike.aliveMs, () => {
         if (this.#simulation.nowMs >= this.#huntUntilMs) return;
         this.#store.note(`the hunted ${leader} crashes`);
         this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
-        this.#simulation.schedule(checkEveryMs, strikeNext);
+        this.#simulation.schedule(checkEveryMs, crashNextLeader);
       });
     };
-    strikeNext();
+    crashNextLeader();
   }
 
   /** The member must notice the damage and refuse to start. The others continue without it. */
-  #rot(name: string, at: number): void {
+  #corruptLog(name: string, at: number): void {
     const isMember = this.#store.members().includes(name);
     if (this.#isHealed || !isMember || !this.#store.canSpare(name)) return;
     if (this.#operator.busy) {
-      this.#simulation.schedule(rotDownMs, () => this.#rot(name, at));
+      this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, at));
       return;
     }
     this.#store.condemn(name);
     this.#store.crash(name);
-    this.#simulation.schedule(rotDownMs / 2, () => {
+    this.#simulation.schedule(corruptionDownMs / 2, () => {
       const flipped = this.#store.rot(name, at);
       this.#store.note(flipped ?? 'its log is still too short for that');
     });
-    this.#simulation.schedule(rotDownMs, () => this.#store.restart(name));
+    this.#simulation.schedule(corruptionDownMs, () => this.#store.restart(name));
   }
 }

@@ -1,14 +1,14 @@
 import { formatDuration, type LinkDisturbance } from '@kubelab/chaos';
 import type { Random } from '@kubelab/world';
-import { cutOff, type Direction, type HostFault } from './host-fault.js';
+import { type Direction, type HostFault, partitionHost } from './host-fault.js';
 
 /**
  * An entry of a schedule, including all its random parameters. The schedule is drawn from the seed before
  * the run, so that any part of it can be run again to shrink it.
  */
-export type StoreEntry = { readonly id: number; readonly atMs: number } & Drawn;
+export type StoreEntry = { readonly id: number; readonly atMs: number } & TargetedFault;
 
-interface Drawn {
+interface TargetedFault {
   /** A member by its number, or the leader at that time. If there is none, nothing happens. */
   readonly target?: number | 'leader';
   readonly fault: SimulatedFault | ((target: string, members: readonly string[]) => HostFault[]);
@@ -18,13 +18,13 @@ interface Drawn {
 export type SimulatedFault =
   | { readonly kind: 'failingDisk'; readonly durationMs: number }
   /** One leader after the other crashes, some after being cut off, and returns soon (paper, figure 8). */
-  | { readonly kind: 'hunt'; readonly strikes: readonly Strike[] }
+  | { readonly kind: 'hunt'; readonly strikes: readonly LeaderCrash[] }
   /** Flips a bit in the synced log while the member is down. `at` in [0, 1) selects the bit. */
   | { readonly kind: 'rot'; readonly at: number }
   /** Changes of leadership and membership (operator.ts). */
   | { readonly kind: 'transfer' | 'grow' | 'remove' | 'replace' };
 
-export interface Strike {
+export interface LeaderCrash {
   readonly aliveMs: number;
   /** Whether the leader is cut off from the other members before it crashes. */
   readonly cut: boolean;
@@ -32,7 +32,7 @@ export interface Strike {
 }
 
 export const initialMembers = 3;
-const huntStrikes = 14;
+const leaderCrashesMax = 14;
 
 const directions = ['both', 'both', 'both', 'in', 'out'] as const;
 
@@ -40,32 +40,32 @@ const directions = ['both', 'both', 'both', 'in', 'out'] as const;
  * Returns all kinds of faults with their weights. Reordering the random draws changes the schedule of every
  * seed.
  */
-function kindsOf(random: Random): (readonly [weight: number, draw: () => Drawn])[] {
-  const upTo = (most: number) => random.next() * most;
+function weightedFaults(random: Random): (readonly [weight: number, draw: () => TargetedFault])[] {
+  const upTo = (max: number) => random.next() * max;
   const member = () => random.int(initialMembers);
   const drawMs = () => 50 + upTo(1_200);
   const direction = () => directions[random.int(directions.length)] ?? 'both';
-  const strike = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
-  const strikes = () => Array.from({ length: 4 + random.int(huntStrikes - 4) }, strike);
+  const drawCrash = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
+  const drawCrashes = () => Array.from({ length: 4 + random.int(leaderCrashesMax - 4) }, drawCrash);
   const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
-  const brokenDisk = (): Drawn =>
+  const brokenDisk = (): TargetedFault =>
     random.next() < 0.5
       ? { target: member(), fault: { kind: 'failingDisk', durationMs: drawMs() } }
-      : on(member(), { kind: 'disk', full: true, durationMs: drawMs() });
+      : faultOn(member(), { kind: 'disk', full: true, durationMs: drawMs() });
   return [
-    [2, () => on(member(), { kind: 'kill', durationMs: drawMs() })],
+    [2, () => faultOn(member(), { kind: 'kill', durationMs: drawMs() })],
     [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
     [1, () => partition(member(), drawMs(), direction())],
     [1.5, () => partition('leader', 400 + upTo(800), direction())],
-    [1, () => noise(drawMs(), { ...rates(), jitterMs: upTo(40) })],
-    [0.7, () => on(member(), { kind: 'pause', durationMs: drawMs() })],
+    [1, () => linkNoise(drawMs(), { ...rates(), jitterMs: upTo(40) })],
+    [0.7, () => faultOn(member(), { kind: 'pause', durationMs: drawMs() })],
     // Long enough for the others to elect another leader.
     [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
-    [0.5, () => on('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
-    [1, () => on(member(), { kind: 'disk', durationMs: drawMs(), fsyncDelayMs: 20 + upTo(300) })],
+    [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
+    [1, () => faultOn(member(), { kind: 'disk', durationMs: drawMs(), fsyncDelayMs: 20 + upTo(300) })],
     [1, brokenDisk],
-    [1, () => ({ fault: { kind: 'hunt', strikes: strikes() } })],
-    [1, () => on(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
+    [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
+    [1, () => faultOn(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
     [0.4, () => ({ target: member(), fault: { kind: 'rot', at: random.next() } })],
     [0.7, () => ({ target: member(), fault: { kind: 'transfer' } })],
     [0.5, () => ({ fault: { kind: 'grow' } })],
@@ -76,31 +76,31 @@ function kindsOf(random: Random): (readonly [weight: number, draw: () => Drawn])
 
 type WithoutTarget<F> = F extends { readonly target: string } ? Omit<F, 'target'> : never;
 
-function on(target: Drawn['target'], fault: WithoutTarget<HostFault>): Drawn {
+function faultOn(target: TargetedFault['target'], fault: WithoutTarget<HostFault>): TargetedFault {
   return { target, fault: (name) => [{ ...fault, target: name }] };
 }
 
-function powerCut(downMs: readonly number[]): Drawn {
+function powerCut(downMs: readonly number[]): TargetedFault {
   return {
     fault: (_, members) =>
       members.map((target, at) => ({ kind: 'kill', target, durationMs: downMs[at] ?? 100 })),
   };
 }
 
-function partition(target: Drawn['target'], durationMs: number, direction: Direction): Drawn {
-  return { target, fault: (name, members) => [cutOff(name, members, direction, durationMs)] };
+function partition(target: TargetedFault['target'], durationMs: number, direction: Direction): TargetedFault {
+  return { target, fault: (name, members) => [partitionHost(name, members, direction, durationMs)] };
 }
 
-function noise(durationMs: number, disturbance: LinkDisturbance): Drawn {
+function linkNoise(durationMs: number, disturbance: LinkDisturbance): TargetedFault {
   return { fault: () => [{ kind: 'link', from: '*', to: '*', durationMs, ...disturbance }] };
 }
 
 /** The leader is paused, and still cut off when it resumes. It then acts on stale knowledge. */
-function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: number }): Drawn {
+function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: number }): TargetedFault {
   return {
     target: 'leader',
     fault: (target, members) => [
-      cutOff(target, members, 'both', pausedMs + cutOffMs),
+      partitionHost(target, members, 'both', pausedMs + cutOffMs),
       { kind: 'pause', target, durationMs: pausedMs },
     ],
   };
@@ -111,14 +111,18 @@ function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: numb
  * kinds, which leaves more room for the others (swarm testing, Groce et al. 2012).
  */
 export function drawFaults(random: Random, everyMsMax: number, untilMs: number): StoreEntry[] {
-  const chosen = kindsOf(random).map(([weight, draw]) => ({
+  const chosen = weightedFaults(random).map(([weight, draw]) => ({
     weight: random.next() < 0.75 ? weight : 0,
     draw,
   }));
-  const all = chosen.reduce((sum, { weight }) => sum + weight, 0);
+  const totalWeight = chosen.reduce((sum, { weight }) => sum + weight, 0);
   const faults: StoreEntry[] = [];
-  for (let atMs = 300 + random.next() * 400; atMs < untilMs && all > 0; atMs += random.next() * everyMsMax) {
-    let at = random.next() * all;
+  for (
+    let atMs = 300 + random.next() * 400;
+    atMs < untilMs && totalWeight > 0;
+    atMs += random.next() * everyMsMax
+  ) {
+    let at = random.next() * totalWeight;
     const kind = chosen.find(({ weight }) => {
       at -= weight;
       return at < 0;

@@ -1,34 +1,34 @@
 import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import { brokenInvariants } from '@kubelab/history/invariants';
-import type { Period, SteadyCaller } from './clients.js';
-import type { Fact } from './scene.js';
+import type { Period, ServiceCaller } from './clients.js';
+import type { ObservedEvent } from './scene.js';
 import type { Fault } from './schedule.js';
 
 const toleranceMs = 500;
 /** The start of a pause or partition cannot be observed, so its reported time is less exact. */
-const datingMs = 2_500;
+const estimateToleranceMs = 2_500;
 
 /** The events of one schedule, as seen without history-0. */
-export interface Truth {
+export interface GroundTruth {
   readonly faults: readonly Fault[];
-  readonly facts: readonly Fact[];
+  readonly facts: readonly ObservedEvent[];
   readonly electionsMs: readonly number[];
   /** The periods during which the client's writes were pending. */
   readonly waits: readonly Period[];
-  readonly failures: SteadyCaller['failures'];
+  readonly failures: ServiceCaller['failures'];
   /** The incidents as they were reported just before each fault. */
   readonly earlier: readonly IncidentSummary[];
 }
 
-type Check = (truth: Truth, incidents: readonly Incident[]) => Iterable<string>;
+type Check = (truth: GroundTruth, incidents: readonly Incident[]) => Iterable<string>;
 
 const isNear = (a: number, b: number, ms = toleranceMs) => Math.abs(a - b) <= ms;
-const closed = ({ fromMs, toMs = Number.POSITIVE_INFINITY }: Interval): Period => ({ fromMs, toMs });
-const lengthOf = (periods: readonly Period[]) =>
+const toPeriod = ({ fromMs, toMs = Number.POSITIVE_INFINITY }: Interval): Period => ({ fromMs, toMs });
+const totalMs = (periods: readonly Period[]) =>
   periods.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-const touches = (a: Period, b: Period) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
-const hitsApi = ({ victim }: Fault) => /^(etcd-raft|apiserver)/.test(victim);
+const overlaps = (a: Period, b: Period) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+const affectsApi = ({ victim }: Fault) => /^(etcd-raft|apiserver)/.test(victim);
 const stepKinds = {
   kill: 'component.ended',
   pause: 'component.silent',
@@ -42,13 +42,13 @@ function isStepOf(fault: Fault, { kind, subject, timeMs }: IncidentStep): boolea
   return (
     kind === stepKinds[action] &&
     subject.endsWith(`/${victim}`) &&
-    (isUnderWay || isNear(timeMs, fromMs, action === 'kill' ? toleranceMs : datingMs))
+    (isUnderWay || isNear(timeMs, fromMs, action === 'kill' ? toleranceMs : estimateToleranceMs))
   );
 }
 
-const tells = ({ steps }: Incident, fault: Fault) => steps.some((step) => isStepOf(fault, step));
+const reportsFault = ({ steps }: Incident, fault: Fault) => steps.some((step) => isStepOf(fault, step));
 
-function joined(periods: readonly Period[], gapMs: number): Period[] {
+function mergePeriods(periods: readonly Period[], gapMs: number): Period[] {
   const result: Period[] = [];
   for (const period of periods.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = result.at(-1);
@@ -59,44 +59,51 @@ function joined(periods: readonly Period[], gapMs: number): Period[] {
 }
 
 /** Compares the length of each outage as the client saw it and as history-0 reported it. */
-function* differences(what: string, seen: readonly Period[], told: readonly Period[]): Iterable<string> {
-  for (const outage of joined([...seen, ...told], 0)) {
-    const [seenMs = 0, toldMs = 0] = [seen, told].map((list) =>
-      lengthOf(list.filter((period) => touches(period, outage))),
+function* compareOutages(
+  what: string,
+  seen: readonly Period[],
+  reported: readonly Period[],
+): Iterable<string> {
+  for (const outage of mergePeriods([...seen, ...reported], 0)) {
+    const [seenMs = 0, reportedMs = 0] = [seen, reported].map((list) =>
+      totalMs(list.filter((period) => overlaps(period, outage))),
     );
-    if (!isNear(seenMs, toldMs))
-      yield `${what} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(seenMs)} ms, the stories tell ${Math.round(toldMs)} ms`;
+    if (!isNear(seenMs, reportedMs))
+      yield `${what} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(seenMs)} ms, the stories tell ${Math.round(reportedMs)} ms`;
   }
 }
 
 /** Each fault must appear in exactly one incident, and each incident must have a fault and be resolved. */
-function* oneStory({ faults }: Truth, incidents: readonly Incident[]): Iterable<string> {
+function* oneStory({ faults }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const fault of faults) {
-    const matching = incidents.filter((incident) => tells(incident, fault));
+    const matching = incidents.filter((incident) => reportsFault(incident, fault));
     if (matching.length !== 1) yield `${fault.action} ${fault.victim} has ${matching.length} stories`;
-    else if (matching.some(({ startMs }) => startMs < fault.fromMs - datingMs))
+    else if (matching.some(({ startMs }) => startMs < fault.fromMs - estimateToleranceMs))
       yield `${fault.action} ${fault.victim} is told in the story of an earlier fault`;
   }
   for (const incident of incidents) {
-    if (!faults.some((fault) => tells(incident, fault))) yield `no fault explains '${incident.title}'`;
+    if (!faults.some((fault) => reportsFault(incident, fault))) yield `no fault explains '${incident.title}'`;
     if (incident.state !== 'resolved')
       yield `'${incident.title}' is ${incident.state} after all repairs: ${incident.open}`;
   }
 }
 
 /** Each reported step must have happened, and elections and a lost quorum must be reported. */
-function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly Incident[]): Iterable<string> {
-  const membersOut = (atMs: number, slackMs: number) =>
+function* trueSteps(
+  { faults, facts, electionsMs }: GroundTruth,
+  incidents: readonly Incident[],
+): Iterable<string> {
+  const activeEtcdFaults = (atMs: number, slackMs: number) =>
     faults.filter(
       ({ victim, fromMs, toMs }) =>
         victim.startsWith('etcd') && fromMs - slackMs <= atMs && atMs <= toMs + slackMs,
     );
-  const isTrue = (step: IncidentStep) => {
+  const didHappen = (step: IncidentStep) => {
     const { kind, subject, timeMs } = step;
     if (kind === 'component.ended' || kind === 'component.silent')
       return faults.some((fault) => isStepOf(fault, step));
     if (kind === 'raft.elected') return electionsMs.some((atMs) => isNear(atMs, timeMs, 1));
-    if (kind === 'raft.majorityLost') return membersOut(timeMs, datingMs).length >= 2;
+    if (kind === 'raft.majorityLost') return activeEtcdFaults(timeMs, estimateToleranceMs).length >= 2;
     if (!/^(component\.started|node\.(notReady|tainted)|pod\.(evicted|created|bound))$/.test(kind))
       return true;
     // The independent observer watches the API, so it may learn of a step only after an outage.
@@ -104,12 +111,14 @@ function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly I
   };
   for (const incident of incidents)
     for (const step of incident.steps) {
-      const isEarly = step.causes.some((cause) => cause.step >= step.number);
-      const isForeign =
+      const precedesCause = step.causes.some((cause) => cause.step >= step.number);
+      const isUnrelatedElection =
         step.kind === 'raft.elected' &&
-        !faults.some((fault) => tells(incident, fault) && membersOut(step.timeMs, 5_000).includes(fault));
+        !faults.some(
+          (fault) => reportsFault(incident, fault) && activeEtcdFaults(step.timeMs, 5_000).includes(fault),
+        );
       const mayBeLate = incident.steps.some(({ kind }) => kind === 'raft.majorityLost');
-      if (!isTrue(step) || isEarly || (isForeign && !mayBeLate))
+      if (!didHappen(step) || precedesCause || (isUnrelatedElection && !mayBeLate))
         yield `'${incident.title}' wrongly says: ${step.instance} ${step.text}`;
     }
   const steps = incidents.flatMap((incident) => incident.steps);
@@ -119,67 +128,73 @@ function* trueSteps({ faults, facts, electionsMs }: Truth, incidents: readonly I
     ).length;
     if (count !== 1) yield `an election is told ${count} times`;
   }
-  const isLost = faults.some(({ fromMs }) => membersOut(fromMs + datingMs, -datingMs).length >= 2);
-  if (isLost && !steps.some(({ kind }) => kind === 'raft.majorityLost'))
+  const isQuorumLost = faults.some(
+    ({ fromMs }) => activeEtcdFaults(fromMs + estimateToleranceMs, -estimateToleranceMs).length >= 2,
+  );
+  if (isQuorumLost && !steps.some(({ kind }) => kind === 'raft.majorityLost'))
     yield 'no story names the lost majority';
 }
 
 /** The reported write outages must match those that the client saw. */
-function* toldWrites({ faults, waits }: Truth, incidents: readonly Incident[]): Iterable<string> {
-  const toldBy = ({ effect }: Incident) => (effect?.noWrites ?? []).map(closed);
-  yield* differences('writes', waits, incidents.flatMap(toldBy));
+function* toldWrites({ faults, waits }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+  const reportedOutages = ({ effect }: Incident) => (effect?.noWrites ?? []).map(toPeriod);
+  yield* compareOutages('writes', waits, incidents.flatMap(reportedOutages));
   for (const incident of incidents) {
-    const matching = faults.filter((fault) => hitsApi(fault) && tells(incident, fault));
-    for (const { fromMs } of toldBy(incident))
-      if (!matching.some((fault) => fault.fromMs - datingMs <= fromMs && fromMs <= fault.toMs + 5_000))
+    const matching = faults.filter((fault) => affectsApi(fault) && reportsFault(incident, fault));
+    for (const { fromMs } of reportedOutages(incident))
+      if (
+        !matching.some(
+          (fault) => fault.fromMs - estimateToleranceMs <= fromMs && fromMs <= fault.toMs + 5_000,
+        )
+      )
         yield `'${incident.title}' claims an outage that it cannot have caused`;
   }
 }
 
-function failingPeriods({ failures }: Truth, service: string): Period[] {
+function failingPeriods({ failures }: GroundTruth, service: string): Period[] {
   const matching = failures.filter((failure) => failure.service === service);
-  return joined(
+  return mergePeriods(
     matching.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs })),
-    datingMs,
+    estimateToleranceMs,
   );
 }
 
 /** The reported connection failures must match those that the client saw. */
-function* toldConnections(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
+function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   const effects = incidents.flatMap(({ effect }) => effect?.services ?? []);
   const names = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
   for (const name of new Set(names)) {
     const matching = effects.filter(({ service }) => service === `default/${name}`);
-    yield* differences(
+    yield* compareOutages(
       `Service ${name}`,
       failingPeriods(truth, name),
-      matching.flatMap(({ failing }) => failing.map(closed)),
+      matching.flatMap(({ failing }) => failing.map(toPeriod)),
     );
     const seen = truth.failures.filter(({ service }) => service === name).length;
-    const told = matching.reduce((sum, { failed }) => sum + failed, 0);
-    if (seen !== told) yield `${seen} connections to ${name} failed, the stories tell ${told}`;
+    const reported = matching.reduce((sum, { failed }) => sum + failed, 0);
+    if (seen !== reported) yield `${seen} connections to ${name} failed, the stories tell ${reported}`;
   }
 }
 
 /** The reported recovery time must be the end of an outage, and must not change later. */
-function* workedAgain(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
+function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { id, title, effect, recoveredMs = 0 } of incidents) {
-    const before = truth.earlier.find((told) => told.id === id && told.recoveredMs !== undefined);
+    const before = truth.earlier.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
     if (before !== undefined && !isNear(before.recoveredMs ?? 0, recoveredMs))
       yield `the recovery of '${title}' has moved by ${Math.round(recoveredMs - (before.recoveredMs ?? 0))} ms`;
-    const ends = [
+    const outages = [
       ...(effect?.noWrites ?? [])
-        .map(closed)
-        .flatMap((told) => [told, ...truth.waits.filter((wait) => touches(wait, told))]),
-      ...(effect?.services ?? []).flatMap(({ failing }) => failing.map(closed)),
+        .map(toPeriod)
+        .flatMap((reported) => [reported, ...truth.waits.filter((wait) => overlaps(wait, reported))]),
+      ...(effect?.services ?? []).flatMap(({ failing }) => failing.map(toPeriod)),
     ];
-    if (ends.length > 0 && !ends.some(({ toMs }) => isNear(toMs, recoveredMs)))
+    if (outages.length > 0 && !outages.some(({ toMs }) => isNear(toMs, recoveredMs)))
       yield `'${title}' works again at a moment when no outage ended`;
   }
 }
 
 /** No timeline says `up` while the client was failing. */
-function* noFalseHealth(truth: Truth, incidents: readonly Incident[]): Iterable<string> {
+function* noFalseHealth(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { title, effect } of incidents) {
     for (const { target, intervals } of effect?.timelines ?? []) {
       const outages =
@@ -188,7 +203,7 @@ function* noFalseHealth(truth: Truth, incidents: readonly Incident[]): Iterable<
         outages.some(
           ({ fromMs, toMs }) => Math.min(toMs, up.toMs) - Math.max(fromMs, up.fromMs) > toleranceMs,
         );
-      if (intervals.some((interval) => interval.state === 'up' && hidesOutage(closed(interval)))) {
+      if (intervals.some((interval) => interval.state === 'up' && hidesOutage(toPeriod(interval)))) {
         yield `'${title}' shows ${target} as up during an outage`;
       }
     }
@@ -206,7 +221,7 @@ const checks: Readonly<Record<string, Check>> = {
 };
 
 /** Returns each disagreement between the reports and the truth, with the name of its check. */
-export function disagreements(truth: Truth, incidents: readonly Incident[]): string[] {
+export function disagreements(truth: GroundTruth, incidents: readonly Incident[]): string[] {
   return Object.entries(checks).flatMap(([name, check]) =>
     [...check(truth, incidents)].map((text) => `${name}: ${text}`),
   );

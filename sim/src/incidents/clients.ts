@@ -9,9 +9,9 @@ import type { ComponentDependencies } from '../component-dependencies.js';
 import { apiservers, tlsOf, wireAddressOf } from '../kubernetes/control-plane.js';
 
 const writeEveryMs = 300;
-const relapseMs = 1_000;
-const calmFactor = 7;
-const unsampled = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
+const fastWritesAfterErrorMs = 1_000;
+const idleSlowdownFactor = 7;
+const unsampledTraceparent = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
 const connectEveryMs = 100;
 const tls = tlsOf('kubernetes-admin', ['system:masters']);
 export const podPort = 8_080;
@@ -27,7 +27,7 @@ export class SteadyWriter {
   readonly waits: Period[] = [];
   /** After this time the write rate drops, unless a write is pending. Writes are expensive to simulate. */
   alertUntilMs = 0;
-  #sinceMs: number | undefined;
+  #pendingSinceMs: number | undefined;
 
   constructor(world: World) {
     const { clock, timers } = world;
@@ -35,34 +35,42 @@ export class SteadyWriter {
     let count = 0;
     const writers = apiservers.map((address) => {
       const connect = () => connectApiserver(context, { addresses: [address], tls });
-      let persistent: ReturnType<typeof connect> | undefined;
+      let idleConnection: ReturnType<typeof connect> | undefined;
       // Like an HTTP client, it opens a new connection unless one is idle.
       return async () => {
-        const transport = persistent ?? connect();
-        persistent = undefined;
-        this.#sinceMs ??= clock.nowMs();
+        const transport = idleConnection ?? connect();
+        idleConnection = undefined;
+        this.#pendingSinceMs ??= clock.nowMs();
         const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `write-${count}` } };
         const request = {
           path: '/api/v1/namespaces/default/configmaps',
           body: Buffer.from(JSON.stringify(object)),
         };
         try {
-          await transport.request({ method: 'POST', ...request, deadlineMs: 1_000, trace: unsampled });
-          if (this.#sinceMs !== undefined) this.waits.push({ fromMs: this.#sinceMs, toMs: clock.nowMs() });
-          this.#sinceMs = undefined;
-          persistent ??= transport;
+          await transport.request({
+            method: 'POST',
+            ...request,
+            deadlineMs: 1_000,
+            trace: unsampledTraceparent,
+          });
+          if (this.#pendingSinceMs !== undefined)
+            this.waits.push({ fromMs: this.#pendingSinceMs, toMs: clock.nowMs() });
+          this.#pendingSinceMs = undefined;
+          idleConnection ??= transport;
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
           // Another failure often follows soon, and the slow write rate would miss it.
-          this.alertUntilMs = Math.max(this.alertUntilMs, clock.nowMs() + relapseMs);
+          this.alertUntilMs = Math.max(this.alertUntilMs, clock.nowMs() + fastWritesAfterErrorMs);
         }
-        if (persistent !== transport) await transport.close();
+        if (idleConnection !== transport) await transport.close();
       };
     });
     timers.setInterval(() => {
       count += 1;
       const isDue =
-        clock.nowMs() < this.alertUntilMs || this.#sinceMs !== undefined || count % calmFactor === 0;
+        clock.nowMs() < this.alertUntilMs ||
+        this.#pendingSinceMs !== undefined ||
+        count % idleSlowdownFactor === 0;
       if (isDue) void writers[count % writers.length]?.();
     }, writeEveryMs / writers.length);
   }
@@ -72,7 +80,7 @@ export class SteadyWriter {
  * Connects to each Service through a model of kube-proxy, which uses the real ConnectionCounter. Hollow pods
  * have no network, so a connection succeeds if a ready endpoint has the right port and its container runs.
  */
-export class SteadyCaller {
+export class ServiceCaller {
   readonly failures: { readonly service: string; readonly timeMs: number }[] = [];
   services: readonly string[] = [];
   isRunning: (podUid: string | undefined) => boolean = () => false;

@@ -25,27 +25,28 @@ interface Result {
   readonly violation: readonly string[] | undefined;
 }
 
-const timeOf = (ms: number) => new Date(ms).toISOString().slice(14, 23);
+const formatTime = (ms: number) => new Date(ms).toISOString().slice(14, 23);
 
 function incidentLines({ id, effect, steps }: Incident): string[] {
-  const lines = steps.map(({ timeMs, instance, text }) => `    ${timeOf(timeMs)} ${instance} ${text}`);
+  const lines = steps.map(({ timeMs, instance, text }) => `    ${formatTime(timeMs)} ${instance} ${text}`);
   return [`  incident ${id}: ${effect?.failure} ${effect?.noticed}`, ...lines];
 }
 
 async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand): Promise<Result> {
   const trial = await Trial.start(seed, planted);
   const { random } = trial.scene.simulation;
-  const found: string[] = [];
+  const violations: string[] = [];
   for (let number = 1; number <= schedulesPerSeed; number += 1) {
     const { truth, incidents } = await trial.play(drawSchedule(random));
-    found.push(...disagreements(truth, incidents).map((text) => `schedule ${number}: ${text}`));
+    violations.push(...disagreements(truth, incidents).map((text) => `schedule ${number}: ${text}`));
     if (mode !== 'print') continue;
     const faults = truth.faults.map(
-      ({ action, victim, fromMs, toMs }) => `${action} ${victim} from ${timeOf(fromMs)} to ${timeOf(toMs)}`,
+      ({ action, victim, fromMs, toMs }) =>
+        `${action} ${victim} from ${formatTime(fromMs)} to ${formatTime(toMs)}`,
     );
     print([`schedule ${number}: ${faults.join(', ')}`, ...incidents.flatMap(incidentLines)].join('\n'));
   }
-  return { seed, violation: found.length === 0 ? undefined : found };
+  return { seed, violation: violations.length === 0 ? undefined : violations };
 }
 
 /** Returns whether all reports agree with the clients or, with a planted bug, whether one does not. */

@@ -28,7 +28,7 @@ const store = {
 /**
  * An event that was observed without history-0. Its kind and subject are named like those of incident steps.
  */
-export interface Fact {
+export interface ObservedEvent {
   readonly kind: string;
   readonly subject: string;
   readonly timeMs: number;
@@ -40,7 +40,7 @@ export interface Fact {
 export class IncidentScene {
   readonly simulation: Simulation;
   readonly cluster: SimulatedCluster;
-  readonly facts: Fact[] = [];
+  readonly facts: ObservedEvent[] = [];
   readonly #isolated = new Set<string>();
   readonly #client: Client;
   readonly #pods: Informer<Pod>;
@@ -64,7 +64,7 @@ export class IncidentScene {
     this.#pods = new Informer<Pod>(client, podKind, { world, log });
     this.#pods.handle({
       changed: (pod, old) => this.#podChanged(pod, old),
-      deleted: (pod) => this.#note('pod.removed', `pod/default/${pod.metadata.name}`),
+      deleted: (pod) => this.#recordEvent('pod.removed', `pod/default/${pod.metadata.name}`),
     });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
     nodes.handle({ changed: (node, old) => this.#nodeChanged(node, old) });
@@ -103,12 +103,12 @@ export class IncidentScene {
   }
 
   crash(name: string, wholeNode = false): void {
-    this.#note('component.ended', `component/${name}`);
+    this.#recordEvent('component.ended', `component/${name}`);
     this.cluster.crash(name, wholeNode);
   }
 
   restart(name: string): void {
-    this.#note('component.started', `component/${name}`);
+    this.#recordEvent('component.started', `component/${name}`);
     this.cluster.restart(name);
   }
 
@@ -177,27 +177,27 @@ export class IncidentScene {
   #podChanged(pod: Pod, old: Pod | undefined): void {
     const subject = `pod/default/${pod.metadata.name}`;
     const becomes = (holds: (pod: Pod) => boolean) => holds(pod) && (old === undefined || !holds(old));
-    if (old === undefined) this.#note('pod.created', subject);
-    if (becomes(({ spec }) => spec?.nodeName !== undefined)) this.#note('pod.bound', subject);
-    if (becomes(isReady)) this.#note('pod.ready', subject);
-    if (old !== undefined && isReady(old) && !isReady(pod)) this.#note('pod.notReady', subject);
+    if (old === undefined) this.#recordEvent('pod.created', subject);
+    if (becomes(({ spec }) => spec?.nodeName !== undefined)) this.#recordEvent('pod.bound', subject);
+    if (becomes(isReady)) this.#recordEvent('pod.ready', subject);
+    if (old !== undefined && isReady(old) && !isReady(pod)) this.#recordEvent('pod.notReady', subject);
     if (becomes(({ metadata }) => metadata.deletionTimestamp !== undefined))
-      this.#note('pod.evicted', subject);
+      this.#recordEvent('pod.evicted', subject);
   }
 
   #nodeChanged(node: Node, old: Node | undefined): void {
     if (old === undefined) return;
     const subject = `node/${node.metadata.name}`;
     const isUnknown = ({ status }: Node) =>
-      status?.conditions?.some((given) => given.status === 'Unknown') === true;
+      status?.conditions?.some((condition) => condition.status === 'Unknown') === true;
     const isTainted = ({ spec }: Node) =>
       spec?.taints?.some(({ key, effect }) => key.endsWith('unreachable') && effect === 'NoExecute') === true;
-    if (isUnknown(node) && !isUnknown(old)) this.#note('node.notReady', subject);
+    if (isUnknown(node) && !isUnknown(old)) this.#recordEvent('node.notReady', subject);
     if (isTainted(node) !== isTainted(old))
-      this.#note(isTainted(node) ? 'node.tainted' : 'node.ready', subject);
+      this.#recordEvent(isTainted(node) ? 'node.tainted' : 'node.ready', subject);
   }
 
-  #note(kind: string, subject: string): void {
+  #recordEvent(kind: string, subject: string): void {
     this.facts.push({ kind, subject, timeMs: this.nowMs });
   }
 }

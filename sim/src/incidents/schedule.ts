@@ -1,7 +1,7 @@
 import type { Random } from '@kubelab/world';
 
 /** etcd faults are listed more often, because they disturb each other's reports most. */
-const faults = [
+const faultChoices = [
   ['kill', 'leader'],
   ['kill', 'leader'],
   ['pause', 'leader'],
@@ -19,8 +19,8 @@ const faults = [
 ] as const;
 
 export interface PlannedFault {
-  readonly action: (typeof faults)[number][0];
-  readonly role: (typeof faults)[number][1];
+  readonly action: (typeof faultChoices)[number][0];
+  readonly role: (typeof faultChoices)[number][1];
   /** The time since the previous fault. */
   readonly gapMs: number;
   readonly lastsMs: number;
@@ -43,18 +43,18 @@ const gapMsMax = 30_000;
  * history-0 needs 8 s to report a component as unresponsive, and several seconds to report failing
  * connections as an outage.
  */
-const lastsMsMin = { kill: 1_000, pause: 3_500, isolate: 9_000, change: 15_000 };
+const durationMsMin = { kill: 1_000, pause: 3_500, isolate: 9_000, change: 15_000 };
 
 /** Returns two or three faults. Short gaps are more likely, and one in eight is 0. */
 export function drawSchedule(random: Random): PlannedFault[] {
   return Array.from({ length: 2 + random.int(2) }, (_, at) => {
-    const [action, role] = faults[random.int(faults.length)] ?? faults[0];
+    const [action, role] = faultChoices[random.int(faultChoices.length)] ?? faultChoices[0];
     const gapMs = at === 0 || random.int(8) === 0 ? 0 : Math.round(random.next() ** 3 * gapMsMax);
     return {
       action,
       role,
       gapMs,
-      lastsMs: (role === 'node' ? 8_000 : lastsMsMin[action]) + Math.round(random.next() ** 2 * 15_000),
+      lastsMs: (role === 'node' ? 8_000 : durationMsMin[action]) + Math.round(random.next() ** 2 * 15_000),
     };
   });
 }

@@ -3,8 +3,8 @@ import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import { deployment, service } from '../kubernetes/manifests.js';
 import type { HistoryBug } from '../planted/bugs.js';
 import { importWith } from '../planted/load.adapter.js';
-import type { Truth } from './checks.js';
-import { podPort, SteadyCaller, SteadyWriter } from './clients.js';
+import type { GroundTruth } from './checks.js';
+import { podPort, ServiceCaller, SteadyWriter } from './clients.js';
 import { IncidentScene } from './scene.js';
 import type { Fault, PlannedFault } from './schedule.js';
 
@@ -12,53 +12,53 @@ import type { Fault, PlannedFault } from './schedule.js';
  * The pod of `web` dies with its node. These other Services get faulty patches instead, and their node never
  * fails.
  */
-const changed = ['shop', 'cart', 'mail'];
-const alertMs = 1_000;
+const patchedServices = ['shop', 'cart', 'mail'];
+const fastWritesMs = 1_000;
 const safeNode = 'node-3';
 /** After the last repair, the incidents have this long to be resolved. */
-const calmSeconds = { first: 4, max: 60 };
+const resolveWaitSeconds = { first: 4, max: 60 };
 
 /** A simulated cluster with steady clients, in which schedules are played one after the other. */
 export class Trial {
   readonly scene: IncidentScene;
   /** The module with which history-0 starts. */
   readonly #history: object;
-  readonly #caller: SteadyCaller;
+  readonly #caller: ServiceCaller;
   readonly #writer: SteadyWriter;
-  readonly #person: ReturnType<IncidentScene['cluster']['person']>;
+  readonly #admin: ReturnType<IncidentScene['cluster']['person']>;
 
-  private constructor(scene: IncidentScene, caller: SteadyCaller, history: object) {
+  private constructor(scene: IncidentScene, caller: ServiceCaller, history: object) {
     this.#history = history;
     this.scene = scene;
     this.#caller = caller;
-    this.#person = scene.cluster.person('author');
+    this.#admin = scene.cluster.person('author');
     this.#writer = new SteadyWriter(scene.simulation.world('writer'));
   }
 
   static async start(seed: number, planted?: HistoryBug): Promise<Trial> {
     const history = { ...(await importWith('@kubelab/history-service', planted)) };
-    const caller = new SteadyCaller();
+    const caller = new ServiceCaller();
     const scene = new IncidentScene(seed, {
       startHistory: (...args) => history.startHistory(...args),
       startProxy: (...args) => caller.startProxy(...args),
     });
     const trial = new Trial(scene, caller, history);
-    const { client } = trial.#person;
+    const { client } = trial.#admin;
     await scene.until(() => scene.cluster.ready());
     await scene.pass(2);
-    for (const name of ['web', ...changed]) {
+    for (const name of ['web', ...patchedServices]) {
       await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));
       await scene.settle(client.for<KubeObject>(serviceKind).create(service(name, 'ClusterIP')));
     }
     await scene.pass(8);
     const machines = [...scene.cluster.machines.values()];
     caller.isRunning = (uid) => machines.some((machine) => machine.running().some((pod) => pod.uid === uid));
-    caller.services = ['web', ...changed];
+    caller.services = ['web', ...patchedServices];
     return trial;
   }
 
   /** Applies the faults and their repairs. Returns what happened, and the new reports. */
-  async play(schedule: readonly PlannedFault[]): Promise<{ truth: Truth; incidents: Incident[] }> {
+  async play(schedule: readonly PlannedFault[]): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
     const { scene } = this;
     const startMs = scene.nowMs;
     const faults: Fault[] = [];
@@ -66,9 +66,9 @@ export class Trial {
     const repairs: Promise<void>[] = [];
     await scene.pass(1);
     for (const planned of schedule) {
-      const leadMs = faults.length === 0 ? alertMs : Math.min(alertMs, planned.gapMs);
+      const leadMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
       await scene.pass(Math.max(0, planned.gapMs - leadMs) / 1_000);
-      this.#writer.alertUntilMs = scene.nowMs + alertMs;
+      this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
       await scene.pass(leadMs / 1_000);
       if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startMs)));
       const isFree = (name: string) =>
@@ -77,11 +77,15 @@ export class Trial {
       const victim = [...this.#candidates(planned), ...others].find(isFree) ?? '';
       const fault = { ...planned, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
-      repairs.push(this.#carryOut(fault));
+      repairs.push(this.#injectAndRepair(fault));
     }
     await scene.settle(Promise.all(repairs));
-    await scene.pass(calmSeconds.first);
-    for (let seconds = 0; seconds < calmSeconds.max && !(await this.#isCalm(startMs)); seconds += 3)
+    await scene.pass(resolveWaitSeconds.first);
+    for (
+      let seconds = 0;
+      seconds < resolveWaitSeconds.max && !(await this.#hasRecovered(startMs));
+      seconds += 3
+    )
       await scene.pass(3);
     const truth = {
       faults,
@@ -110,7 +114,7 @@ export class Trial {
     );
   }
 
-  async #isCalm(startMs: number): Promise<boolean> {
+  async #hasRecovered(startMs: number): Promise<boolean> {
     const { scene } = this;
     const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => scene.active(kind) !== '');
     if (
@@ -125,7 +129,7 @@ export class Trial {
   /** The preferred victim comes first. */
   #candidates({ role, action }: PlannedFault): string[] {
     const { store, machines } = this.scene.cluster;
-    if (action === 'change') return changed;
+    if (action === 'change') return patchedServices;
     if (role === 'leader' || role === 'follower')
       return store.members().filter((name) => (name === store.leader()) === (role === 'leader'));
     const podsOn = (name: string) => machines.get(name)?.running().length ?? 0;
@@ -133,42 +137,42 @@ export class Trial {
     return [this.scene.active(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
   }
 
-  async #carryOut(fault: Fault): Promise<void> {
+  async #injectAndRepair(fault: Fault): Promise<void> {
     const { scene } = this;
     const { victim, role } = fault;
-    const specs = (app: string, targetPort: number) =>
+    const specPatch = (app: string, targetPort: number) =>
       role === 'port' ? { ports: [{ port: 80, targetPort }] } : { selector: { app } };
     const [inject, repair] = {
       kill: [() => scene.crash(victim, role === 'node'), () => scene.restart(victim)],
       pause: [() => scene.simulation.pause(victim), () => scene.simulation.resume(victim)],
       isolate: [() => scene.isolate(victim), () => scene.rejoin(victim)],
       change: [
-        () => this.#break(fault, specs('wrong', 81)),
-        () => this.#patch(victim, specs(victim, podPort)),
+        () => this.#breakService(fault, specPatch('wrong', 81)),
+        () => this.#patchService(victim, specPatch(victim, podPort)),
       ],
     }[fault.action];
-    this.#writer.alertUntilMs = scene.nowMs + alertMs;
+    this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
     await inject?.();
-    await this.#person.world.timers.sleep(fault.lastsMs);
-    this.#writer.alertUntilMs = scene.nowMs + alertMs;
+    await this.#admin.world.timers.sleep(fault.lastsMs);
+    this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
     await repair?.();
     fault.toMs = scene.nowMs;
   }
 
   /** Resolves once connections fail, which needs the API and a controller-manager. */
-  async #break(fault: Fault, spec: object): Promise<void> {
+  async #breakService(fault: Fault, spec: object): Promise<void> {
     fault.sentMs = this.scene.nowMs;
-    await this.#patch(fault.victim, spec);
+    await this.#patchService(fault.victim, spec);
     fault.fromMs = this.scene.nowMs;
     const hasFailed = () =>
       this.#caller.failures.some(
         ({ service: name, timeMs }) => name === fault.victim && timeMs > fault.fromMs,
       );
-    while (!hasFailed()) await this.#person.world.timers.sleep(500);
+    while (!hasFailed()) await this.#admin.world.timers.sleep(500);
   }
 
-  async #patch(name: string, spec: object): Promise<void> {
-    const { client, world } = this.#person;
+  async #patchService(name: string, spec: object): Promise<void> {
+    const { client, world } = this.#admin;
     for (; ; await world.timers.sleep(200))
       try {
         await client.for<KubeObject>(serviceKind).patch({ namespace: 'default', name }, 'merge', { spec });

@@ -6,7 +6,7 @@ import { type ClusterRunResult, runClusterSeed } from './run.js';
 const seedsDefault = 20;
 /** Each planted bug must be caught within this many seeds, as docs/design/simulation.md promises. */
 const plantedSeedsMax = 200;
-const bugWidth = 26;
+const bugColumnWidth = 26;
 
 export interface ClusterCommand {
   readonly seed: number | undefined;
@@ -34,14 +34,15 @@ export interface Output {
 export function runClusterCommand(command: ClusterCommand, output: Output): Promise<boolean> {
   const { planted, seed, isWorker } = command;
   const bug = planted !== undefined && isControllerBug(planted) ? planted : undefined;
-  if (isWorker) return worker(command, bug, output);
+  if (isWorker) return runWorker(command, bug, output);
   if (seed !== undefined) return runAndReport(command, seed, bug, output);
-  if (planted === 'all') return plant(command, Object.keys(controllerBugs).filter(isControllerBug), output);
-  if (bug !== undefined) return plant(command, [bug], output);
+  if (planted === 'all')
+    return runPlantedBugs(command, Object.keys(controllerBugs).filter(isControllerBug), output);
+  if (bug !== undefined) return runPlantedBugs(command, [bug], output);
   return runManySeeds(command, output);
 }
 
-async function worker(command: ClusterCommand, plantedBug: ControllerBug | undefined, { print }: Output) {
+async function runWorker(command: ClusterCommand, plantedBug: ControllerBug | undefined, { print }: Output) {
   const { from, seeds = 1, step, minutes } = command;
   for (let seed = from; seed < from + seeds; seed += step)
     print(JSON.stringify({ ...(await runClusterSeed({ seed, plantedBug, minutes })), story: [] }));
@@ -58,7 +59,7 @@ async function runAndReport(
   const { print } = output;
   const result = await runClusterSeed({ seed, plantedBug: bug, minutes, withLogs: logs });
   const shown =
-    result.violation === undefined || !shrinks ? result : await shortest(command, result, bug, output);
+    result.violation === undefined || !shrinks ? result : await shrinkFailure(command, result, bug, output);
   const { record } = command;
   const { schedule } = shown;
   if (record !== undefined) await runClusterSeed({ seed, plantedBug: bug, minutes, schedule, record });
@@ -82,7 +83,7 @@ function printTimeline({ story, violation, schedule }: ClusterRunResult, { print
 }
 
 /** Finds the fewest faults and actions with which the seed still violates the same property. */
-async function shortest(
+async function shrinkFailure(
   { minutes, logs }: ClusterCommand,
   result: ClusterRunResult,
   plantedBug: ControllerBug | undefined,
@@ -93,9 +94,9 @@ async function shortest(
   await shrinkSchedule(
     result.schedule,
     async (schedule) => {
-      const again = await runClusterSeed({ seed, plantedBug, minutes, schedule, withLogs: logs });
-      if (again.violation?.property !== violation?.property) return false;
-      best = again;
+      const rerun = await runClusterSeed({ seed, plantedBug, minutes, schedule, withLogs: logs });
+      if (rerun.violation?.property !== violation?.property) return false;
+      best = rerun;
       return true;
     },
     ({ faults, clients }, runs) =>
@@ -131,17 +132,21 @@ async function runManySeeds(command: ClusterCommand, { print, progress }: Output
   );
   progress('');
   for (const seed of crashed) print(`seed ${seed}: its process crashed or timed out`);
-  const bad = failed + crashed.length;
-  if (json) return bad === 0;
+  const failureCount = failed + crashed.length;
+  if (json) return failureCount === 0;
   const perMinute = ((passed + failed) / seconds) * 60;
   print(
     `${(virtualMs / 3_600_000).toFixed(1)} hours of cluster time in ${seconds.toFixed(0)} s (${perMinute.toFixed(1)} seeds/min)`,
   );
-  print(`${passed} passed, ${bad} failed`);
-  return bad === 0;
+  print(`${passed} passed, ${failureCount} failed`);
+  return failureCount === 0;
 }
 
-async function plant(command: ClusterCommand, bugs: readonly ControllerBug[], { print, progress }: Output) {
+async function runPlantedBugs(
+  command: ClusterCommand,
+  bugs: readonly ControllerBug[],
+  { print, progress }: Output,
+) {
   const { from, seeds: count = plantedSeedsMax, jobs } = command;
   let missed = 0;
   for (const planted of bugs) {
@@ -155,12 +160,12 @@ async function plant(command: ClusterCommand, bugs: readonly ControllerBug[], { 
       },
     );
     progress('');
-    const at = `${seconds.toFixed(0).padStart(4)} s`;
+    const elapsed = `${seconds.toFixed(0).padStart(4)} s`;
     if (caught === undefined) missed += 1;
     print(
       caught === undefined
-        ? `${planted.padEnd(bugWidth)} NOT caught in ${count} seeds, ${at}`
-        : `${planted.padEnd(bugWidth)} seed ${String(caught.seed).padEnd(5)} ${at}  ${caught.violation?.property}`,
+        ? `${planted.padEnd(bugColumnWidth)} NOT caught in ${count} seeds, ${elapsed}`
+        : `${planted.padEnd(bugColumnWidth)} seed ${String(caught.seed).padEnd(5)} ${elapsed}  ${caught.violation?.property}`,
     );
   }
   print(`${bugs.length - missed} passed, ${missed} failed`);

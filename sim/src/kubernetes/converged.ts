@@ -17,41 +17,41 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import type { History } from './history.js';
-import { is, isActive, isOver, isReady, ownerOf } from './invariants.js';
+import { is, isActive, isReady, isTerminal, ownerOf } from './invariants.js';
 import type { Machine } from './machine.js';
 
 const serviceLabel = 'kubernetes.io/service-name';
 
 /** Lists all differences between the cluster and its specification. Empty if the cluster has converged. */
-export function complaints(history: History, machines: ReadonlyMap<string, Machine>): string[] {
+export function convergenceProblems(history: History, machines: ReadonlyMap<string, Machine>): string[] {
   return [
-    ...deployments(history),
-    ...statefulSets(history),
-    ...daemonSets(history),
-    ...jobs(history),
-    ...pods(history, machines),
-    ...services(history),
-    ...orphanedEndpoints(history),
-    ...volumes(history),
-    ...quotas(history),
-    ...namespaces(history),
-    ...garbage(history),
-    ...nodes(history),
+    ...checkDeployments(history),
+    ...checkStatefulSets(history),
+    ...checkDaemonSets(history),
+    ...checkJobs(history),
+    ...checkPods(history, machines),
+    ...checkServices(history),
+    ...checkOrphanedEndpoints(history),
+    ...checkVolumes(history),
+    ...checkQuotas(history),
+    ...checkNamespaces(history),
+    ...checkGarbageCollection(history),
+    ...checkNodes(history),
   ];
 }
 
 /** Events are ignored, because they also refer to deleted objects. */
 const isEvent = ({ kind }: KubeObject) => kind === 'Event';
 
-function activeOf(history: History, uid: string | undefined): Pod[] {
+function activePodsOf(history: History, uid: string | undefined): Pod[] {
   return history.list<Pod>('Pod').filter((pod) => isActive(pod) && ownerOf(pod) === uid);
 }
 
-function deployments(history: History): string[] {
+function checkDeployments(history: History): string[] {
   return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
     const sets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
     const wanted = spec?.replicas ?? 1;
-    const active = sets.flatMap((set) => activeOf(history, set.metadata.uid));
+    const active = sets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     const updated = active.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,
     );
@@ -66,10 +66,10 @@ function deployments(history: History): string[] {
   });
 }
 
-function statefulSets(history: History): string[] {
+function checkStatefulSets(history: History): string[] {
   return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
     const wanted = Array.from({ length: spec?.replicas ?? 1 }, (_, at) => `${metadata.name}-${at}`);
-    const active = activeOf(history, metadata.uid);
+    const active = activePodsOf(history, metadata.uid);
     const names = active.map((pod) => pod.metadata.name).sort();
     if (names.join() !== wanted.join()) return `StatefulSet ${metadata.name} has [${names}], not [${wanted}]`;
     const roll = spec?.template?.metadata?.annotations?.roll;
@@ -81,23 +81,24 @@ function statefulSets(history: History): string[] {
   });
 }
 
-function daemonSets(history: History): string[] {
+function checkDaemonSets(history: History): string[] {
   const names = history
     .list<Node>('Node')
     .map(({ metadata }) => metadata.name)
     .sort();
   return history.list<DaemonSet>('DaemonSet').flatMap(({ metadata, status }) => {
-    const on = activeOf(history, metadata.uid)
+    const podNodes = activePodsOf(history, metadata.uid)
       .map(({ spec }) => spec?.nodeName ?? '')
       .sort();
-    if (on.join() !== names.join()) return `DaemonSet ${metadata.name} runs on [${on}], not on [${names}]`;
+    if (podNodes.join() !== names.join())
+      return `DaemonSet ${metadata.name} runs on [${podNodes}], not on [${names}]`;
     return status?.numberReady === names.length
       ? []
       : `the status of DaemonSet ${metadata.name} is not up to date`;
   });
 }
 
-function jobs(history: History): string[] {
+function checkJobs(history: History): string[] {
   return history.list<Job>('Job').flatMap(({ metadata, status }) => {
     const complete = status?.conditions?.some(({ type, status: is }) => type === 'Complete' && is === 'True');
     if (complete !== true) return `Job ${metadata.name} is not complete`;
@@ -105,14 +106,14 @@ function jobs(history: History): string[] {
   });
 }
 
-function pods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
+function checkPods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
   const all = history.list<Pod>('Pod');
   const unready = all.filter((pod) => isActive(pod) && !isReady(pod));
   const running = [...machines].flatMap(([name, machine]) =>
     machine.running().map(({ uid }) => `${uid} on ${name}`),
   );
   const wanted = all
-    .filter((pod) => !isOver(pod))
+    .filter((pod) => !isTerminal(pod))
     .map(({ metadata, spec }) => `${metadata.uid} on ${spec?.nodeName}`);
   const differ = [...running].sort().join() !== [...wanted].sort().join();
   return [
@@ -121,7 +122,7 @@ function pods(history: History, machines: ReadonlyMap<string, Machine>): string[
   ];
 }
 
-function services(history: History): string[] {
+function checkServices(history: History): string[] {
   return history.list<Service>('Service').flatMap(({ metadata, spec }) => {
     const { selector } = spec ?? {};
     if (selector === undefined || Object.keys(selector).length === 0) return [];
@@ -139,7 +140,7 @@ function services(history: History): string[] {
       .filter((slice) => slice.metadata.labels?.[serviceLabel] === metadata.name)
       .flatMap(({ endpoints = [] }) => endpoints ?? [])
       .map(({ targetRef }) => targetRef?.uid ?? '');
-    const old = history
+    const endpointUids = history
       .list<Endpoints>('Endpoints')
       .filter((candidate) => candidate.metadata.name === metadata.name)
       .flatMap(({ subsets = [] }) => (subsets ?? []).flatMap(({ addresses = [] }) => addresses ?? []))
@@ -148,13 +149,15 @@ function services(history: History): string[] {
       ...(slices.sort().join() === wanted
         ? []
         : [`EndpointSlices of ${metadata.name} are not its ready pods`]),
-      ...(old.sort().join() === wanted ? [] : [`Endpoints of ${metadata.name} are not its ready pods`]),
+      ...(endpointUids.sort().join() === wanted
+        ? []
+        : [`Endpoints of ${metadata.name} are not its ready pods`]),
     ];
   });
 }
 
 /** Each PVC of a pod must have a volume, and each volume a PVC. */
-function volumes(history: History): string[] {
+function checkVolumes(history: History): string[] {
   const claims = history.list<PersistentVolumeClaim>('PersistentVolumeClaim');
   const all = history.list<PersistentVolume>('PersistentVolume');
   const used = history
@@ -170,21 +173,23 @@ function volumes(history: History): string[] {
   const unbound = used.filter(
     (name) => !claims.some((claim) => claim.metadata.name === name && isBound(claim)),
   );
-  const left = all.filter(({ spec }) => !claims.some(({ metadata }) => metadata.uid === spec?.claimRef?.uid));
+  const orphans = all.filter(
+    ({ spec }) => !claims.some(({ metadata }) => metadata.uid === spec?.claimRef?.uid),
+  );
   return [
     ...unbound.map((name) => `claim ${name} is used and has no volume`),
-    ...left.map(({ metadata }) => `volume ${metadata.name} remains after its claim was deleted`),
+    ...orphans.map(({ metadata }) => `volume ${metadata.name} remains after its claim was deleted`),
   ];
 }
 
-function quotas(history: History): string[] {
+function checkQuotas(history: History): string[] {
   return history.list<ResourceQuota>('ResourceQuota').flatMap(({ metadata, status }) => {
     const count = (kind: string, counts: (object: KubeObject) => boolean = () => true) =>
       history
         .list(kind)
         .filter((object) => object.metadata.namespace === metadata.namespace && counts(object)).length;
     const actual = {
-      pods: count('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isOver(pod)),
+      pods: count('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isTerminal(pod)),
       services: count('Service'),
       persistentvolumeclaims: count('PersistentVolumeClaim'),
       'count/jobs.batch': count('Job'),
@@ -198,15 +203,17 @@ function quotas(history: History): string[] {
 }
 
 /** Endpoints have no owner; their controller deletes them with their Service. */
-function orphanedEndpoints(history: History): string[] {
-  const named = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
-  const services = new Set(history.list('Service').map(named));
-  const left = history.list('Endpoints').filter((endpoints) => !services.has(named(endpoints)));
-  return left.map((endpoints) => `Endpoints ${named(endpoints)} remain after their Service was deleted`);
+function checkOrphanedEndpoints(history: History): string[] {
+  const namespacedName = ({ metadata }: KubeObject) => `${metadata.namespace}/${metadata.name}`;
+  const services = new Set(history.list('Service').map(namespacedName));
+  const orphans = history.list('Endpoints').filter((endpoints) => !services.has(namespacedName(endpoints)));
+  return orphans.map(
+    (endpoints) => `Endpoints ${namespacedName(endpoints)} remain after their Service was deleted`,
+  );
 }
 
 /** Every namespace must have its default objects. */
-function namespaces(history: History): string[] {
+function checkNamespaces(history: History): string[] {
   const has = (kind: string, name: string, namespace: string) =>
     history.list(kind).some(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
   return history
@@ -218,15 +225,15 @@ function namespaces(history: History): string[] {
 }
 
 /** Every owner must exist, and nothing may wait for its deletion. */
-function garbage(history: History): string[] {
+function checkGarbageCollection(history: History): string[] {
   const all = history.all();
   const uids = new Set(all.map(({ metadata }) => metadata.uid));
   return all.flatMap((object) => {
     const { metadata, kind } = object;
     if (isEvent(object)) return [];
-    const lost = (metadata.ownerReferences ?? []).filter(({ uid }) => !uids.has(uid));
+    const missingOwners = (metadata.ownerReferences ?? []).filter(({ uid }) => !uids.has(uid));
     return [
-      ...lost.map((owner) => `${kind} ${metadata.name} is an orphan of ${owner.kind} ${owner.name}`),
+      ...missingOwners.map((owner) => `${kind} ${metadata.name} is an orphan of ${owner.kind} ${owner.name}`),
       ...(metadata.deletionTimestamp === undefined
         ? []
         : [`${kind} ${metadata.name} is on its way out, finalizers: [${metadata.finalizers ?? ''}]`]),
@@ -234,7 +241,7 @@ function garbage(history: History): string[] {
   });
 }
 
-function nodes(history: History): string[] {
+function checkNodes(history: History): string[] {
   return history.list<Node>('Node').flatMap(({ metadata, spec, status }) => {
     const ready = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True');
     if (ready !== true) return `${metadata.name} is not Ready`;

@@ -56,7 +56,7 @@ export class History {
         const watch = store.watch({ key, rangeEnd: prefixEnd(key), startRevision: this.revision + 1 });
         for await (const { events, header, fragment } of watch) {
           for (const { type, kv } of events)
-            this.#take(decoder.decode(kv.key), kv.modRevision, type === 'put' ? kv.value : undefined);
+            this.#applyChange(decoder.decode(kv.key), kv.modRevision, type === 'put' ? kv.value : undefined);
           this.revision = fragment === true ? header.revision - 1 : header.revision;
         }
       } catch (error) {
@@ -67,7 +67,7 @@ export class History {
     }
   }
 
-  #take(key: string, revision: number, value: Uint8Array | undefined): void {
+  #applyChange(key: string, revision: number, value: Uint8Array | undefined): void {
     const parsed: unknown = value === undefined ? undefined : JSON.parse(decoder.decode(value));
     const object = isKubeObject(parsed) ? parsed : undefined;
     const old = this.#objects.get(key);

@@ -7,7 +7,11 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial, World } from '@kubelab/world';
 import { SimulatedStore } from '../cluster.js';
-import { type ComponentDependencies, type Observation, runSimulated } from '../component-dependencies.js';
+import {
+  type ComponentDependencies,
+  type ObservationOptions,
+  runSimulated,
+} from '../component-dependencies.js';
 import {
   apiservers,
   startSimulatedApiserver,
@@ -20,17 +24,17 @@ import {
 import { Machine } from './machine.js';
 import type { ClusterSettings } from './settings.js';
 
-type Start = (world: World, dependencies: ComponentDependencies) => Promise<RunningComponent>;
+type StartComponent = (world: World, dependencies: ComponentDependencies) => Promise<RunningComponent>;
 
 /** A host that runs a component other than etcd. */
 interface Host {
   readonly component: string;
-  readonly start: Start;
+  readonly start: StartComponent;
   starts: number;
   running: RunningComponent | undefined;
 }
 
-export interface ClusterOptions extends Observation {
+export interface ClusterOptions extends ObservationOptions {
   readonly settings: ClusterSettings;
   /** For all components but the store. */
   readonly timings?: World['timings'];
@@ -39,7 +43,7 @@ export interface ClusterOptions extends Observation {
   readonly startControllerManager?: typeof startControllerManager;
   readonly startHistory?: typeof startHistory;
   /** Default: the cluster has no kube-proxy. */
-  readonly startProxy?: Start;
+  readonly startProxy?: StartComponent;
   readonly fail: (property: string, message: string) => void;
 }
 
@@ -129,8 +133,8 @@ export class SimulatedCluster {
         if (host.starts === starts && this.#simulation.isUp(name)) host.running = running;
       },
       (error: unknown) => {
-        const why = error instanceof Error ? (error.stack ?? error.message) : String(error);
-        if (host.starts === starts) this.#options.fail('start', `${name} does not start: ${why}`);
+        const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+        if (host.starts === starts) this.#options.fail('start', `${name} does not start: ${reason}`);
       },
     );
   }
@@ -166,7 +170,7 @@ export class SimulatedCluster {
     return { world, client: this.#client(world, tls, apiservers) };
   }
 
-  #add(name: string, component: string, start: Start): void {
+  #add(name: string, component: string, start: StartComponent): void {
     this.#hosts.set(name, { component, start, starts: 0, running: undefined });
   }
 

@@ -20,7 +20,7 @@ import type { Machine } from './machine.js';
 const staleMs = 60_000;
 
 /** The largest value within `staleMs`. */
-class Recent {
+class SlidingMax {
   readonly #values: { readonly untilMs: number; readonly value: number }[] = [];
   #current = 0;
 
@@ -45,12 +45,12 @@ export interface InvariantDependencies {
 export class ClusterInvariants {
   readonly #dependencies: InvariantDependencies;
   /** Number of pods allowed for a Deployment or ReplicaSet, by uid. */
-  readonly #allowed = new Map<string, Recent>();
+  readonly #allowed = new Map<string, SlidingMax>();
   /** When the pod with this name was last ready. Infinity while it is ready. */
   readonly #lastReadyMs = new Map<string, number>();
   /** ReplicaSets with more pods than allowed. */
   readonly #surplus = new Map<string, { readonly name: string; readonly sinceMs: number }>();
-  #involuntaryMs = Number.NEGATIVE_INFINITY;
+  #lastInvoluntaryDisruptionMs = Number.NEGATIVE_INFINITY;
 
   constructor(dependencies: InvariantDependencies) {
     this.#dependencies = dependencies;
@@ -64,20 +64,21 @@ export class ClusterInvariants {
   #checkChange(change: Change): void {
     this.#checkSurplus(change);
     const object = change.object ?? change.old;
-    if (change.object === undefined && change.old?.kind === 'ConfigMap') this.#collected(change, change.old);
-    if (is<Deployment>(object, 'Deployment')) this.#allow(object, desired(object) + surge(object));
-    else if (is<ReplicaSet>(object, 'ReplicaSet')) this.#replicaSet(change, object);
-    else if (is<Service>(change.object, 'Service')) this.#service(change, change.object);
+    if (change.object === undefined && change.old?.kind === 'ConfigMap')
+      this.#checkGarbageCollection(change, change.old);
+    if (is<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desired(object) + surge(object));
+    else if (is<ReplicaSet>(object, 'ReplicaSet')) this.#checkReplicaSet(change, object);
+    else if (is<Service>(change.object, 'Service')) this.#checkServiceAddresses(change, change.object);
     else if (is<Pod>(object, 'Pod')) {
-      if (change.object === object && change.old === undefined) this.#created(change, object);
-      this.#changed(change, object);
+      if (change.object === object && change.old === undefined) this.#onPodCreated(change, object);
+      this.#onPodChanged(change, object);
     }
   }
 
   /**
    * Only the garbage collector deletes ConfigMaps that have owners, and only after their last owner is gone.
    */
-  #collected(change: Change, { metadata }: KubeObject): void {
+  #checkGarbageCollection(change: Change, { metadata }: KubeObject): void {
     const uids = (metadata.ownerReferences ?? []).map(({ uid }) => uid);
     const owner = this.#dependencies.history
       .list<Deployment>('Deployment')
@@ -89,21 +90,21 @@ export class ClusterInvariants {
       this.#fail('ownership', change, `${metadata.name} was removed; ${owner.metadata.name} owns it`);
   }
 
-  #allow(object: KubeObject, count: number): void {
+  #setPodLimit(object: KubeObject, count: number): void {
     const uid = object.metadata.uid ?? '';
-    const recent = this.#allowed.get(uid) ?? new Recent();
+    const recent = this.#allowed.get(uid) ?? new SlidingMax();
     recent.set(count, this.#dependencies.nowMs());
     this.#allowed.set(uid, recent);
   }
 
-  #max(uid: string): number {
+  #podLimit(uid: string): number {
     return this.#allowed.get(uid)?.max(this.#dependencies.nowMs()) ?? 0;
   }
 
   /** The ReplicaSets of a Deployment must never ask for more pods than its replicas and surge allow. */
-  #replicaSet(change: Change, set: ReplicaSet): void {
+  #checkReplicaSet(change: Change, set: ReplicaSet): void {
     const size = change.object === undefined ? 0 : (set.spec?.replicas ?? 0);
-    this.#allow(set, size);
+    this.#setPodLimit(set, size);
     const before = is<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
     const owner = ownerOf(set);
     if (size <= before || owner === undefined) return;
@@ -111,7 +112,7 @@ export class ClusterInvariants {
       .list<ReplicaSet>('ReplicaSet')
       .filter((candidate) => ownerOf(candidate) === owner);
     const desired = sets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
-    const max = this.#max(owner);
+    const max = this.#podLimit(owner);
     if (desired > max)
       this.#fail(
         'surge',
@@ -120,14 +121,14 @@ export class ClusterInvariants {
       );
   }
 
-  #created(change: Change, pod: Pod): void {
+  #onPodCreated(change: Change, pod: Pod): void {
     const [owner] = (pod.metadata.ownerReferences ?? []).filter(({ controller }) => controller === true);
-    if (owner?.kind === 'ReplicaSet' && this.#podsOf(owner.uid) > this.#max(owner.uid))
+    if (owner?.kind === 'ReplicaSet' && this.#activePodCount(owner.uid) > this.#podLimit(owner.uid))
       this.#surplus.set(owner.uid, { name: owner.name, sinceMs: this.#dependencies.nowMs() });
-    if (owner?.kind === 'StatefulSet') this.#ordinal(change, pod, owner.uid);
+    if (owner?.kind === 'StatefulSet') this.#checkCreationOrder(change, pod, owner.uid);
   }
 
-  #podsOf(owner: string): number {
+  #activePodCount(owner: string): number {
     return this.#dependencies.history
       .list<Pod>('Pod')
       .filter((pod) => ownerOf(pod) === owner && isActive(pod)).length;
@@ -139,7 +140,7 @@ export class ClusterInvariants {
    */
   #checkSurplus(change: Change): void {
     for (const [uid, { name, sinceMs }] of this.#surplus) {
-      const [pods, max] = [this.#podsOf(uid), this.#max(uid)];
+      const [pods, max] = [this.#activePodCount(uid), this.#podLimit(uid)];
       if (pods <= max) this.#surplus.delete(uid);
       else if (this.#dependencies.nowMs() - sinceMs > staleMs)
         this.#fail('surge', change, `ReplicaSet ${name} keeps ${pods} pods; ${max} are wanted at most`);
@@ -149,7 +150,7 @@ export class ClusterInvariants {
   /**
    * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
    */
-  #ordinal(change: Change, pod: Pod, owner: string): void {
+  #checkCreationOrder(change: Change, pod: Pod, owner: string): void {
     const set = this.#dependencies.history
       .list<StatefulSet>('StatefulSet')
       .find(({ metadata }) => metadata.uid === owner);
@@ -163,18 +164,18 @@ export class ClusterInvariants {
     }
   }
 
-  #changed(change: Change, pod: Pod): void {
+  #onPodChanged(change: Change, pod: Pod): void {
     const key = `${pod.metadata.namespace}/${pod.metadata.name}`;
-    const was = is<Pod>(change.old, 'Pod') ? change.old : undefined;
+    const oldPod = is<Pod>(change.old, 'Pod') ? change.old : undefined;
     if (isReady(pod)) this.#lastReadyMs.set(key, Number.POSITIVE_INFINITY);
-    if (was !== undefined && isReady(was) && (change.object === undefined || !isReady(pod)))
+    if (oldPod !== undefined && isReady(oldPod) && (change.object === undefined || !isReady(pod)))
       this.#lastReadyMs.set(key, this.#dependencies.nowMs());
-    const becomesUnhealthy = isHealthy(was) && !isHealthy(change.object === undefined ? undefined : pod);
-    if (becomesUnhealthy) this.#disrupted(change, pod);
+    const becomesUnhealthy = isHealthy(oldPod) && !isHealthy(change.object === undefined ? undefined : pod);
+    if (becomesUnhealthy) this.#checkDisruptionBudget(change, pod);
   }
 
   /** A PodDisruptionBudget limits evictions, not failures of machines. */
-  #disrupted(change: Change, pod: Pod): void {
+  #checkDisruptionBudget(change: Change, pod: Pod): void {
     const { history, nowMs } = this.#dependencies;
     const budget = history
       .list<PodDisruptionBudget>('PodDisruptionBudget')
@@ -185,10 +186,10 @@ export class ClusterInvariants {
       pod.metadata.deletionTimestamp !== undefined &&
       Object.hasOwn(budget.status?.disruptedPods ?? {}, pod.metadata.name);
     if (!evicted) {
-      this.#involuntaryMs = nowMs();
+      this.#lastInvoluntaryDisruptionMs = nowMs();
       return;
     }
-    if (nowMs() - this.#involuntaryMs < staleMs) return;
+    if (nowMs() - this.#lastInvoluntaryDisruptionMs < staleMs) return;
     const healthy = history
       .list<Pod>('Pod')
       .filter(
@@ -203,7 +204,7 @@ export class ClusterInvariants {
       );
   }
 
-  #service(change: Change, service: Service): void {
+  #checkServiceAddresses(change: Change, service: Service): void {
     for (const other of this.#dependencies.history.list<Service>('Service')) {
       if (other.metadata.uid === service.metadata.uid) continue;
       const ip = service.spec?.clusterIP ?? '';
@@ -213,8 +214,8 @@ export class ClusterInvariants {
           change,
           `${service.metadata.name} and ${other.metadata.name} both have ${ip}`,
         );
-      for (const port of portsOf(service))
-        if (portsOf(other).includes(port))
+      for (const port of nodePortsOf(service))
+        if (nodePortsOf(other).includes(port))
           this.#fail(
             'addresses',
             change,
@@ -245,7 +246,7 @@ export function is<T extends KubeObject>(object: KubeObject | undefined, kind: s
 }
 
 export function isActive(pod: Pod): boolean {
-  return pod.metadata.deletionTimestamp === undefined && !isOver(pod);
+  return pod.metadata.deletionTimestamp === undefined && !isTerminal(pod);
 }
 
 function isHealthy(pod: Pod | undefined): boolean {
@@ -268,7 +269,7 @@ function surge(deployment: Deployment): number {
     : Math.ceil((Number.parseInt(value, 10) * desired(deployment)) / 100);
 }
 
-function portsOf(service: Service): number[] {
+function nodePortsOf(service: Service): number[] {
   return (service.spec?.ports ?? []).flatMap(({ nodePort }) => nodePort ?? []);
 }
 
@@ -276,6 +277,6 @@ export function isReady(pod: Pod): boolean {
   return pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
 }
 
-export function isOver(pod: Pod): boolean {
+export function isTerminal(pod: Pod): boolean {
   return pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
 }

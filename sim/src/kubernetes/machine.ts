@@ -23,7 +23,7 @@ export class Machine extends HollowRuntime {
   /** Called after a container has started. */
   onStart: (() => void) | undefined;
   readonly #addresses: { readonly nodeIp: string; readonly podCidr: string };
-  #kubelet: World;
+  #kubeletWorld: World;
 
   constructor(simulation: Simulation, name: string, number: number) {
     const world = simulation.world(`${name}-pods`);
@@ -32,11 +32,11 @@ export class Machine extends HollowRuntime {
     simulation.network.alias(addresses.nodeIp, name);
     this.#name = name;
     this.#addresses = addresses;
-    this.#kubelet = world;
+    this.#kubeletWorld = world;
   }
 
   startKubelet(world: World, config: ComponentConfig): Promise<RunningComponent> {
-    this.#kubelet = world;
+    this.#kubeletWorld = world;
     const machine = {
       ...this.#addresses,
       nodeName: this.#name,
@@ -73,11 +73,11 @@ export class Machine extends HollowRuntime {
   }
 
   override GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
-    const { timers } = this.#kubelet;
+    const { timers } = this.#kubeletWorld;
     super.GetContainerEvents((sandbox) => void timers.setTimeout(() => onExit(sandbox), 0));
   }
 
   #waitUpTo(msMax: number): Promise<void> {
-    return this.#kubelet.timers.sleep(this.#kubelet.random.int(msMax));
+    return this.#kubeletWorld.timers.sleep(this.#kubeletWorld.random.int(msMax));
   }
 }

@@ -1,6 +1,6 @@
 import { deploymentKind, findKind, type KindInfo, type KubeObject, serviceKind } from '@kubelab/api';
 
-export const home = 'default';
+export const defaultNamespace = 'default';
 export const guardedMinAvailable = 3;
 
 function kindNamed(group: string, version: string, kind: string): KindInfo {
@@ -13,22 +13,25 @@ export const statefulSetKind = kindNamed('apps', 'v1', 'StatefulSet');
 export const jobKind = kindNamed('batch', 'v1', 'Job');
 
 /** Objects that exist before the faults start, in the order of their creation. */
-export function standing(): readonly (readonly [KindInfo, KubeObject])[] {
-  const agents = { selector: { matchLabels: { app: 'agent' } }, template: template('agent') };
-  const guarded = { minAvailable: guardedMinAvailable, selector: { matchLabels: { app: 'guarded' } } };
+export function initialObjects(): readonly (readonly [KindInfo, KubeObject])[] {
+  const daemonSetSpec = { selector: { matchLabels: { app: 'agent' } }, template: template('agent') };
+  const budgetSpec = { minAvailable: guardedMinAvailable, selector: { matchLabels: { app: 'guarded' } } };
   const hard = { pods: '200', services: '60', persistentvolumeclaims: '60', 'count/jobs.batch': '200' };
   return [
-    [kindNamed('', 'v1', 'ResourceQuota'), { ...head('v1', 'ResourceQuota', 'all'), spec: { hard } }],
+    [kindNamed('', 'v1', 'ResourceQuota'), { ...baseObject('v1', 'ResourceQuota', 'all'), spec: { hard } }],
     [kindNamed('storage.k8s.io', 'v1', 'StorageClass'), storageClass()],
     [deploymentKind, deployment('web', 4, { maxSurge: 1, maxUnavailable: 0 })],
     [deploymentKind, deployment('api', 6, { maxSurge: '50%', maxUnavailable: '25%' })],
     [deploymentKind, deployment('guarded', 4, { maxSurge: 1, maxUnavailable: 0 })],
     [statefulSetKind, statefulSet('db', 3, 'OrderedReady')],
     [statefulSetKind, statefulSet('cache', 3, 'Parallel', { volumeClaimTemplates: [claimTemplate()] })],
-    [kindNamed('apps', 'v1', 'DaemonSet'), { ...head('apps/v1', 'DaemonSet', 'agent'), spec: agents }],
+    [
+      kindNamed('apps', 'v1', 'DaemonSet'),
+      { ...baseObject('apps/v1', 'DaemonSet', 'agent'), spec: daemonSetSpec },
+    ],
     [
       kindNamed('policy', 'v1', 'PodDisruptionBudget'),
-      { ...head('policy/v1', 'PodDisruptionBudget', 'guarded'), spec: guarded },
+      { ...baseObject('policy/v1', 'PodDisruptionBudget', 'guarded'), spec: budgetSpec },
     ],
     [serviceKind, service('web', 'NodePort')],
     [serviceKind, service('api', 'ClusterIP')],
@@ -37,12 +40,12 @@ export function standing(): readonly (readonly [KindInfo, KubeObject])[] {
   ];
 }
 
-function head(apiVersion: string, kind: string, name: string, namespace = home) {
+function baseObject(apiVersion: string, kind: string, name: string, namespace = defaultNamespace) {
   return { apiVersion, kind, metadata: { name, namespace } };
 }
 
 function storageClass(): KubeObject {
-  const { metadata, ...type } = head('storage.k8s.io/v1', 'StorageClass', 'local');
+  const { metadata, ...type } = baseObject('storage.k8s.io/v1', 'StorageClass', 'local');
   const volumes = { provisioner: 'kubelab.dev/local', volumeBindingMode: 'WaitForFirstConsumer' };
   return { ...type, ...volumes, metadata: { name: metadata.name } };
 }
@@ -53,44 +56,54 @@ function claimTemplate(): KubeObject {
   return { ...claim, spec: { ...spec, storageClassName: 'local' } };
 }
 
-function template(app: string, more: object = {}, metadata: object = {}) {
+function template(app: string, extraSpec: object = {}, metadata: object = {}) {
   return {
     metadata: { labels: { app }, ...metadata },
-    spec: { containers: [{ name: 'main', image: 'node:1' }], ...more },
+    spec: { containers: [{ name: 'main', image: 'node:1' }], ...extraSpec },
   };
 }
 
-export function deployment(name: string, replicas: number, rollingUpdate: object, namespace = home) {
+export function deployment(
+  name: string,
+  replicas: number,
+  rollingUpdate: object,
+  namespace = defaultNamespace,
+) {
   const strategy = { type: 'RollingUpdate', rollingUpdate };
   const spec = { replicas, selector: { matchLabels: { app: name } }, template: template(name), strategy };
-  return { ...head('apps/v1', 'Deployment', name, namespace), spec };
+  return { ...baseObject('apps/v1', 'Deployment', name, namespace), spec };
 }
 
-function statefulSet(name: string, replicas: number, podManagementPolicy: string, more: object = {}) {
+function statefulSet(name: string, replicas: number, podManagementPolicy: string, extraSpec: object = {}) {
   const selector = { matchLabels: { app: name } };
   const spec = { replicas, selector, serviceName: 'db', podManagementPolicy, template: template(name) };
-  return { ...head('apps/v1', 'StatefulSet', name), spec: { ...spec, ...more } };
+  return { ...baseObject('apps/v1', 'StatefulSet', name), spec: { ...spec, ...extraSpec } };
 }
 
-export function service(name: string, type: string, more: object = {}, namespace = home): KubeObject {
-  const spec = { type, selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }], ...more };
-  return { ...head('v1', 'Service', name, namespace), spec };
+export function service(
+  name: string,
+  type: string,
+  extraSpec: object = {},
+  namespace = defaultNamespace,
+): KubeObject {
+  const spec = { type, selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }], ...extraSpec };
+  return { ...baseObject('v1', 'Service', name, namespace), spec };
 }
 
 export function job(name: string, isShortLived: boolean, workSeconds: number): KubeObject {
   const annotations = { 'hollow.kubelab.dev/run-duration': `${workSeconds}s` };
-  const work = {
+  const baseSpec = {
     completions: 3,
     parallelism: 2,
     template: template(name, { restartPolicy: 'Never' }, { annotations }),
   };
-  const spec = { ...work, ...(isShortLived ? { ttlSecondsAfterFinished: 20 } : {}) };
-  return { ...head('batch/v1', 'Job', name), spec };
+  const spec = { ...baseSpec, ...(isShortLived ? { ttlSecondsAfterFinished: 20 } : {}) };
+  return { ...baseObject('batch/v1', 'Job', name), spec };
 }
 
 /** A ConfigMap with several owners, which exists as long as one of them does. */
-export function shared(name: string, owners: readonly KubeObject[]): KubeObject {
-  const { metadata, ...type } = head('v1', 'ConfigMap', name);
+export function sharedConfigMap(name: string, owners: readonly KubeObject[]): KubeObject {
+  const { metadata, ...type } = baseObject('v1', 'ConfigMap', name);
   const ownerReferences = owners.map(({ apiVersion, kind, metadata: { name: owner, uid = '' } }) => ({
     apiVersion,
     kind,

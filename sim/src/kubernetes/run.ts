@@ -1,25 +1,25 @@
 import type { startControllerManager } from '@kubelab/controller-manager';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import { type ClusterEntry, drawClusterFaults } from '../faults/cluster-schedule.js';
-import { Injector } from '../faults/injector.js';
+import { FaultInjector } from '../faults/injector.js';
 import { Violation } from '../invariants.js';
 import type { ControllerBug } from '../planted/bugs.js';
 import { importWith } from '../planted/load.adapter.js';
 import { SimulationRecorder } from '../recording.js';
 import type { Schedule } from '../shrink.js';
-import { complaints, holderOf } from './converged.js';
+import { convergenceProblems, holderOf } from './converged.js';
 import { History } from './history.js';
 import { SimulatedCluster } from './hosts.js';
 import { ClusterInvariants, checkIdentities } from './invariants.js';
 import { type ClusterSettings, describeClusterSettings, drawClusterSettings } from './settings.js';
 import { Watcher, watcherHosts } from './watchers.js';
-import { type Action, drawActions, Person } from './workload.js';
+import { type Action, drawActions, SimulatedUser } from './workload.js';
 
-const readyMs = 60_000;
-const settleTimeoutMs = 60_000;
+const readyTimeoutMs = 60_000;
+const setupTimeoutMs = 60_000;
 export const faultMinutesDefault = 2;
 /** Time limit for convergence, which includes taints, tolerations, back-offs and budgets. */
-const settleMs = 180_000;
+const convergeTimeoutMs = 180_000;
 const quietMs = 60_000;
 /** How long to repeat the final check, until it falls between two writes. */
 const finalCheckMs = 5_000;
@@ -120,13 +120,13 @@ class Run {
 
   async run(): Promise<ClusterRunResult> {
     this.#note(describeClusterSettings(this.#settings));
-    await this.#phases();
+    await this.#runPhases();
     const { seed } = this.#options;
     const { events, nowMs } = this.#simulation;
     const violation = this.#violation;
     return {
       seed,
-      violation: violation && { property: violation.property, message: plain(violation) },
+      violation: violation && { property: violation.property, message: messageWithoutProperty(violation) },
       story: this.#timeline,
       hash: this.#simulation.hash(),
       events,
@@ -139,7 +139,7 @@ class Run {
     };
   }
 
-  async #phases(): Promise<void> {
+  async #runPhases(): Promise<void> {
     const simulation = this.#simulation;
     const cluster = this.#cluster;
     for (const machine of cluster.machines.values())
@@ -153,19 +153,19 @@ class Run {
       nowMs: () => simulation.nowMs,
       fail: (violation) => this.#fail(violation),
     });
-    const judge = cluster.store.client('judge');
-    void this.#history.follow(judge.world, judge.store);
-    if (!(await this.#until(readyMs, () => cluster.ready())))
-      return this.#failTimedOut('ready', readyMs, [`not ready: ${cluster.describeUnready()}`]);
-    const person = new Person({ ...cluster.person('person'), note: (what) => this.#note(what) });
+    const observer = cluster.store.client('judge');
+    void this.#history.follow(observer.world, observer.store);
+    if (!(await this.#runUntil(readyTimeoutMs, () => cluster.ready())))
+      return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
+    const user = new SimulatedUser({ ...cluster.person('person'), note: (what) => this.#note(what) });
     this.#watchers = watcherHosts.map(
       (host) => new Watcher(cluster.person(host), (violation) => this.#fail(violation)),
     );
-    await this.#settled(person.prepare(), readyMs);
-    if (!(await this.#until(settleTimeoutMs, () => this.#complaints().length === 0)))
-      return this.#failTimedOut('calm', settleTimeoutMs, this.#complaints());
+    await this.#runUntilSettled(user.prepare(), readyTimeoutMs);
+    if (!(await this.#runUntil(setupTimeoutMs, () => this.#convergenceProblems().length === 0)))
+      return this.#failTimedOut('calm', setupTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest; faults begin');
-    const injector = new Injector({
+    const injector = new FaultInjector({
       simulation,
       recorder: this.#recorder,
       hosts: () => [...cluster.hosts(), ...watcherHosts],
@@ -175,17 +175,17 @@ class Run {
     });
     for (const { id, atMs, faults } of this.#faults)
       simulation.schedule(atMs, () => injector.begin(id, faults));
-    for (const action of this.#actions) simulation.schedule(action.atMs, () => person.act(action));
-    await this.#until(this.#faultMs, () => false);
+    for (const action of this.#actions) simulation.schedule(action.atMs, () => user.act(action));
+    await this.#runUntil(this.#faultMs, () => false);
     injector.heal((name) => simulation.isUp(name) || cluster.restart(name));
-    return this.#rest(person);
+    return this.#checkConvergence(user);
   }
 
   /** After the repair, the cluster must converge and then stay quiet. */
-  async #rest(person: Person): Promise<void> {
-    const atRest = () => person.busy === 0 && this.#complaints().length === 0;
-    if (!(await this.#until(settleMs, atRest)))
-      return this.#failTimedOut('convergence', settleMs, this.#complaints());
+  async #checkConvergence(user: SimulatedUser): Promise<void> {
+    const hasConverged = () => user.busy === 0 && this.#convergenceProblems().length === 0;
+    if (!(await this.#runUntil(convergeTimeoutMs, hasConverged)))
+      return this.#failTimedOut('convergence', convergeTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest again');
     const writes = new Map<string, number>();
     this.#history.onChange(({ key, object, old }) => {
@@ -193,23 +193,23 @@ class Run {
       if (kind !== 'Lease' && kind !== 'Node' && kind !== 'Event')
         writes.set(key, (writes.get(key) ?? 0) + 1);
     });
-    await this.#until(quietMs, () => false);
+    await this.#runUntil(quietMs, () => false);
     if (this.#violation !== undefined) return;
     const sum = [...writes.values()].reduce((all, count) => all + count, 0);
     if (sum > quietWritesMax) {
-      const most = [...writes].sort((a, b) => b[1] - a[1]).slice(0, 5);
-      const summary = most.map(([key, count]) => `${key} ${count}`).join(', ');
+      const mostWritten = [...writes].sort((a, b) => b[1] - a[1]).slice(0, 5);
+      const summary = mostWritten.map(([key, count]) => `${key} ${count}`).join(', ');
       this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${summary}`));
     }
     // Leases are renewed all the time, so the store's members may differ for a moment. Repeat the check.
-    if (await this.#until(finalCheckMs, () => this.#complaints().length === 0)) return;
-    const left = this.#complaints();
-    this.#fail(new Violation('convergence', `not at rest any more: ${left.slice(0, 5).join('; ')}`));
+    if (await this.#runUntil(finalCheckMs, () => this.#convergenceProblems().length === 0)) return;
+    const problems = this.#convergenceProblems();
+    this.#fail(new Violation('convergence', `not at rest any more: ${problems.slice(0, 5).join('; ')}`));
   }
 
-  #complaints(): string[] {
+  #convergenceProblems(): string[] {
     const cluster = this.#cluster;
-    const holders = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
+    const leaseProblems = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
       const active = [0, 1].map((at) => `${name}-${at}`).filter((host) => cluster.role(host) === 'active');
       const holder = holderOf(this.#history, `kube-${name}`);
       return active.length === 1 && active[0] === holder
@@ -218,8 +218,8 @@ class Run {
     });
     return [
       ...(cluster.ready() ? [] : [`not ready: ${cluster.describeUnready()}`]),
-      ...holders,
-      ...complaints(this.#history, cluster.machines),
+      ...leaseProblems,
+      ...convergenceProblems(this.#history, cluster.machines),
       ...this.#watchers.flatMap((watcher) => watcher.complaints(this.#history)),
       ...(cluster.store.areEqual() ? [] : [`the store's members differ: ${cluster.store.describeStates()}`]),
     ];
@@ -229,7 +229,7 @@ class Run {
     this.#fail(new Violation(property, `not within ${ms / 1000} s: ${what.slice(0, 8).join('; ')}`));
   }
 
-  async #settled(promise: Promise<void>, withinMs: number): Promise<void> {
+  async #runUntilSettled(promise: Promise<void>, withinMs: number): Promise<void> {
     let settled = false;
     const mark = () => {
       settled = true;
@@ -240,19 +240,19 @@ class Run {
   }
 
   /** Polls `holds`. Returns true once it holds, and false after a violation or a timeout. */
-  async #until(ms: number, holds: () => boolean): Promise<boolean> {
+  async #runUntil(ms: number, holds: () => boolean): Promise<boolean> {
     const simulation = this.#simulation;
     const endMs = simulation.nowMs + ms;
     while (simulation.nowMs < endMs && this.#violation === undefined) {
-      const most = simulation.events + (eventsPerSecondMax * pollMs) / 1_000;
+      const eventLimit = simulation.events + (eventsPerSecondMax * pollMs) / 1_000;
       await simulation.run({
         untilMs: Math.min(endMs, simulation.nowMs + pollMs),
-        until: () => simulation.events > most || this.#violation !== undefined,
+        until: () => simulation.events > eventLimit || this.#violation !== undefined,
       });
       this.#cluster.record();
       const { violation } = this.#cluster.store;
       if (violation !== undefined) this.#fail(violation);
-      if (simulation.events > most)
+      if (simulation.events > eventLimit)
         this.#fail(new Violation('livelock', `more than ${eventsPerSecondMax} events in a second`));
       if (this.#violation === undefined && holds()) return true;
     }
@@ -261,7 +261,7 @@ class Run {
 }
 
 /** The message without the property, which is printed separately. */
-function plain({ message, property }: Violation): string {
+function messageWithoutProperty({ message, property }: Violation): string {
   return message.startsWith(`${property}: `) ? message.slice(property.length + 2) : message;
 }
 

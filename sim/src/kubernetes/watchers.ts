@@ -13,7 +13,7 @@ import { Violation } from '../invariants.js';
 import type { History } from './history.js';
 
 export const watcherHosts = ['watcher-0', 'watcher-1'] as const;
-const watched: readonly (KindInfo | undefined)[] = [
+const watchedKinds: readonly (KindInfo | undefined)[] = [
   podKind,
   serviceKind,
   endpointSliceKind,
@@ -38,30 +38,33 @@ export class Watcher {
     this.#name = world.host;
     this.#fail = fail;
     const { log } = silentTelemetry(world, 'watcher', world.host);
-    for (const kind of watched) {
+    for (const kind of watchedKinds) {
       if (kind === undefined) continue;
       const informer = new Informer<KubeObject>(client, kind, { world, log });
       informer.handle({
-        changed: (object) => this.#see(kind, object, 'changed'),
-        deleted: (object) => this.#see(kind, object, 'deleted'),
+        changed: (object) => this.#checkEvent(kind, object, 'changed'),
+        deleted: (object) => this.#checkEvent(kind, object, 'deleted'),
       });
       informer.start();
       this.#informers.push({ kind, informer });
     }
   }
 
-  #see(kind: KindInfo, object: KubeObject, how: 'changed' | 'deleted'): void {
+  #checkEvent(kind: KindInfo, object: KubeObject, eventType: 'changed' | 'deleted'): void {
     this.seen += 1;
     const { uid = '', name, resourceVersion } = object.metadata;
     const version = Number(resourceVersion);
     const last = this.#versions.get(uid) ?? 0;
     // If a new list lacks an object, the informer reports its deletion with the last known version.
-    const goesBack = how === 'changed' ? version <= last : version < last;
+    const goesBack = eventType === 'changed' ? version <= last : version < last;
     if (goesBack)
       this.#fail(
-        new Violation('watch', `${this.#name}: ${kind.kind} ${name} ${how} to ${version} after ${last}`),
+        new Violation(
+          'watch',
+          `${this.#name}: ${kind.kind} ${name} ${eventType} to ${version} after ${last}`,
+        ),
       );
-    this.#versions.set(uid, how === 'deleted' ? Number.POSITIVE_INFINITY : version);
+    this.#versions.set(uid, eventType === 'deleted' ? Number.POSITIVE_INFINITY : version);
   }
 
   /** Differences between the informers and the store. */
@@ -69,15 +72,15 @@ export class Watcher {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>
         `${keyOf(object)}@${version}`;
-      const here = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
-      const truth = [...history.entries()]
+      const cached = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
+      const stored = [...history.entries()]
         .filter(([, object]) => object.kind === kind.kind)
         .map(([key, object]) => describe(object, history.revisionOf(key)));
-      const missing = truth.filter((line) => !here.includes(line));
-      return missing.length === 0 && here.length === truth.length
+      const missing = stored.filter((line) => !cached.includes(line));
+      return missing.length === 0 && cached.length === stored.length
         ? []
         : [
-            `${this.#name} has ${here.length} ${kind.resource}, the store ${truth.length}; it lacks [${missing}]`,
+            `${this.#name} has ${cached.length} ${kind.resource}, the store ${stored.length}; it lacks [${missing}]`,
           ];
     });
   }

@@ -15,22 +15,22 @@ import type { Client } from '@kubelab/client';
 import type { Random, World } from '@kubelab/world';
 import {
   deployment,
+  initialObjects,
   job,
   jobKind,
-  home as namespace,
+  defaultNamespace as namespace,
   service,
-  shared,
-  standing,
+  sharedConfigMap,
   statefulSetKind,
 } from './manifests.js';
 
 /** How long a failed request is retried. */
-const waitTimeoutMs = 60_000;
+const retryTimeoutMs = 60_000;
 const retryMs = 500;
 const drainMs = 30_000;
 
 /** These are scaled and rolled out. `guarded` has a PodDisruptionBudget and is only drained. */
-const scaled: readonly (readonly [kind: 'deployment' | 'statefulset', name: string])[] = [
+const scalableWorkloads: readonly (readonly [kind: 'deployment' | 'statefulset', name: string])[] = [
   ['deployment', 'web'],
   ['deployment', 'api'],
   ['statefulset', 'db'],
@@ -66,13 +66,13 @@ export function drawActions(
 }
 
 function drawAction(random: Random, nodes: readonly string[]): ActionKind {
-  const at = random.next();
-  const of = random.int(scaled.length);
-  if (at < 0.3) return { kind: 'scale', of, replicas: random.int(8) };
-  if (at < 0.55) return { kind: 'roll', of, replicas: 0 };
-  if (at < 0.7) return { kind: 'deletePod', at: random.next() };
-  if (at < 0.8) return { kind: 'drain', node: nodes[random.int(nodes.length)] ?? '' };
-  if (at < 0.9) {
+  const choice = random.next();
+  const of = random.int(scalableWorkloads.length);
+  if (choice < 0.3) return { kind: 'scale', of, replicas: random.int(8) };
+  if (choice < 0.55) return { kind: 'roll', of, replicas: 0 };
+  if (choice < 0.7) return { kind: 'deletePod', at: random.next() };
+  if (choice < 0.8) return { kind: 'drain', node: nodes[random.int(nodes.length)] ?? '' };
+  if (choice < 0.9) {
     const deleteAfterMs = random.next() < 0.4 ? random.next() * 15_000 : undefined;
     return { kind: 'job', ttl: random.next() < 0.5, deleteAfterMs };
   }
@@ -83,9 +83,9 @@ function drawAction(random: Random, nodes: readonly string[]): ActionKind {
 export function describeAction({ kind }: Action): string {
   switch (kind.kind) {
     case 'scale':
-      return `${scaled[kind.of]?.join(' ')} is scaled to ${kind.replicas}`;
+      return `${scalableWorkloads[kind.of]?.join(' ')} is scaled to ${kind.replicas}`;
     case 'roll':
-      return `${scaled[kind.of]?.join(' ')} is rolled`;
+      return `${scalableWorkloads[kind.of]?.join(' ')} is rolled`;
     case 'deletePod':
       return 'a pod is deleted';
     case 'drain':
@@ -100,7 +100,7 @@ export function describeAction({ kind }: Action): string {
 }
 
 /** A user of the cluster, who retries each request until it succeeds. */
-export class Person {
+export class SimulatedUser {
   readonly #world: World;
   readonly #client: Client;
   readonly #note: (what: string) => void;
@@ -114,13 +114,13 @@ export class Person {
   }
 
   async prepare(): Promise<void> {
-    for (const [kind, object] of standing()) await this.#create(kind, object);
+    for (const [kind, object] of initialObjects()) await this.#create(kind, object);
   }
 
   act(action: Action): void {
     this.#note(`(${action.id}) ${describeAction(action)}`);
     this.busy += 1;
-    this.#do(action).then(
+    this.#perform(action).then(
       () => {
         this.busy -= 1;
       },
@@ -132,7 +132,7 @@ export class Person {
     );
   }
 
-  async #do({ id, kind }: Action): Promise<void> {
+  async #perform({ id, kind }: Action): Promise<void> {
     switch (kind.kind) {
       case 'scale':
         return this.#patch(kind.of, { spec: { replicas: kind.replicas } });
@@ -145,9 +145,9 @@ export class Person {
       case 'drain':
         return this.#drain(kind.node);
       case 'job':
-        return this.#job(`job-${id}`, kind);
+        return this.#runJob(`job-${id}`, kind);
       case 'temporary':
-        return this.#temporary(`temporary-${id}`, kind);
+        return this.#runTemporaryApp(`temporary-${id}`, kind);
       default:
         kind satisfies never;
     }
@@ -155,7 +155,7 @@ export class Person {
 
   /** Retries while the result is unknown or the request was refused for now. */
   async #retry<T>(call: () => Promise<T>): Promise<T | undefined> {
-    const untilMs = this.#world.clock.monotonicMs() + waitTimeoutMs;
+    const untilMs = this.#world.clock.monotonicMs() + retryTimeoutMs;
     for (;;) {
       try {
         return await call();
@@ -177,20 +177,20 @@ export class Person {
     await this.#retry(() => this.#client.for(kind).delete({ namespace, name }, { propagationPolicy }));
   }
 
-  async #patch(of: number, patch: unknown): Promise<void> {
-    const [what, name = ''] = scaled[of] ?? [];
+  async #patch(workloadIndex: number, patch: unknown): Promise<void> {
+    const [what, name = ''] = scalableWorkloads[workloadIndex] ?? [];
     const kind = what === 'deployment' ? deploymentKind : statefulSetKind;
     await this.#retry(() => this.#client.for(kind).patch({ namespace, name }, 'merge', patch));
   }
 
-  async #pods(): Promise<Pod[]> {
+  async #listPods(): Promise<Pod[]> {
     const pods = (await this.#retry(() => this.#client.for<Pod>(podKind).list({ namespace })))?.items ?? [];
     return pods.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }
 
-  async #deletePod(at: number): Promise<void> {
-    const pods = await this.#pods();
-    const pod = pods[Math.floor(at * pods.length)];
+  async #deletePod(fraction: number): Promise<void> {
+    const pods = await this.#listPods();
+    const pod = pods[Math.floor(fraction * pods.length)];
     // Pods of `guarded` are only removed by evictions and failures, which the budget invariant can tell
     // apart.
     if (pod === undefined || pod.metadata.labels?.app === 'guarded') return;
@@ -215,12 +215,12 @@ export class Person {
     await cordon(true);
     const untilMs = this.#world.clock.monotonicMs() + drainMs;
     while (this.#world.clock.monotonicMs() < untilMs) {
-      const here = (await this.#pods()).filter(({ spec, metadata }) => {
+      const podsOnNode = (await this.#listPods()).filter(({ spec, metadata }) => {
         const owner = metadata.ownerReferences?.[0]?.kind;
         return spec?.nodeName === node && owner !== 'DaemonSet' && metadata.deletionTimestamp === undefined;
       });
-      for (const { metadata } of here) await this.#evict(metadata.name);
-      if (here.length === 0) break;
+      for (const { metadata } of podsOnNode) await this.#evict(metadata.name);
+      if (podsOnNode.length === 0) break;
       await this.#world.timers.sleep(2_000);
     }
     await cordon(false);
@@ -236,14 +236,14 @@ export class Person {
     }
   }
 
-  async #job(name: string, { ttl, deleteAfterMs }: ActionKind & { kind: 'job' }): Promise<void> {
+  async #runJob(name: string, { ttl, deleteAfterMs }: ActionKind & { kind: 'job' }): Promise<void> {
     await this.#create(jobKind, job(name, ttl, 1 + this.#world.random.int(10)));
     if (deleteAfterMs === undefined) return;
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(jobKind, name, 'Background');
   }
 
-  async #temporary(name: string, action: ActionKind & { kind: 'temporary' }): Promise<void> {
+  async #runTemporaryApp(name: string, action: ActionKind & { kind: 'temporary' }): Promise<void> {
     const { policy, deleteAfterMs } = action;
     const surge = { maxSurge: 1, maxUnavailable: 0 };
     if (policy === 'Background') {
@@ -261,7 +261,7 @@ export class Person {
     const client = this.#client.for(deploymentKind);
     const owners = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));
     const found = (await Promise.all(owners)).filter((owner) => owner !== undefined);
-    await this.#create(configMapKind, shared(name, found));
+    await this.#create(configMapKind, sharedConfigMap(name, found));
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(deploymentKind, name, policy);
     await this.#delete(serviceKind, name, 'Background');

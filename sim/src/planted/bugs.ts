@@ -16,7 +16,7 @@ export interface Edit {
   readonly replace: string;
 }
 
-const noQuorumForOldTerms = 'if (log.termAt(index) !== term)';
+const currentTermCheck = 'if (log.termAt(index) !== term)';
 
 /** Bugs in services/etcd-raft. */
 export const storeBugs = {
@@ -51,7 +51,7 @@ export const storeBugs = {
     edits: [
       // The leader needs no entry of its own term.
       { file: 'raft/leader.js', find: "this.#append([noBytes], 'normal');", replace: '' },
-      { file: 'raft/leader.js', find: noQuorumForOldTerms, replace: 'if (false)' },
+      { file: 'raft/leader.js', find: currentTermCheck, replace: 'if (false)' },
     ],
   },
   readWithoutQuorum: {

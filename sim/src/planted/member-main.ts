@@ -9,18 +9,18 @@ import { isStoreBug, storeBugs } from './bugs.js';
  */
 const { KUBELAB_PLANTED: bug = '', KUBELAB_TEST_ONLY: isTest } = process.env;
 
-function refuse(why: string): never {
-  process.stderr.write(`etcd-raft: ${why}\n`);
+function exitWithError(message: string): never {
+  process.stderr.write(`etcd-raft: ${message}\n`);
   process.exit(1);
 }
 
 if (bug !== '' && basename(process.argv[1] ?? '') === 'etcd-raft.mjs') {
   if (isTest !== '1')
-    refuse(
+    exitWithError(
       `KUBELAB_PLANTED=${bug} would make this store break its promises; that is for tests, which set KUBELAB_TEST_ONLY=1 too`,
     );
   if (!isStoreBug(bug))
-    refuse(`KUBELAB_PLANTED is one of ${Object.keys(storeBugs).join(', ')}, not '${bug}'`);
+    exitWithError(`KUBELAB_PLANTED is one of ${Object.keys(storeBugs).join(', ')}, not '${bug}'`);
   const program = new URL('main.js', import.meta.resolve('@kubelab/etcd-raft'));
   register('./hooks.js', import.meta.url, { data: { program: `${program}?planted=${bug}` } });
 }

@@ -2,7 +2,7 @@ import {
   addressesInSubnet,
   descriptionOf,
   portOf,
-  proxyMeetingAddress,
+  proxyCoordinationAddress,
   subnetCount,
 } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
@@ -18,11 +18,11 @@ export const addressText = ({ host, port }: Address): string => `${host}:${port}
 
 /** Returns the local addresses of the API endpoint, the supervisor and the dashboard. */
 export function ports(port: number) {
-  const at = (kind: string, name: string) => local(port + portOf(descriptionOf(kind), name).offset);
+  const addressOf = (kind: string, name: string) => local(port + portOf(descriptionOf(kind), name).offset);
   return {
-    endpoint: at('endpoint', 'api'),
+    endpoint: addressOf('endpoint', 'api'),
     supervisor: local(port + supervisorOffset),
-    dashboardSecure: at('dashboard', 'secure'),
+    dashboardSecure: addressOf('dashboard', 'secure'),
   };
 }
 
@@ -50,7 +50,7 @@ function bridgedAddresses(port: number) {
     // Load balancers get addresses of this machine, so that users can reach them.
     loadBalancerCidr: addressesInSubnet(subnet).loadBalancerCidr,
     dnsService: `10.${96 + subnet}.0.10`,
-    proxyMeeting: proxyMeetingAddress(subnet),
+    proxyMeeting: proxyCoordinationAddress(subnet),
   };
 }
 
@@ -62,7 +62,7 @@ export function networkOf({ port, runtime }: Pick<ClusterOptions, 'port' | 'runt
 export function routedRanges(cluster: ClusterOptions): string[] {
   if (cluster.runtime !== 'namespace') return [];
   const { podRange, serviceCidr } = bridgedAddresses(cluster.port);
-  return ofFamilies(cluster, `${podRange},${serviceCidr}`, ({ range }) => range).split(',');
+  return withIpv6IfDualStack(cluster, `${podRange},${serviceCidr}`, ({ range }) => range).split(',');
 }
 
 /** Returns the fewest ranges that cover the pods of hollow nodes. Each node has a /24 from 10.128.0.0 on. */
@@ -79,10 +79,10 @@ export function hollowRanges({ hollowNodes }: Pick<ClusterOptions, 'hollowNodes'
 type Ipv6Addresses = ReturnType<typeof ipv6Addresses>;
 
 /** Returns an address or range, followed by its IPv6 counterpart if the cluster has both families. */
-export function ofFamilies(
+export function withIpv6IfDualStack(
   { port, ipFamilies }: ClusterOptions,
   ipv4: string,
-  ipv6: (of: Ipv6Addresses) => string,
+  ipv6: (addresses: Ipv6Addresses) => string,
 ): string {
   return ipFamilies === 'ipv4,ipv6' ? `${ipv4},${ipv6(ipv6Addresses(subnetOf(port)))}` : ipv4;
 }

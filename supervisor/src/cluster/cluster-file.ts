@@ -17,16 +17,16 @@ import {
   type World,
 } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import { type ClusterOptions, type Published, proxyModes } from './cluster-options.js';
+import { type ClusterOptions, type PublishedPorts, proxyModes } from './cluster-options.js';
 import { ipFamilyChoices } from './ip-families.js';
 import { placements } from './placement.js';
-import { storedTopology } from './stored-topology.js';
+import { parseStoredTopology } from './stored-topology.js';
 
 /**
  * Format 2 has `numbers` and `own`, and format 3 a `kubernetesVersion` above 1.34. A cluster is written in
  * the lowest format that describes it.
  */
-const format = 3;
+const latestFormat = 3;
 
 /** Returns the paths of a cluster's files, which are all in its data directory. */
 export function clusterPaths(dataDirectory: string) {
@@ -56,7 +56,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
       return undefined;
     throw error;
   }
-  const parsed = describedCluster(clusterFile, bytes);
+  const parsed = parseClusterFile(clusterFile, bytes);
   const hollowNodes = typeof parsed.hollowNodes === 'number' ? parsed.hollowNodes : 0;
   const schedulerConfig = typeof parsed.schedulerConfig === 'string' ? parsed.schedulerConfig : undefined;
   const dnsUpstream = typeof parsed.dnsUpstream === 'string' ? parsed.dnsUpstream : undefined;
@@ -86,8 +86,8 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     ...(typeof parsed.startedAtMs === 'number' ? { startedAtMs: parsed.startedAtMs } : {}),
     ...(isPublished(parsed.published) ? { published: parsed.published } : {}),
     ...(typeof parsed.members === 'number' ? { members: parsed.members } : {}),
-    ...storedTopology(parsed),
-    ...storedVersion(clusterFile, parsed.kubernetesVersion),
+    ...parseStoredTopology(parsed),
+    ...parseStoredVersion(clusterFile, parsed.kubernetesVersion),
     ...(typeof parsed.advertiseAddress === 'string' ? { advertiseAddress: parsed.advertiseAddress } : {}),
     ...(typeof parsed.historyMiB === 'number' ? { historyMiB: parsed.historyMiB } : {}),
     ...(typeof parsed.historyHours === 'number' ? { historyHours: parsed.historyHours } : {}),
@@ -102,7 +102,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
   };
 }
 
-function storedVersion(path: string, text: unknown): Versioned {
+function parseStoredVersion(path: string, text: unknown): Versioned {
   if (text === undefined) return {};
   const kubernetesVersion = parseVersion(String(text));
   if (kubernetesVersion !== undefined) return { kubernetesVersion };
@@ -111,19 +111,19 @@ function storedVersion(path: string, text: unknown): Versioned {
   );
 }
 
-function isPublished(value: unknown): value is Published {
+function isPublished(value: unknown): value is PublishedPorts {
   if (!isRecord(value)) return false;
   if ([value.prefix, value.address, value.folder ?? ''].some((text) => typeof text !== 'string'))
     return false;
   return isRecord(value.ports) && Object.values(value.ports).every((port) => typeof port === 'number');
 }
 
-function describedCluster(
+function parseClusterFile(
   path: string,
   bytes: Uint8Array,
 ): Record<string, unknown> & { readonly port: number; readonly nodes: number } {
   try {
-    const { port, nodes, ...rest } = decodeDocument(path, bytes, format);
+    const { port, nodes, ...rest } = decodeDocument(path, bytes, latestFormat);
     if (typeof port === 'number' && typeof nodes === 'number') return { ...rest, port, nodes };
     throw new DamagedDocumentError('the port or the number of nodes is missing');
   } catch (error) {
@@ -147,11 +147,11 @@ export class DamagedClusterFile extends UsageError {
 
 export async function writeCluster(world: World, cluster: ClusterOptions): Promise<void> {
   const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...stored } = cluster;
-  const ofTopology = stored.numbers === undefined && stored.own === undefined ? 1 : 2;
-  const needed = minorOf(cluster) > oldestVersion.minor ? format : ofTopology;
+  const topologyFormat = stored.numbers === undefined && stored.own === undefined ? 1 : 2;
+  const requiredFormat = minorOf(cluster) > oldestVersion.minor ? latestFormat : topologyFormat;
   const kubernetesVersion = cluster.kubernetesVersion && versionText(cluster.kubernetesVersion);
   await world.disk.writeFileAtomic(
     clusterPaths(dataDirectory).clusterFile,
-    encodeDocument(needed, { ...stored, kubernetesVersion }, 2),
+    encodeDocument(requiredFormat, { ...stored, kubernetesVersion }, 2),
   );
 }

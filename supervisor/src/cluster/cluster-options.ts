@@ -90,14 +90,14 @@ export interface ClusterOptions {
   /** See Topology. */
   readonly withoutHistory?: boolean;
   /** The ports that docker compose publishes. Read them with publishedPort(). */
-  readonly published?: Published | undefined;
+  readonly published?: PublishedPorts | undefined;
   /** Commands run on the machine, so they reach the containers through their published ports. */
   readonly fromMachine?: boolean;
   /** When the cluster was last started, in milliseconds since the epoch. */
   readonly startedAtMs?: number;
 }
 
-export interface Published {
+export interface PublishedPorts {
   /** KUBELAB_PORT_PREFIX: a digit, or empty. */
   readonly prefix: string;
   /** Overrides of published ports, from their own variables: the machine's port by its default number. */
@@ -144,7 +144,7 @@ export function topologyOf(
 }
 
 /** The folder of images from registries and files, which all nodes of the machine share. */
-export const imageStoreOf = (dataDirectory: string): string => `${dataDirectory}/images`;
+export const imageStorePath = (dataDirectory: string): string => `${dataDirectory}/images`;
 
 /** The folder of hosts.toml files for this cluster. */
-export const registryConfigOf = (dataDirectory: string): string => `${dataDirectory}/certs.d`;
+export const registryConfigPath = (dataDirectory: string): string => `${dataDirectory}/certs.d`;

@@ -97,7 +97,7 @@ export interface KnownCluster {
 }
 
 /** Returns the cluster whose cluster.json and certificates are in exactly this directory. */
-export async function knownCluster(world: World, directory: string): Promise<KnownCluster | undefined> {
+export async function loadKnownCluster(world: World, directory: string): Promise<KnownCluster | undefined> {
   const cluster = await readCluster(world, directory);
   const tls = await loadOperatorTls(world, directory);
   return cluster && tls && { cluster, tls };

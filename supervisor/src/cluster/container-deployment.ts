@@ -1,5 +1,5 @@
 import {
-  type Deployment,
+  type ClusterLayout,
   type Instance,
   machineOf,
   portOf,
@@ -60,15 +60,15 @@ export interface Orchestrator {
 export function containerDeployment(
   topology: Topology,
   { ownIp, nodeIp, settings }: Orchestrator,
-): Deployment {
-  const numberOf = (instance: Instance, port: string) => portOf(instance.description, port).container;
+): ClusterLayout {
+  const containerPort = (instance: Instance, port: string) => portOf(instance.description, port).container;
   return {
     topology,
     network: { ...containerRanges, mode: 'interface', nodeIp, dnsListen: () => '0.0.0.0:10053' },
     settings: { ...settings, volumeDirectory: '/data/volumes' },
-    listen: (instance, port) => `0.0.0.0:${numberOf(instance, port)}`,
+    listen: (instance, port) => `0.0.0.0:${containerPort(instance, port)}`,
     address: (instance, port) => addressText(containerAddress(instance, port)),
-    advertised: (instance, port) => `${ownIp(instance)}:${numberOf(instance, port)}`,
+    advertised: (instance, port) => `${ownIp(instance)}:${containerPort(instance, port)}`,
     containerIp: ownIp,
     dataDirectory: () => '/data',
     pki: '/pki',
@@ -79,7 +79,10 @@ export function containerDeployment(
 export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
 
 /** A cluster in docker compose. `settings` are the user's; the peer files do not depend on them. */
-export function composeDeployment(topology: Topology, settings: Orchestrator['settings'] = {}): Deployment {
+export function composeDeployment(
+  topology: Topology,
+  settings: Orchestrator['settings'] = {},
+): ClusterLayout {
   const inContainers = containerDeployment(topology, {
     ownIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),

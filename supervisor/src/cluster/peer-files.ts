@@ -1,4 +1,4 @@
-import { type Deployment, instancesOf, peerFlagsOf, peersFileOf } from '@kubelab/topology';
+import { type ClusterLayout, instancesOf, peerFlagsOf, peersFileOf } from '@kubelab/topology';
 import { encodeDocument, type World } from '@kubelab/world';
 
 /**
@@ -7,7 +7,7 @@ import { encodeDocument, type World } from '@kubelab/world';
  */
 export async function writePeerFiles(
   { disk }: Pick<World, 'disk'>,
-  deployment: Deployment,
+  deployment: ClusterLayout,
   folderOf: (name: string) => string,
   instances = instancesOf(deployment.topology),
 ): Promise<void> {

@@ -1,23 +1,23 @@
 import {
-  type Deployment,
+  type ClusterLayout,
   dnsAddress,
   type Instance,
   localPort,
   type Network,
   type Settings,
 } from '@kubelab/topology';
-import { addressText, local, networkOf, ofFamilies, ports, subnetOf } from './addresses.js';
-import { type ClusterOptions, imageStoreOf, registryConfigOf, topologyOf } from './cluster-options.js';
+import { addressText, local, networkOf, ports, subnetOf, withIpv6IfDualStack } from './addresses.js';
+import { type ClusterOptions, imageStorePath, registryConfigPath, topologyOf } from './cluster-options.js';
 
 /**
  * The cluster of `kubelab up`: all components are processes, with their ports on 127.0.0.1. The endpoints of
  * the Services `kubernetes` and `kube-dns` are at the advertised address, if there is one.
  */
-export function processDeployment(options: ClusterOptions): Deployment {
+export function processDeployment(options: ClusterOptions): ClusterLayout {
   const address = (instance: Instance, port: string) => {
-    const usual = local(localPort(instance, port, options.port));
+    const loopback = local(localPort(instance, port, options.port));
     const servesApi = instance.description.identity.servesApi === true && port === 'secure';
-    return addressText({ ...usual, host: (servesApi && options.advertiseAddress) || usual.host });
+    return addressText({ ...loopback, host: (servesApi && options.advertiseAddress) || loopback.host });
   };
   return {
     topology: topologyOf(options),
@@ -37,15 +37,17 @@ function network(options: ClusterOptions): Network {
   const ipv4 = networkOf(options);
   return {
     mode: 'loopback',
-    nodeIp: (node) => ofFamilies(options, ipv4.node(node), (ipv6) => ipv6.node(node)),
-    podCidr: (node) => ofFamilies(options, ipv4.podCidr(node), (ipv6) => ipv6.podCidr(node)),
-    serviceCidr: ofFamilies(options, ipv4.serviceCidr, (ipv6) => ipv6.serviceCidr),
-    loadBalancerCidr: ofFamilies(options, ipv4.loadBalancerCidr, (ipv6) => ipv6.loadBalancerCidr),
+    nodeIp: (node) => withIpv6IfDualStack(options, ipv4.node(node), (ipv6) => ipv6.node(node)),
+    podCidr: (node) => withIpv6IfDualStack(options, ipv4.podCidr(node), (ipv6) => ipv6.podCidr(node)),
+    serviceCidr: withIpv6IfDualStack(options, ipv4.serviceCidr, (ipv6) => ipv6.serviceCidr),
+    loadBalancerCidr: withIpv6IfDualStack(options, ipv4.loadBalancerCidr, (ipv6) => ipv6.loadBalancerCidr),
     dnsService: ipv4.dnsService,
     dnsListen: (index) => {
       const { host, port } = dnsAddress(subnetOf(options.port), index);
-      const shared = options.advertiseAddress;
-      return addressText(shared === undefined ? { host, port } : { host: shared, port: port + index });
+      const advertisedHost = options.advertiseAddress;
+      return addressText(
+        advertisedHost === undefined ? { host, port } : { host: advertisedHost, port: port + index },
+      );
     },
   };
 }
@@ -84,8 +86,8 @@ function runtimeSettings(options: ClusterOptions): Partial<Settings> {
     runtime: 'namespace',
     localServiceCidr: networkOf(options).serviceCidr,
     clusterCidr: options.advertiseAddress && networkOf(options).podRange,
-    imageStore: imageStoreOf(options.dataDirectory),
-    registryConfig: registryConfigOf(options.dataDirectory),
+    imageStore: imageStorePath(options.dataDirectory),
+    registryConfig: registryConfigPath(options.dataDirectory),
     cgroupRoot: options.cgroupRoot,
     ociRuntime: options.ociRuntime,
   };

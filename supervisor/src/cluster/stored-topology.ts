@@ -4,23 +4,23 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const fieldsOf = (value: unknown): Fields =>
   typeof value === 'object' && value !== null ? { ...value } : {};
-const textsOf = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
+const toStrings = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
 function mapValues<T>(value: unknown, read: (field: unknown) => T): Record<string, T> {
   return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, field]) => [key, read(field)]));
 }
 
 /** Reads the fields `numbers` and `own` of cluster.json. */
-export function storedTopology({ numbers, own }: Fields): Pick<Topology, 'numbers' | 'own'> {
-  const wholeNumbers = (list: unknown) => textsOf(list).map(Number).filter(Number.isSafeInteger);
+export function parseStoredTopology({ numbers, own }: Fields): Pick<Topology, 'numbers' | 'own'> {
+  const wholeNumbers = (list: unknown) => toStrings(list).map(Number).filter(Number.isSafeInteger);
   return {
     ...(numbers === undefined ? {} : { numbers: mapValues(numbers, wholeNumbers) }),
-    ...(own === undefined ? {} : { own: mapValues(own, instanceSettings) }),
+    ...(own === undefined ? {} : { own: mapValues(own, parseInstanceSettings) }),
   };
 }
 
 /** Reads the settings of an instance, from cluster.json or from a request to the supervisor. */
-export function instanceSettings(value: unknown): InstanceSettings {
+export function parseInstanceSettings(value: unknown): InstanceSettings {
   const { phase, joins, cpu, memory, labels, taints, program } = fieldsOf(value);
   const { path, args } = fieldsOf(program);
   return {
@@ -29,7 +29,7 @@ export function instanceSettings(value: unknown): InstanceSettings {
     ...(typeof cpu === 'string' ? { cpu } : {}),
     ...(typeof memory === 'string' ? { memory } : {}),
     ...(labels === undefined ? {} : { labels: mapValues(labels, String) }),
-    ...(taints === undefined ? {} : { taints: textsOf(taints) }),
-    ...(typeof path === 'string' ? { program: { path, args: textsOf(args) } } : {}),
+    ...(taints === undefined ? {} : { taints: toStrings(taints) }),
+    ...(typeof path === 'string' ? { program: { path, args: toStrings(args) } } : {}),
   };
 }

@@ -67,12 +67,12 @@ export function addressesOf(options: ClusterOptions, kind: ComponentKind): Addre
 }
 
 /** Whether commands run in a container alongside those of the cluster. */
-export const isAmongContainers = ({ containers, fromMachine }: ClusterOptions): boolean =>
+export const runsInContainerNetwork = ({ containers, fromMachine }: ClusterOptions): boolean =>
   containers === true && fromMachine !== true;
 
 /** Returns the address at which this process reaches a port of a component. */
 export function reachableAddress(options: ClusterOptions, instance: Instance, port: string): Address {
-  return isAmongContainers(options)
+  return runsInContainerNetwork(options)
     ? containerAddress(instance, port)
     : machineAddress(options, instance, port);
 }
@@ -89,7 +89,7 @@ export function kubectlAddress(options: ClusterOptions): Address {
 export function supervisorAddress(options: ClusterOptions): Address {
   if (options.containers !== true)
     return options.simulatedAddresses?.get('supervisor') ?? ports(options.port).supervisor;
-  return isAmongContainers(options)
+  return runsInContainerNetwork(options)
     ? supervisorContainer
     : local(publishedPort(options, supervisorContainer.port));
 }
@@ -103,6 +103,6 @@ export function nodePortAddress(options: ClusterOptions, port: number | undefine
   const ranges = publishedNodePorts(topologyOf(options));
   if (port === undefined || !ranges.some(({ first, last }) => first <= port && port <= last))
     return undefined;
-  if (isAmongContainers(options)) return { host: 'load-balancer-0', port };
+  if (runsInContainerNetwork(options)) return { host: 'load-balancer-0', port };
   return local(publishedPort(options, port));
 }

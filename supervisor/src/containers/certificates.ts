@@ -16,7 +16,7 @@ import {
 import { swarmAddresses } from './swarm-layout.js';
 
 /** Publishes a port on all networks of this machine. It is not an address that a certificate can name. */
-export const everyAddress = '0.0.0.0';
+export const wildcardAddress = '0.0.0.0';
 
 export interface ContainerAddresses {
   /** The first three octets of the containers' addresses. */
@@ -39,7 +39,7 @@ export async function prepareContainerPki(
 ): Promise<TlsMaterial> {
   const { pki } = clusterPaths(dataDirectory);
   const requests = containerCertificates(topology, addresses);
-  await ensureWithExpired(world, pki, requests);
+  await issueValidAndExpired(world, pki, requests);
   return operatorTls(world, pki);
 }
 
@@ -55,10 +55,10 @@ export async function addContainerCertificates(
   const isNew = ({ name }: CertificateRequest) =>
     cluster.own?.[name]?.phase === 'joining' || !present.includes(expiredFile(`${name}.crt`));
   const requests = certificatesInCompose(cluster, net).filter(isNew);
-  if (requests.length > 0) await ensureWithExpired(world, pki, requests);
+  if (requests.length > 0) await issueValidAndExpired(world, pki, requests);
 }
 
-async function ensureWithExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
+async function issueValidAndExpired(world: World, pki: string, requests: readonly CertificateRequest[]) {
   const { ensurePki, reissueCertificate } = await import('@kubelab/pki');
   await ensurePki(world, pki, requests);
   // Components lack the CA key, so the expired certificates for certificate faults are issued in advance.
@@ -70,7 +70,7 @@ async function ensureWithExpired(world: World, pki: string, requests: readonly C
 }
 
 function certificatesInCompose(cluster: ClusterOptions, net: string): CertificateRequest[] {
-  const addresses = { net, anyAddress: false, address: cluster.published?.address ?? everyAddress };
+  const addresses = { net, anyAddress: false, address: cluster.published?.address ?? wildcardAddress };
   return containerCertificates(topologyOf(cluster), addresses);
 }
 
@@ -101,7 +101,7 @@ function containerCertificates(
     const instance = instanceNamed(name);
     if (instance === undefined) return [];
     const { host } = containerAddress(instance, 'wire');
-    const isPublished = instance.description.identity.servesUsers && address !== everyAddress;
+    const isPublished = instance.description.identity.servesUsers && address !== wildcardAddress;
     return [
       ...(anyAddress ? swarmAddresses(net) : [fixedIp(net, instance)]),
       // Nodes that join with kubeadm call the API at the endpoint's address.

@@ -1,4 +1,4 @@
-import { callHeld } from '@kubelab/chaos-engine/self-control';
+import { callHeldComponent } from '@kubelab/chaos-engine/self-control';
 import { noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { ComponentStatus, ControlAction, ProcessState } from '../control/contract.js';
@@ -8,12 +8,12 @@ const pollMs = 20;
 /** Tolerated time without a response, because a component can stall briefly on a busy machine. */
 const unresponsiveMsMax = 4_000;
 /** Together, these timeouts stay below the deadline of `supervisor.control`. */
-const returnMsMax = 20_000;
-const endMsMax = 5_000;
+const restartMsMax = 20_000;
+const exitMsMax = 5_000;
 /** To pause itself, a component first has to start a helper process. */
 const requestMsMax = 12_000;
 /** A component acts up to 100 ms after its response (packages/component, self-control.adapter.ts). */
-const effectMs = 150;
+const actionDelayMs = 150;
 
 export interface ControlDependencies {
   readonly context: WireContext;
@@ -35,13 +35,13 @@ export async function controlContainers(
 ): Promise<ProcessState[]> {
   const controls = targets.map((target) => new ContainerControl(dependencies, target));
   const before = await Promise.all(controls.map((control) => control.settled()));
-  const obstacles = new Set(before.flatMap((status) => obstacle(status, action) ?? []));
-  if (obstacles.size > 0) throw new WireError('failedPrecondition', [...obstacles].join('; '));
+  const refusals = new Set(before.flatMap((status) => refusalReason(status, action) ?? []));
+  if (refusals.size > 0) throw new WireError('failedPrecondition', [...refusals].join('; '));
   await Promise.all(controls.map((control) => control.carryOut(action, wholeNode)));
   return before.map(({ state }) => (state === 'starting' || state === 'unresponsive' ? 'running' : state));
 }
 
-function obstacle(status: ComponentStatus, action: ControlAction): string | undefined {
+function refusalReason(status: ComponentStatus, action: ControlAction): string | undefined {
   const { name, state, needsDocker, certificateExpired } = status;
   if (needsDocker !== undefined) return needsDocker;
   if (state === 'restarting')
@@ -74,7 +74,7 @@ class ContainerControl {
       const { state, needsDocker } = this.#status;
       const mayBeBusy = needsDocker !== undefined && (state === 'paused' || state === 'unresponsive');
       if (state !== 'restarting' && !mayBeBusy) return this.#status;
-      if (clock.monotonicMs() - startMs > (mayBeBusy ? unresponsiveMsMax : returnMsMax)) return this.#status;
+      if (clock.monotonicMs() - startMs > (mayBeBusy ? unresponsiveMsMax : restartMsMax)) return this.#status;
       await timers.sleep(pollMs * 5);
     }
   }
@@ -87,7 +87,7 @@ class ContainerControl {
     switch (action) {
       case 'kill':
         if (wholeNode) await this.#stop({ isStopped, wholeNode });
-        else if (!isStopped) await this.#end('kill');
+        else if (!isStopped) await this.#requestExit('kill');
         return;
       case 'stop':
         return this.#stop({ isStopped, wholeNode });
@@ -102,15 +102,15 @@ class ContainerControl {
         if (isStopped) await this.#release('start');
         return;
       case 'restart':
-        return isStopped ? this.#release('start') : this.#end('restart');
+        return isStopped ? this.#release('start') : this.#requestExit('restart');
       case 'renew':
         await this.#dependencies.reissue(this.#target.spec.name);
         if (isExpired) await this.#release('renew');
-        else if (!isStopped) await this.#end('restart');
+        else if (!isStopped) await this.#requestExit('restart');
         return;
       case 'expire':
         if (isStopped) await this.#release('start');
-        if (!isExpired) await this.#end('expire');
+        if (!isExpired) await this.#requestExit('expire');
         return;
       default:
         action satisfies never;
@@ -119,24 +119,24 @@ class ContainerControl {
 
   async #stop({ isStopped, wholeNode }: { isStopped: boolean; wholeNode: boolean }): Promise<void> {
     // Only a running kubelet can stop its pods.
-    const endsPods = wholeNode && this.#target.spec.kind === 'kubelet';
-    if (isStopped && !endsPods) return;
+    const stopsPods = wholeNode && this.#target.spec.kind === 'kubelet';
+    if (isStopped && !stopsPods) return;
     if (isStopped) await this.#release('start');
-    await this.#end('stop', wholeNode);
+    await this.#requestExit('stop', wholeNode);
   }
 
   async #pause(wholeNode: boolean): Promise<void> {
     await this.#send('pause', wholeNode);
-    await this.#dependencies.context.world.timers.sleep(effectMs);
+    await this.#dependencies.context.world.timers.sleep(actionDelayMs);
   }
 
   /** Resolves when the component has closed its port. */
-  async #end(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
+  async #requestExit(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
     const { clock, timers } = this.#dependencies.context.world;
     await this.#send(action, wholeNode);
     if (action === 'kill' || action === 'restart')
       this.#target.announceRestart({ counts: action === 'kill' });
-    const untilMs = clock.monotonicMs() + endMsMax;
+    const untilMs = clock.monotonicMs() + exitMsMax;
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }
 
@@ -155,9 +155,9 @@ class ContainerControl {
   async #sendToHoldPort(action: string): Promise<void> {
     const { context, tls } = this.#dependencies;
     const { name, listen: address } = this.#target.spec;
-    const response = await callHeld(context, { name, address, tls }, 'debug.process', { action });
+    const response = await callHeldComponent(context, { name, address, tls }, 'debug.process', { action });
     if (response === undefined)
       throw new WireError('unavailable', `${name} did not respond to the request to ${action}; try again`);
-    await context.world.timers.sleep(effectMs);
+    await context.world.timers.sleep(actionDelayMs);
   }
 }

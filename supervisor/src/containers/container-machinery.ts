@@ -2,11 +2,11 @@ import { clusterPaths, readCluster, writeCluster } from '../cluster/cluster-file
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
 import { components } from '../cluster/topology.js';
 import type { ControlAction } from '../control/contract.js';
-import type { Machinery } from '../control/reconfigure-contract.js';
+import type { InstanceDriver } from '../control/reconfigure-contract.js';
 import { addContainerCertificates } from './certificates.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
-import { differOnlyInPhases, type Instances, instancesIn } from './file-topology.js';
-import { erasureRequestedAtMs, handOut, heldFile, requestErasure } from './hand-out.js';
+import { differOnlyInPhases, type Instances, pickInstances } from './file-topology.js';
+import { distributeKeys, erasureRequestedAtMs, heldFile, requestErasure } from './hand-out.js';
 import { markReconfigured } from './set-up-topology.js';
 import type { WatchedContainer, WatchedContainers } from './watched-container.js';
 
@@ -16,7 +16,7 @@ import type { WatchedContainer, WatchedContainers } from './watched-container.js
  */
 const lockMs = 60_000;
 
-export interface MachineryDependencies extends ControlDependencies {
+export interface DriverDependencies extends ControlDependencies {
   readonly containers: WatchedContainers;
   /** See ContainerOptions in set-up-containers.ts. */
   readonly net: string;
@@ -29,7 +29,7 @@ export interface MachineryDependencies extends ControlDependencies {
  * components stop or restart themselves. The command line has Docker create and remove the containers
  * (reconfigure/docker-steps.ts).
  */
-export function containerMachinery(dependencies: MachineryDependencies): Machinery {
+export function containerDriver(dependencies: DriverDependencies): InstanceDriver {
   const { containers, identities } = dependencies;
   const { world } = dependencies.context;
   const folderOf = (name: string) => `${identities}/${name}`;
@@ -44,7 +44,7 @@ export function containerMachinery(dependencies: MachineryDependencies): Machine
    * Returns whether the component is ready. Restarts a process that got past admit.sh before the erase
    * request, so that admit.sh runs again.
    */
-  const isCurrent = async (container: WatchedContainer) => {
+  const checkReadyOrRestart = async (container: WatchedContainer) => {
     const { state, needsDocker, startTime, ready } = await container.status();
     const requestedAtMs = await erasureRequestedAtMs(world, folderOf(container.spec.name));
     if (requestedAtMs === undefined || needsDocker !== undefined) return ready;
@@ -54,10 +54,10 @@ export function containerMachinery(dependencies: MachineryDependencies): Machine
   };
   return {
     apply: async (cluster) =>
-      containers.follow(components(await storeChange(dependencies, cluster, instancesIn(cluster)))),
+      containers.follow(components(await storeChange(dependencies, cluster, pickInstances(cluster)))),
     isReady: async (name) => {
       const container = containers.named(name);
-      return container !== undefined && isCurrent(container);
+      return container !== undefined && checkReadyOrRestart(container);
     },
     stop: async (name) => {
       if (!(await world.disk.exists(folderOf(name)))) return;
@@ -75,28 +75,28 @@ export function containerMachinery(dependencies: MachineryDependencies): Machine
     start: async (name) => {
       await world.disk.remove(heldFile(folderOf(name)));
       const container = containers.named(name);
-      if (container !== undefined) await isCurrent(container);
+      if (container !== undefined) await checkReadyOrRestart(container);
     },
   };
 }
 
 /** Writes only `change` to cluster.json, because set-up may have changed other options meanwhile. */
 export async function storeChange(
-  { context, net, identities }: Pick<MachineryDependencies, 'context' | 'net' | 'identities'>,
-  known: ClusterOptions,
+  { context, net, identities }: Pick<DriverDependencies, 'context' | 'net' | 'identities'>,
+  fallback: ClusterOptions,
   change: Instances | Pick<ClusterOptions, 'kubernetesVersion'>,
 ): Promise<ClusterOptions> {
   const { world } = context;
-  const { dataDirectory } = known;
+  const { dataDirectory } = fallback;
   const lock = await world.disk.lock(dataDirectory, { holder: 'the supervisor', waitMs: lockMs });
   try {
-    const stored = (await readCluster(world, dataDirectory)) ?? known;
+    const stored = (await readCluster(world, dataDirectory)) ?? fallback;
     const cluster = { ...stored, ...change };
     const topology = topologyOf(cluster);
     if (!differOnlyInPhases(stored, cluster)) await markReconfigured(world, dataDirectory);
     await writeCluster(world, cluster);
     await addContainerCertificates(world, cluster, net);
-    await handOut(world, { pki: clusterPaths(dataDirectory).pki, identities }, topology);
+    await distributeKeys(world, { pki: clusterPaths(dataDirectory).pki, identities }, topology);
     return cluster;
   } finally {
     await lock.release();

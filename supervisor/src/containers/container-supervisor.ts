@@ -2,8 +2,8 @@ import { failureOf, type Telemetry } from '@kubelab/telemetry';
 import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
-import type { ClusterStatus, ComponentStatus, Supervised } from '../control/contract.js';
-import { movedAdvice, onlyDockerEnds, unfinishedChange } from '../control/docker-advice.js';
+import type { ClusterStatus, ComponentStatus, SupervisedCluster } from '../control/contract.js';
+import { movedAdvice, stopWithDockerAdvice, unfinishedChange } from '../control/docker-advice.js';
 import type { Reconfigurer } from '../reconfigure/reconfigurer.js';
 import { supervisorService } from '../service/service.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
@@ -11,7 +11,9 @@ import { type WatchedContainer, WatchedContainers } from './watched-container.js
 
 const pollMs = 200;
 
-export interface ContainerSupervisorOptions extends ControlDependencies, Pick<Supervised, 'setVersion'> {
+export interface ContainerSupervisorOptions
+  extends ControlDependencies,
+    Pick<SupervisedCluster, 'setVersion'> {
   readonly specs: readonly ComponentSpec[];
   readonly address: Address;
   /** See ClusterStatus. */
@@ -54,7 +56,7 @@ export async function startContainerSupervisor(
       return controlContainers(options, targets, action, wholeNode);
     },
     shutdown: () => {
-      throw new WireError('failedPrecondition', onlyDockerEnds);
+      throw new WireError('failedPrecondition', stopWithDockerAdvice);
     },
   });
   const server = await serveWire(context, { address, tls, services: [service] });
@@ -105,8 +107,8 @@ async function statusOfContainers(
     const status = await container.status();
     if (status.needsDocker !== undefined && lacksContainer?.(status.name))
       return { ...status, needsDocker: unfinishedChange };
-    const runs = status.state === 'running' || status.state === 'starting';
-    if (!runs || !(await hasMoved?.(status.name))) return status;
+    const isRunning = status.state === 'running' || status.state === 'starting';
+    if (!isRunning || !(await hasMoved?.(status.name))) return status;
     return { ...status, ready: false, needsDocker: movedAdvice(status.name, names) };
   };
   const components = await Promise.all(containers.map(statusOf));

@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import { defaultNodePorts, type InstanceSettings, parsePortRange, type Topology } from '@kubelab/topology';
 import { isRecord } from '@kubelab/world/helpers';
 import { type ClusterOptions, defaultMembers, topologyOf } from '../cluster/cluster-options.js';
-import { storedTopology } from '../cluster/stored-topology.js';
+import { parseStoredTopology } from '../cluster/stored-topology.js';
 
 /** The options of a cluster that say which instances it has. */
 export type Instances = Pick<ClusterOptions, 'nodes' | 'members' | 'numbers' | 'own'>;
@@ -19,29 +19,36 @@ export const fileTopologyVariable = 'KUBELAB_FILE_SHAPE';
 /** The topology after `kubelab add` and `remove`. The `set-up` container uses it if the volumes are new. */
 export const changedTopologyVariable = 'KUBELAB_CHANGED_SHAPE';
 
-export function instancesIn({ nodes, members = defaultMembers, numbers, own }: Instances): Instances {
+export function pickInstances({ nodes, members = defaultMembers, numbers, own }: Instances): Instances {
   return { nodes, members, numbers, own };
 }
 
-function withSettings(instances: Instances, change: (own: InstanceSettings) => InstanceSettings): Instances {
-  const own = Object.entries(instances.own ?? {})
+function mapSettings(
+  instances: Instances,
+  change: (overrides: InstanceSettings) => InstanceSettings,
+): Instances {
+  const overrides = Object.entries(instances.own ?? {})
     .map(([name, settings]) => [name, change(settings)] as const)
     .filter(([, settings]) => Object.keys(settings).length > 0);
-  return { ...instancesIn(instances), own: own.length === 0 ? undefined : Object.fromEntries(own) };
+  return {
+    ...pickInstances(instances),
+    own: overrides.length === 0 ? undefined : Object.fromEntries(overrides),
+  };
 }
 
 /**
  * Returns the same instances for a new cluster. A node with labels gets the phase `joining`, so that the
  * supervisor labels it.
  */
-export function asFounders(instances: Instances): Instances {
-  return withSettings(instances, ({ phase: _phase, joins: _joins, ...own }) =>
-    own.labels === undefined ? own : { ...own, phase: 'joining' },
+export function asInitialInstances(instances: Instances): Instances {
+  return mapSettings(instances, ({ phase: _phase, joins: _joins, ...overrides }) =>
+    overrides.labels === undefined ? overrides : { ...overrides, phase: 'joining' },
   );
 }
 
 export function differOnlyInPhases(first: Instances, second: Instances): boolean {
-  const withoutPhases = (instances: Instances) => withSettings(instances, ({ phase: _phase, ...own }) => own);
+  const withoutPhases = (instances: Instances) =>
+    mapSettings(instances, ({ phase: _phase, ...overrides }) => overrides);
   return isDeepStrictEqual(withoutPhases(first), withoutPhases(second));
 }
 
@@ -54,20 +61,20 @@ export function topologyOfFile(file: FileTopology): Topology {
 export const topologyText = (file: FileTopology): string => JSON.stringify(file).split('$').join('$$');
 
 /** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */
-export function topologyIn(
+export function topologyFromEnv(
   env: Readonly<Record<string, string | undefined>>,
   name: string,
 ): FileTopology | undefined {
   const text = env[name];
   if (text === undefined || text === '') return undefined;
-  const fields = jsonIn(text);
+  const fields = tryParseJson(text);
   if (!isRecord(fields) || typeof fields.nodes !== 'number' || typeof fields.members !== 'number')
     throw new UsageError(`${name} in the compose file is damaged; 'kubelab compose-file' writes a new file`);
   const nodePorts = typeof fields.nodePorts === 'string' ? fields.nodePorts : undefined;
-  return { nodes: fields.nodes, members: fields.members, nodePorts, ...storedTopology(fields) };
+  return { nodes: fields.nodes, members: fields.members, nodePorts, ...parseStoredTopology(fields) };
 }
 
-function jsonIn(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {

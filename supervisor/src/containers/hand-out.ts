@@ -31,7 +31,7 @@ export async function erasureRequestedAtMs({ disk }: World, folder: string): Pro
  * Gives each volume the files that its container needs, and empties those of removed instances. Instances
  * whose volume is not mounted are left out: Compose does not know them yet.
  */
-export async function handOut(
+export async function distributeKeys(
   world: World,
   { pki, identities }: { readonly pki: string; readonly identities: string },
   topology: Topology,
@@ -40,24 +40,24 @@ export async function handOut(
   const mounted = await disk.list(identities);
   const files = identityFiles(topology);
   const folderOf = (name: string) => `${identities}/${name}`;
-  const fill = async (name: string) => {
+  const syncVolume = async (name: string) => {
     const folder = folderOf(name);
     const wanted = files.get(name);
-    if (wanted === undefined) return instanceNamed(name) && dismiss(world, folder, name);
+    if (wanted === undefined) return instanceNamed(name) && emptyVolume(world, folder, name);
     const phase = topology.own?.[name]?.phase;
     if (phase === undefined)
       await Promise.all([disk.remove(eraseFile(folder)), disk.remove(heldFile(folder))]);
     if (phase === 'joining' && !(await disk.exists(`${folder}/${name}.crt`)))
-      await prepareFor(world, folder, name);
+      await prepareNewInstance(world, folder, name);
     await copyKeys(world, wanted, { from: pki, to: folder });
   };
-  await Promise.all(mounted.map(fill));
-  const known = instancesOf(topology).filter(({ name }) => mounted.includes(name));
-  await writePeerFiles(world, composeDeployment(topology), folderOf, known);
+  await Promise.all(mounted.map(syncVolume));
+  const mountedInstances = instancesOf(topology).filter(({ name }) => mounted.includes(name));
+  await writePeerFiles(world, composeDeployment(topology), folderOf, mountedInstances);
   if (mounted.includes('prometheus')) await writePrometheusTargets(world, folderOf('prometheus'), topology);
 }
 
-async function prepareFor(world: World, folder: string, name: string): Promise<void> {
+async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {
   // An earlier instance with this name may have left its data.
   await requestErasure(world, folder);
   // A new member is held until it has been added to the store's membership.
@@ -65,7 +65,7 @@ async function prepareFor(world: World, folder: string, name: string): Promise<v
     await world.disk.writeFileAtomic(heldFile(folder), '');
 }
 
-async function dismiss({ disk }: World, folder: string, name: string): Promise<void> {
+async function emptyVolume({ disk }: World, folder: string, name: string): Promise<void> {
   await disk.remove(`${folder}/${peersFileOf(name)}`);
   for (const file of await disk.list(folder)) await disk.remove(`${folder}/${file}`);
 }

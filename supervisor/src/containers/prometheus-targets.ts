@@ -45,11 +45,11 @@ export function targetsByJob(
     const { name, description } = instance;
     const targets = [addressText(addressOf(instance))];
     add(mainJob, { labels: { component: description.kind, instance: name }, targets });
-    const owner: Record<string, string> = description.perNode
+    const sourceLabels: Record<string, string> = description.perNode
       ? { node: `node-${instance.index}` }
       : { instance: name };
     for (const [job, path] of Object.entries(description.metrics ?? {}))
-      add(job, { labels: { ...owner, __metrics_path__: path }, targets });
+      add(job, { labels: { ...sourceLabels, __metrics_path__: path }, targets });
   }
   return jobs;
 }

@@ -9,24 +9,24 @@ import {
   differOnlyInPhases,
   fileTopologyVariable,
   type Instances,
-  instancesIn,
-  topologyIn,
+  pickInstances,
+  topologyFromEnv,
 } from './file-topology.js';
 
-const markOf = (dataDirectory: string) => `${dataDirectory}/reshaped`;
+const markerPath = (dataDirectory: string) => `${dataDirectory}/reshaped`;
 
 /** Records that cluster.json, and no longer the compose file, defines the cluster's instances. */
 export const markReconfigured = ({ disk }: World, dataDirectory: string): Promise<void> =>
-  disk.writeFileAtomic(markOf(dataDirectory), '');
+  disk.writeFileAtomic(markerPath(dataDirectory), '');
 
 export const isReconfigured = ({ disk }: World, dataDirectory: string): Promise<boolean> =>
-  disk.exists(markOf(dataDirectory));
+  disk.exists(markerPath(dataDirectory));
 
 /**
  * This file has the topology of the compose file that started the cluster last. It is empty for a file of
  * version 0.8.
  */
-export const fileTopologyRecord = (dataDirectory: string): string => `${dataDirectory}/file-shape.json`;
+export const fileTopologyPath = (dataDirectory: string): string => `${dataDirectory}/file-shape.json`;
 
 /**
  * Returns the instances that the `set-up` container prepares. `flags` are the numbers on its command line.
@@ -37,19 +37,19 @@ export async function chooseInstances(
   dataDirectory: string,
   flags: Instances,
 ): Promise<Instances> {
-  const ofFile = instancesIn(topologyIn(env, fileTopologyVariable) ?? flags);
+  const fromComposeFile = pickInstances(topologyFromEnv(env, fileTopologyVariable) ?? flags);
   const stored = await readCluster(world, dataDirectory);
   if (stored === undefined) {
     // After `down --volumes`, Compose starts the containers of the last topology.
-    const changed = topologyIn(env, changedTopologyVariable);
+    const changed = topologyFromEnv(env, changedTopologyVariable);
     if (changed !== undefined) await markReconfigured(world, dataDirectory);
-    return instancesIn(changed ?? ofFile);
+    return pickInstances(changed ?? fromComposeFile);
   }
-  if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, ofFile))
-    return instancesIn(stored);
+  if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, fromComposeFile))
+    return pickInstances(stored);
   // Members keep the list of all members in their volumes, so a different list would split the store.
-  const [before, now] = [membersOf(stored), membersOf(ofFile)];
-  if (before.join() === now.join()) return ofFile;
+  const [before, now] = [membersOf(stored), membersOf(fromComposeFile)];
+  if (before.join() === now.join()) return fromComposeFile;
   throw new UsageError(
     `the volumes of this project belong to a cluster with ${before.length} etcd members, but this Compose file has ${now.length}. Go back to the earlier file, and change the members with './kubelab add member' or './kubelab remove NAME'. Or delete the cluster's data with 'docker compose down --volumes --remove-orphans'`,
   );

@@ -5,13 +5,13 @@ import { machineName } from '../cluster/container-deployment.js';
 const machines = 3;
 
 /** Returns the topology that a cluster in containers has in Swarm. */
-export function inSwarm(topology: Topology): Topology {
+export function toSwarmTopology(topology: Topology): Topology {
   // No NodePorts: Swarm would publish them on all networks, and Services may have no authentication.
   return { ...topology, machines, nodePorts: undefined };
 }
 
 /** The cluster of the stack. Each machine has one node. */
-export const swarmTopology: Topology = inSwarm(topologyOf({ nodes: machines, containers: true }));
+export const swarmTopology: Topology = toSwarmTopology(topologyOf({ nodes: machines, containers: true }));
 
 /**
  * The size of the overlay network. Each task and each machine takes an address. So does the replacement of
@@ -39,8 +39,8 @@ export interface SwarmContainer {
  */
 export function swarmContainers(topology: Topology): SwarmContainer[] {
   const all = instancesOf(topology);
-  const on = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
-  const alone = on(undefined).map((instance): SwarmContainer => {
+  const instancesOn = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
+  const standalone = instancesOn(undefined).map((instance): SwarmContainer => {
     const { firstMachine = 1 } = instance.description.container;
     const machine = ((firstMachine - 1 + instance.index) % machines) + 1;
     return { name: instance.name, machine, components: [instance] };
@@ -48,8 +48,8 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
   const nodes = all
     .filter(({ description }) => description.kind === 'kubelet')
     .map((kubelet): SwarmContainer => {
-      const others = on(kubelet.index).filter((instance) => instance !== kubelet);
+      const others = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);
       return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...others] };
     });
-  return [...alone, ...nodes];
+  return [...standalone, ...nodes];
 }

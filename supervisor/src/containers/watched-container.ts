@@ -1,4 +1,4 @@
-import { callHeld } from '@kubelab/chaos-engine/self-control';
+import { callHeldComponent } from '@kubelab/chaos-engine/self-control';
 import { holdPortOffset } from '@kubelab/component';
 import { dialWire, queryTimeoutMs, type WireClient, type WireContext, withQueryTimeout } from '@kubelab/wire';
 import type { NetworkErrorCode, TlsMaterial } from '@kubelab/world';
@@ -10,7 +10,7 @@ import type { ComponentStatus } from '../control/contract.js';
 import { dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.js';
 
 /** A component that responds within this time needs no further connections to determine its state. */
-const promptMs = 100;
+const fastResponseMs = 100;
 /** Docker restarts a container within this time, unless it was told to stop it. */
 const restartMs = 3_000;
 /** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
@@ -29,7 +29,7 @@ export class WatchedContainer {
   #restarts = 0;
   #startTime: string | undefined;
   #lostAtMs = Number.NEGATIVE_INFINITY;
-  #announced: { readonly atMs: number; readonly counts: boolean } | undefined;
+  #expectedRestart: { readonly atMs: number; readonly counts: boolean } | undefined;
 
   constructor(
     context: WireContext,
@@ -57,7 +57,7 @@ export class WatchedContainer {
    * Call this before terminating the process. `counts`: the restart is added to `restarts`, as for a kill.
    */
   announceRestart({ counts }: { readonly counts: boolean }): void {
-    this.#announced = { atMs: this.#context.world.clock.monotonicMs(), counts };
+    this.#expectedRestart = { atMs: this.#context.world.clock.monotonicMs(), counts };
   }
 
   /** Returns the status that the component reports itself. */
@@ -65,9 +65,9 @@ export class WatchedContainer {
     const status = await componentStatus(this.#context.world, this.spec, this.client);
     const { startTime } = status;
     if (startTime !== undefined && startTime !== this.#startTime) {
-      if (this.#startTime !== undefined && this.#announced?.counts !== false) this.#restarts += 1;
+      if (this.#startTime !== undefined && this.#expectedRestart?.counts !== false) this.#restarts += 1;
       this.#startTime = startTime;
-      this.#announced = undefined;
+      this.#expectedRestart = undefined;
     }
     return { ...status, restarts: this.#restarts };
   }
@@ -75,21 +75,25 @@ export class WatchedContainer {
   async status(): Promise<ComponentStatus> {
     const { world } = this.#context;
     const reported = this.reported();
-    const prompt = await Promise.race([reported, world.timers.sleep(promptMs)]);
-    if (prompt !== undefined && prompt.state !== 'unresponsive') return prompt;
+    const fastResponse = await Promise.race([reported, world.timers.sleep(fastResponseMs)]);
+    if (fastResponse !== undefined && fastResponse.state !== 'unresponsive') return fastResponse;
     const { listen } = this.spec;
     const connect = (signal: AbortSignal) => connectFailure(world, listen, this.#tls, { signal });
-    const own = withQueryTimeout(world, connect, queryTimeoutMs - promptMs).then((result) =>
-      'value' in result ? result.value : 'timeout',
+    const wirePortFailure = withQueryTimeout(world, connect, queryTimeoutMs - fastResponseMs).then(
+      (result) => ('value' in result ? result.value : 'timeout'),
     );
-    const hold = await connectFailure(world, { ...listen, port: listen.port + holdPortOffset }, this.#tls);
-    const held = hold === undefined ? await this.#held() : undefined;
-    if (held !== undefined) return held;
+    const holdPortFailure = await connectFailure(
+      world,
+      { ...listen, port: listen.port + holdPortOffset },
+      this.#tls,
+    );
+    const heldStatus = holdPortFailure === undefined ? await this.#queryHoldPort() : undefined;
+    if (heldStatus !== undefined) return heldStatus;
     // The hold port of a running component refuses connections, so it shows whether the network is there.
-    const unclear = hold === 'unreachable' ? 'gone' : 'unknown';
-    const cause = hold === 'refused' ? unresponsiveCauseOf(await own) : unclear;
-    const isAway = !this.client.connected && (cause === 'gone' || cause === 'ended');
-    const lateStatus = isAway ? undefined : await reported;
+    const fallbackCause = holdPortFailure === 'unreachable' ? 'gone' : 'unknown';
+    const cause = holdPortFailure === 'refused' ? unresponsiveCauseOf(await wirePortFailure) : fallbackCause;
+    const hasExited = !this.client.connected && (cause === 'gone' || cause === 'ended');
+    const lateStatus = hasExited ? undefined : await reported;
     if (lateStatus !== undefined && lateStatus.state !== 'unresponsive') return lateStatus;
     const status = this.#unresponsiveStatus(cause);
     const mayBeBusy = lateStatus?.mayBeBusy && (cause === undefined || ['frozen', 'unknown'].includes(cause));
@@ -102,28 +106,36 @@ export class WatchedContainer {
   }
 
   /** Returns the status of a component that has stopped or paused itself, or whose certificate is expired. */
-  async #held(): Promise<ComponentStatus | undefined> {
+  async #queryHoldPort(): Promise<ComponentStatus | undefined> {
     const { name, listen: address } = this.spec;
-    const response = await callHeld(this.#context, { name, address, tls: this.#tls }, 'debug.status', {});
+    const response = await callHeldComponent(
+      this.#context,
+      { name, address, tls: this.#tls },
+      'debug.status',
+      {},
+    );
     if (!isRecord(response)) return undefined;
     if (response.held === 'expired')
-      return { ...this.#without('unresponsive'), certificateExpired: String(response.notAfter) };
-    return this.#without(response.held === 'asleep' ? 'paused' : 'stopped');
+      return { ...this.#placeholderStatus('unresponsive'), certificateExpired: String(response.notAfter) };
+    return this.#placeholderStatus(response.held === 'asleep' ? 'paused' : 'stopped');
   }
 
   #unresponsiveStatus(cause: UnresponsiveCause | undefined): ComponentStatus {
-    if (cause === undefined) return this.#without('starting');
+    if (cause === undefined) return this.#placeholderStatus('starting');
     const needsDocker = dockerAdvice(this.spec.name, cause, this.#allNames());
     if (cause === 'refusesTls' || cause === 'unknown')
-      return { ...this.#without('unresponsive'), needsDocker };
-    if (cause === 'frozen') return { ...this.#without('paused'), needsDocker };
+      return { ...this.#placeholderStatus('unresponsive'), needsDocker };
+    if (cause === 'frozen') return { ...this.#placeholderStatus('paused'), needsDocker };
     const nowMs = this.#context.world.clock.monotonicMs();
-    if (this.#announced !== undefined && nowMs - this.#announced.atMs < announcedRestartMs)
-      return this.#without('restarting');
-    return { ...this.#without(nowMs - this.#lostAtMs < restartMs ? 'restarting' : 'stopped'), needsDocker };
+    if (this.#expectedRestart !== undefined && nowMs - this.#expectedRestart.atMs < announcedRestartMs)
+      return this.#placeholderStatus('restarting');
+    return {
+      ...this.#placeholderStatus(nowMs - this.#lostAtMs < restartMs ? 'restarting' : 'stopped'),
+      needsDocker,
+    };
   }
 
-  #without(state: ComponentStatus['state']): ComponentStatus {
+  #placeholderStatus(state: ComponentStatus['state']): ComponentStatus {
     return { ...statusFrom(this.spec, undefined), state, restarts: this.#restarts };
   }
 }

@@ -26,6 +26,6 @@ export async function withApiClient<T>(
   }
 }
 
-export function ifNotFound(error: unknown): undefined {
+export function ignoreNotFound(error: unknown): undefined {
   if (!isNotFound(error)) throw error;
 }

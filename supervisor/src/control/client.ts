@@ -20,7 +20,7 @@ const connectDeadlineMs = 2_000;
 /**
  * The supervisor of containers takes longer to examine unresponsive components, and it waits for restarts.
  */
-const containersFactor = 4;
+const containerTimeoutFactor = 4;
 /** How long to wait for a supervisor that is listening but does not respond. Load extends it. */
 const slowResponseMs = 15_000;
 /** These methods can be sent twice. Others are only retried if they were certainly not sent. */
@@ -38,7 +38,7 @@ export interface ControlRequest {
 }
 
 /** An affected component, and its ProcessState before the action. */
-export interface Controlled {
+export interface AffectedComponent {
   readonly name: string;
   readonly before: string;
 }
@@ -48,7 +48,7 @@ export interface SupervisorClient {
   status(): Promise<ClusterStatus>;
   /** See supervisorMethods. */
   progress(ready: number): Promise<ClusterStatus>;
-  control(request: ControlRequest): Promise<readonly Controlled[]>;
+  control(request: ControlRequest): Promise<readonly AffectedComponent[]>;
   /** Adds, removes or replaces a component. Returns the names of the affected instances. */
   reshape(change: Change): Promise<readonly string[]>;
   changeProgress(name: string): Promise<ChangeProgress>;
@@ -73,7 +73,7 @@ export async function isSupervisorListening(
 function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsMaterial) {
   const { world } = context;
   // Users pause and disconnect containers on purpose, so commands do not wait for those.
-  const isPatient = cluster.containers !== true;
+  const waitsIfSlow = cluster.containers !== true;
   let connections = 0;
   const client = dialWire(context, {
     addresses: [supervisorAddress(cluster)],
@@ -82,7 +82,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
     opened: () => {
       connections += 1;
     },
-    ...(isPatient && { connectTimeoutMs: slowResponseMs, silenceMaxMs: slowResponseMs }),
+    ...(waitsIfSlow && { connectTimeoutMs: slowResponseMs, silenceMaxMs: slowResponseMs }),
   });
   const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
     const deadline = new LoadAwareDeadline(world, slowResponseMs);
@@ -94,21 +94,21 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
       const isAbsent = () => !client.connected && client.dialFailures > 0;
       const absenceCheck = world.timers.setInterval(() => isAbsent() && absent.abort(), connectDeadlineMs);
       const options = {
-        deadlineMs: withinMs * (isPatient ? attempt : containersFactor),
+        deadlineMs: withinMs * (waitsIfSlow ? attempt : containerTimeoutFactor),
         signal: absent.signal,
       };
       try {
         return (await client.request(method, { head, payload: noBytes }, options)).head;
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
-        const isLate = isPatient && isRepeatable && error.code === 'deadlineExceeded';
+        const isLate = waitsIfSlow && isRepeatable && error.code === 'deadlineExceeded';
         if (client.connected && !isLate) throw new UsageError(error.message);
         const mayRepeat = isRepeatable || connections === closedConnections;
         const isClosed = error.code === 'canceled' && !absent.signal.aborted;
-        if (!isPatient || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
+        if (!waitsIfSlow || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
           throw new NoSupervisor(cluster);
         }
-        if (!mayRepeat || (await deadline.hasPassed())) throw await notResponding(world);
+        if (!mayRepeat || (await deadline.hasPassed())) throw await notRespondingError(world);
       } finally {
         absenceCheck.cancel();
       }
@@ -117,7 +117,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
   return { call, close: () => client.close() };
 }
 
-async function notResponding(world: World): Promise<UsageError> {
+async function notRespondingError(world: World): Promise<UsageError> {
   const cause = (await describeOverload(world)) ?? 'its process may be suspended';
   return new UsageError(`the cluster is running, but its supervisor is not responding: ${cause}`);
 }
@@ -128,25 +128,26 @@ export function connectSupervisor(
   tls: TlsMaterial,
 ): SupervisorClient {
   const { call, close } = dialSupervisor(context, cluster, tls);
-  const statusFrom = async (method: string, request: object) => {
+  const requestStatus = async (method: string, request: object) => {
     const head = await call(method, request, statusMs);
     if (!isClusterStatus(head)) throw new Error('the supervisor sent a malformed status');
     return head;
   };
   return {
-    status: () => statusFrom(supervisorMethods.status, {}),
-    progress: (ready) => statusFrom(supervisorMethods.progress, { ready }),
+    status: () => requestStatus(supervisorMethods.status, {}),
+    progress: (ready) => requestStatus(supervisorMethods.progress, { ready }),
     control: async (request) => {
       const head = await call(supervisorMethods.control, request, deadlineMs);
-      const states = textsIn(head, 'states');
-      return textsIn(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
+      const states = stringsIn(head, 'states');
+      return stringsIn(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
     },
-    reshape: async (change) => textsIn(await call(supervisorMethods.reshape, change, reconfigureMs), 'names'),
+    reshape: async (change) =>
+      stringsIn(await call(supervisorMethods.reshape, change, reconfigureMs), 'names'),
     changeProgress: async (name) => {
       const head = await call(supervisorMethods.changeProgress, { name }, deadlineMs);
       const { done, waitsFor } = isRecord(head) ? head : {};
       const reason = typeof waitsFor === 'string' ? { waitsFor } : {};
-      return { name, steps: textsIn(head, 'steps'), done: done === true, ...reason };
+      return { name, steps: stringsIn(head, 'steps'), done: done === true, ...reason };
     },
     shutdown: async () => {
       await call(supervisorMethods.shutdown, {}, connectDeadlineMs);
@@ -158,18 +159,18 @@ export function connectSupervisor(
 /** Thrown when the supervisor cannot be reached. */
 export class NoSupervisor extends UsageError {
   constructor({ containers, byHand }: ClusterOptions) {
-    const ofProcesses = byHand
+    const processClusterMessage = byHand
       ? "this cluster was built by hand and has no supervisor; 'kubelab by-hand check' shows its state, and 'kubelab by-hand --help' lists its commands"
       : "no cluster is running here; start one with 'npm start' (or 'kubelab up')";
     super(
       containers === true
         ? `${supervisorIsDown}. 'docker compose up -d' starts the whole cluster`
-        : ofProcesses,
+        : processClusterMessage,
     );
   }
 }
 
-function textsIn(head: unknown, field: string): string[] {
+function stringsIn(head: unknown, field: string): string[] {
   const list = isRecord(head) ? head[field] : undefined;
   return Array.isArray(list) ? list.map(String) : [];
 }

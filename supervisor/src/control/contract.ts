@@ -75,7 +75,7 @@ export interface Reconfiguration {
 }
 
 /** The components of a cluster, as processes or in containers. The supervisor's wire service acts on them. */
-export interface Supervised {
+export interface SupervisedCluster {
   /** The present components. */
   readonly specs: readonly ComponentSpec[];
   /** Without it, the cluster's topology cannot change. */

@@ -23,10 +23,10 @@ export const supervisorIsDown =
 export const unfinishedChange =
   "components are being added, removed or replaced. If that command was interrupted, run 'kubelab finish'";
 
-export const onlyDockerEnds =
+export const stopWithDockerAdvice =
   "this cluster runs in Docker: 'docker compose stop' stops its containers, and 'docker compose down' also removes them. Both keep the cluster's state";
 
-export const onlyDockerWipes =
+export const wipeWithDockerAdvice =
   "this cluster runs in Docker: 'docker compose down --volumes' deletes its containers and its state";
 
 /** Returns the problem and its remedy. `all` has the names of the cluster's components. */

@@ -1,5 +1,5 @@
 export {
-  type Controlled,
+  type AffectedComponent,
   type ControlRequest,
   connectSupervisor,
   isSupervisorListening,
@@ -19,12 +19,12 @@ export {
   containersAreDown,
   dockerAdvice,
   mergeDockerAdvice,
-  onlyDockerEnds,
-  onlyDockerWipes,
+  stopWithDockerAdvice,
   supervisorIsDown,
   unfinishedChange,
+  wipeWithDockerAdvice,
 } from './docker-advice.js';
 export type { SupervisorHost } from './host.js';
 export { describeOverload, LoadAwareDeadline } from './overload.js';
 export type { Change } from './reconfigure-contract.js';
-export { instancesOf } from './targets.js';
+export { resolveTargets } from './targets.js';

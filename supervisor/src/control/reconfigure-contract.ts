@@ -27,7 +27,7 @@ export interface ChangeProgress {
 }
 
 /** The part of a change that differs between processes and containers. Each function is idempotent. */
-export interface Machinery {
+export interface InstanceDriver {
   /**
    * Stores the cluster's options, and gives each instance its certificate and its peer file. The
    * supervisor then knows exactly these instances. New ones need not run before `start`.

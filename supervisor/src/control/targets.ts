@@ -6,7 +6,7 @@ import type { ComponentStatus } from './contract.js';
  * and `active KIND`. Returns an empty list if nothing has this name, or if no instance holds the role at the
  * moment.
  */
-export function instancesOf(
+export function resolveTargets(
   name: string,
   components: readonly Pick<ComponentStatus, 'name' | 'kind' | 'role'>[],
 ): string[] {

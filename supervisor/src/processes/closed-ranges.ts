@@ -9,8 +9,8 @@ import type { ClusterOptions } from '../cluster/cluster-options.js';
  */
 const metricMin = 4_096;
 /** Rules only take effect before that of the main table, which has the priority 32766. */
-const priorities = 32_000;
-const folders = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
+const rulePriorityMax = 32_000;
+const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
 
 /**
  * Makes the ranges of pods and Services unreachable on this machine, except where a node has set a route.
@@ -18,30 +18,36 @@ const folders = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
  */
 export async function closeRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesOf(world, cluster))
-    await ip(world, cluster, ['route', 'replace', ...routeOf(cluster, range)]);
-  await closeForPods(world, cluster, hollowRanges(cluster));
+    await runIp(world, cluster, ['route', 'replace', ...routeOf(cluster, range)]);
+  await blockForPods(world, cluster, hollowRanges(cluster));
 }
 
 /** Undoes closeRanges(). Call it after all components and pods have exited. Idempotent. */
 export async function releaseRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesOf(world, cluster))
-    await ip(world, cluster, ['route', 'flush', 'type', ...routeOf(cluster, range)]);
-  await closeForPods(world, cluster, []);
+    await runIp(world, cluster, ['route', 'flush', 'type', ...routeOf(cluster, range)]);
+  await blockForPods(world, cluster, []);
 }
 
 /** With the process runtime, only the pods of joined nodes have addresses outside the loopback network. */
 async function rangesOf({ disk }: World, cluster: ClusterOptions): Promise<string[]> {
   if (cluster.runtime === 'namespace' || cluster.advertiseAddress === undefined) return routedRanges(cluster);
-  const programs = await Promise.all(folders.map((folder) => disk.exists(`${folder}/ip`)));
+  const programs = await Promise.all(searchPath.map((folder) => disk.exists(`${folder}/ip`)));
   return programs.includes(true) ? [`10.${64 + subnetOf(cluster.port)}.128.0/17`] : [];
 }
 
 /** The machine's own network may use the addresses of hollow pods, so they are closed only for real pods. */
-async function closeForPods(world: World, cluster: ClusterOptions, ranges: readonly string[]): Promise<void> {
+async function blockForPods(world: World, cluster: ClusterOptions, ranges: readonly string[]): Promise<void> {
   if (cluster.runtime !== 'namespace' || cluster.hollowNodes === 0) return;
-  const rule = ['priority', String(1 + (cluster.port % priorities)), 'from', networkOf(cluster).podRange];
-  await ip(world, cluster, ['rule', 'flush', ...rule]);
-  for (const range of ranges) await ip(world, cluster, ['rule', 'add', ...rule, 'to', range, 'unreachable']);
+  const rule = [
+    'priority',
+    String(1 + (cluster.port % rulePriorityMax)),
+    'from',
+    networkOf(cluster).podRange,
+  ];
+  await runIp(world, cluster, ['rule', 'flush', ...rule]);
+  for (const range of ranges)
+    await runIp(world, cluster, ['rule', 'add', ...rule, 'to', range, 'unreachable']);
 }
 
 const routeOf = ({ port }: ClusterOptions, range: string) => [
@@ -51,12 +57,12 @@ const routeOf = ({ port }: ClusterOptions, range: string) => [
   String(metricMin + port),
 ];
 
-async function ip(world: World, { runtime }: ClusterOptions, words: readonly string[]): Promise<void> {
+async function runIp(world: World, { runtime }: ClusterOptions, words: readonly string[]): Promise<void> {
   const args = [words.some((part) => part.includes(':')) ? '-6' : '-4', ...words];
   const { exitCode, stderr } = await world.processes.run({
     command: 'ip',
     args,
-    env: { PATH: folders.join(':') },
+    env: { PATH: searchPath.join(':') },
     workingDirectory: '/',
     timeoutMs: 30_000,
     outputBytesMax: 4_096,

@@ -3,7 +3,7 @@ import type { ChildProcess, ExitStatus, Timer, World } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ProcessState } from '../control/contract.js';
 import { benchmarkFlags, environmentOf, memoryFlags } from './process-settings.js';
-import { recordDataLoss, recordExit, recordRestart, restartDelayMs, steadyMs } from './restarts.js';
+import { backoffResetMs, recordDataLoss, recordExit, recordRestart, restartDelayMs } from './restarts.js';
 
 /** Limit of the error output that is kept to explain why the process exited. */
 const errorBytesMax = 2_000;
@@ -76,7 +76,7 @@ export class ManagedProcess {
 
   /** Sends SIGKILL, like `kill -9`. With `stayDown`, it is not restarted until start() is called. */
   kill(options: { stayDown: boolean }): void {
-    if (options.stayDown) this.#hold();
+    if (options.stayDown) this.#disableRestart();
     this.#signal('SIGKILL');
   }
 
@@ -94,18 +94,18 @@ export class ManagedProcess {
    * Resolves when the process has exited.
    */
   async stop(graceMs: number): Promise<void> {
-    this.#hold();
+    this.#disableRestart();
     await this.#starting;
     const child = this.#child;
     if (child === undefined) return;
     if (this.#paused) this.resume();
     child.kill('SIGTERM');
-    const force = this.#host.world.timers.setTimeout(() => child.kill('SIGKILL'), graceMs);
+    const killTimer = this.#host.world.timers.setTimeout(() => child.kill('SIGKILL'), graceMs);
     await child.exited;
-    force.cancel();
+    killTimer.cancel();
   }
 
-  #hold(): void {
+  #disableRestart(): void {
     this.#stayDown = true;
     this.#restartTimer?.cancel();
     this.#restartTimer = undefined;
@@ -158,14 +158,14 @@ export class ManagedProcess {
     this.#startedAtMs = world.clock.monotonicMs();
     this.#errorFileCheck = world.timers.setInterval(() => void this.#boundErrorFile(), errorFileCheckMs);
     this.#host.log.info({ name: this.spec.name, pid: child.pid }, 'component started');
-    void child.exited.then((exit) => this.#exited(exit));
+    void child.exited.then((exit) => this.#onExit(exit));
   }
 
-  async #exited(exit: ExitStatus): Promise<void> {
+  async #onExit(exit: ExitStatus): Promise<void> {
     const { world, log, tracer } = this.#host;
     const { name } = this.spec;
-    const how = exit.signal === null ? `with exit code ${exit.exitCode}` : `by ${exit.signal}`;
-    recordExit(tracer, name, how);
+    const exitReason = exit.signal === null ? `with exit code ${exit.exitCode}` : `by ${exit.signal}`;
+    recordExit(tracer, name, exitReason);
     this.#child = undefined;
     this.readyRole = undefined;
     this.#paused = false;
@@ -176,7 +176,7 @@ export class ManagedProcess {
     this.#host.changed?.();
     log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component exited');
     if (this.#stayDown) return;
-    const steady = world.clock.monotonicMs() - this.#startedAtMs >= steadyMs;
+    const steady = world.clock.monotonicMs() - this.#startedAtMs >= backoffResetMs;
     this.exitsInARow = steady ? 1 : this.exitsInARow + 1;
     const delayMs = restartDelayMs(this.exitsInARow);
     this.#restartTimer = world.timers.setTimeout(() => {

@@ -39,7 +39,7 @@ export function createProber(
         reported.state === 'unresponsive'
           ? await certificateExpired(context.world, cluster, spec.name)
           : null;
-      return { ...describe(managed, reported), certificateExpired: expired };
+      return { ...withProcessState(managed, reported), certificateExpired: expired };
     },
     forget: (name) => {
       void clients.get(name)?.close();
@@ -53,13 +53,13 @@ export function createProber(
 
 /** The status of a component as it reported it when it became ready. */
 export function reportedStatus(managed: ManagedProcess): ComponentStatus {
-  return describe(
+  return withProcessState(
     managed,
     statusFrom(managed.spec, { role: managed.readyRole, ready: managed.readyRole !== undefined }),
   );
 }
 
-function describe(managed: ManagedProcess, reported: ComponentStatus): ComponentStatus {
+function withProcessState(managed: ManagedProcess, reported: ComponentStatus): ComponentStatus {
   return {
     ...reported,
     pid: managed.pid ?? null,

@@ -12,7 +12,7 @@ export const allocatorSettings = {
 };
 
 /** Further settings of one kind, which take precedence over `allocatorSettings`. */
-export function ownAllocatorSettings(kind: ComponentKind): Readonly<Record<string, string>> {
+export function allocatorOverrides(kind: ComponentKind): Readonly<Record<string, string>> {
   return descriptionOf(kind).process?.allocator ?? {};
 }
 
@@ -31,10 +31,10 @@ export function memoryFlags(kind: ComponentKind): readonly string[] {
  */
 export function environmentOf(
   kind: ComponentKind,
-  given: Readonly<Record<string, string>>,
+  baseEnv: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
-  const env: Record<string, string> = { ...allocatorSettings, ...ownAllocatorSettings(kind), ...given };
-  const exportsSpans = given.OTEL_EXPORTER_OTLP_ENDPOINT || given.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
+  const env: Record<string, string> = { ...allocatorSettings, ...allocatorOverrides(kind), ...baseEnv };
+  const exportsSpans = baseEnv.OTEL_EXPORTER_OTLP_ENDPOINT || baseEnv.OTEL_EXPORTER_OTLP_TRACES_ENDPOINT;
   if (exportsSpans || descriptionOf(kind).process?.callsOutside) return env;
   const { SSL_CERT_FILE: _, ...others } = env;
   return others;

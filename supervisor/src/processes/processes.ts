@@ -3,7 +3,7 @@ import { writeCluster } from '../cluster/cluster-file.js';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { prepareComponents } from '../cluster/cluster-pki.js';
 import { type ComponentSpec, components } from '../cluster/topology.js';
-import type { Machinery } from '../control/reconfigure-contract.js';
+import type { InstanceDriver } from '../control/reconfigure-contract.js';
 import { ManagedProcess, type ProcessHost } from './managed-process.js';
 import type { Prober } from './prober.js';
 
@@ -11,7 +11,7 @@ import type { Prober } from './prober.js';
 export const stopGraceMs = 4_000;
 
 /** The processes of a cluster's components, which follow its topology. */
-export class Processes implements Machinery {
+export class Processes implements InstanceDriver {
   readonly #host: ProcessHost;
   readonly #prober: Prober;
   readonly #reconfigured: (cluster: ClusterOptions) => void;
@@ -30,7 +30,7 @@ export class Processes implements Machinery {
     this.#prober = dependencies.prober;
     this.#reconfigured = dependencies.reconfigured;
     this.#cluster = dependencies.cluster;
-    this.#follow(components(dependencies.cluster));
+    this.#syncSpecs(components(dependencies.cluster));
   }
 
   get cluster(): ClusterOptions {
@@ -65,7 +65,7 @@ export class Processes implements Machinery {
     await writeCluster(this.#host.world, cluster);
     this.#cluster = cluster;
     const before = this.all;
-    this.#follow(components(cluster));
+    this.#syncSpecs(components(cluster));
     for (const managed of before.filter(({ spec }) => !this.#byName.has(spec.name))) {
       await managed.stop(stopGraceMs);
       this.#prober.forget(managed.spec.name);
@@ -113,7 +113,7 @@ export class Processes implements Machinery {
     return new Freezer(this.#host.world, `${this.#cluster.dataDirectory}/${spec.name}`);
   }
 
-  #follow(specs: readonly ComponentSpec[]): void {
+  #syncSpecs(specs: readonly ComponentSpec[]): void {
     const entries = specs.map((spec) => {
       const managed = this.#byName.get(spec.name) ?? new ManagedProcess(this.#host, spec);
       managed.spec = spec;

@@ -23,7 +23,7 @@ export function createProgress(
 ): Progress {
   const waiting = new Set<() => void>();
   const readyCount = () => reported().filter(({ ready }) => ready).length;
-  const change = () =>
+  const waitForChange = () =>
     new Promise<void>((resolve) => {
       const wake = () => {
         timer.cancel();
@@ -38,7 +38,7 @@ export function createProgress(
       for (const wake of [...waiting]) wake();
     },
     next: async (ready) => {
-      if (readyCount() === ready) await change();
+      if (readyCount() === ready) await waitForChange();
       const components = reported();
       return components.every((component) => component.ready) ? status() : { ready: false, api, components };
     },

@@ -4,15 +4,15 @@ import { failureOf, secondsText, type Tracer } from '@kubelab/telemetry';
 const restartDelayMinMs = 250;
 const restartDelayMaxMs = 10_000;
 /** After a process has run for this long, its count of consecutive exits is reset. */
-export const steadyMs = 10_000;
+export const backoffResetMs = 10_000;
 
 export function restartDelayMs(exitsInARow: number): number {
   return Math.min(restartDelayMaxMs, restartDelayMinMs * 2 ** (exitsInARow - 1));
 }
 
-/** `how` is `by SIGKILL` or `with exit code 1`. */
-export function recordExit(tracer: Tracer | undefined, name: string, how: string): void {
-  const text = `sees that the process of ${name} terminated ${how}`;
+/** `exitReason` is `by SIGKILL` or `with exit code 1`. */
+export function recordExit(tracer: Tracer | undefined, name: string, exitReason: string): void {
+  const text = `sees that the process of ${name} terminated ${exitReason}`;
   tracer?.step({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
 }
 

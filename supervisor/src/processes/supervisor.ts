@@ -49,8 +49,8 @@ export interface Supervisor extends RunningCluster {
 export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
   const { cluster, context, tls, reconfigured = () => undefined } = options;
   // A cluster in its own network namespace has these routes from its start (assets/init.sh).
-  const isOnMachine = options.pidNamespace === undefined;
-  if (isOnMachine) await closeRanges(context.world, cluster);
+  const usesHostNetwork = options.pidNamespace === undefined;
+  if (usesHostNetwork) await closeRanges(context.world, cluster);
   const reported = () => processes.all.map(reportedStatus);
   const progress = createProgress(context.world.timers, reported, () => status(), apiUrl(cluster));
   const host = { ...options.host, tracer: context.telemetry.tracer, changed: progress.changed };
@@ -77,7 +77,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     await Promise.all(processes.all.map((managed) => processes.endPodsOf(managed)));
     prober.close();
     await server.close(0);
-    if (isOnMachine) await releaseRanges(context.world, cluster);
+    if (usesHostNetwork) await releaseRanges(context.world, cluster);
   };
   const reconfigurer = startReconfigurer({ context, tls, cluster, machinery: processes });
   const service = supervisorService(context, {
@@ -124,9 +124,9 @@ async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): P
       .map((component) => component.stop(stopGraceMs));
     stops.push(...stopping);
     await new Promise<void>((next) => {
-      const late = timers.setTimeout(next, stageMsMax);
+      const timeout = timers.setTimeout(next, stageMsMax);
       void Promise.allSettled(stopping).then(() => {
-        late.cancel();
+        timeout.cancel();
         next();
       });
     });
@@ -170,7 +170,7 @@ async function control(
         break;
       case 'renew':
       case 'expire':
-        await withNewCertificate(dependencies, managed, action === 'expire');
+        await restartWithNewCertificate(dependencies, managed, action === 'expire');
         break;
       default:
         action satisfies never;
@@ -185,7 +185,7 @@ async function control(
  * Replaces the certificate while the component does not run, because it reads the
  * certificate and its key at its start.
  */
-async function withNewCertificate(
+async function restartWithNewCertificate(
   { host, processes }: ControlDependencies,
   managed: ManagedProcess,
   expired: boolean,

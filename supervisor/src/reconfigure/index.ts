@@ -1,12 +1,12 @@
-export { givenLabelsPatch } from './given-labels.js';
+export { labelsAndTaintsPatch } from './given-labels.js';
 export { connectMembers, type StoreMembers } from './members.js';
 export { type Reconfigurer, startReconfigurer } from './reconfigurer.js';
 export {
-  begin,
+  beginChange,
   finish,
+  instanceNumbers,
   namesIn,
-  numbersIn,
-  resized,
+  resizedNumbers,
   type TopologyOptions,
   withKind,
   withNumbers,

@@ -2,7 +2,7 @@ import type { ComponentKind } from '@kubelab/topology';
 import { membersMax, nodesMax } from '../cluster/cluster-options.js';
 
 /** A component kind whose instances are added and removed one by one. */
-export interface Scaling {
+export interface ScalableKind {
   readonly kind: ComponentKind;
   /** Its name in `kubelab add` and in messages. */
   readonly word: string;
@@ -15,7 +15,7 @@ export interface Scaling {
   readonly takes?: 'node' | 'program';
 }
 
-export const scalableKinds: readonly Scaling[] = [
+export const scalableKinds: readonly ScalableKind[] = [
   { kind: 'kubelet', word: 'node', field: 'nodes', min: 1, max: nodesMax, takes: 'node' },
   { kind: 'etcd-raft', word: 'member', field: 'members', min: 1, max: membersMax },
   { kind: 'apiserver', word: 'apiserver', field: 'apiservers', min: 1, max: 10 },
@@ -47,6 +47,6 @@ export const addableWords: readonly string[] = [
   ...new Set([...scalableKinds.map(({ word }) => word), ...optionalKinds]),
 ];
 
-export function scalingOf(kindOrWord: string): Scaling | undefined {
+export function findScalableKind(kindOrWord: string): ScalableKind | undefined {
   return scalableKinds.find(({ kind, word }) => kindOrWord === kind || kindOrWord === word);
 }

@@ -5,7 +5,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import { addressText } from '../cluster/addresses.js';
 
 const responseTimeoutMs = 2_000;
-const changeMs = 5_000;
+const changeTimeoutMs = 5_000;
 
 export interface MemberAddress {
   readonly name: string;
@@ -53,7 +53,7 @@ export function connectMembers(
     return { link, isHealthy: leader !== '', leadsInTerm: role === 'leader' ? Number(raftTerm) : 0 };
   };
   let leader: (typeof links)[number] | undefined;
-  const survey = async () => {
+  const pollMembers = async () => {
     const all = await Promise.all(links.map(statusOf));
     leader = all
       .filter(({ leadsInTerm }) => leadsInTerm > 0)
@@ -61,13 +61,13 @@ export function connectMembers(
     return all;
   };
   const callLeader = async (method: string, head: object) => {
-    if (leader === undefined) await survey();
+    if (leader === undefined) await pollMembers();
     if (leader === undefined) throw new WireError('unavailable', 'etcd has no leader');
-    return leader.call(method, head, changeMs);
+    return leader.call(method, head, changeTimeoutMs);
   };
   return {
     list: async () => {
-      const all = await survey();
+      const all = await pollMembers();
       const head = await callLeader('store.memberList', {});
       const members: Member[] = isRecord(head) && Array.isArray(head.members) ? head.members : [];
       return members.map(({ id, isLearner, peerUrls }) => {

@@ -9,19 +9,20 @@ import {
   podKind,
 } from '@kubelab/api';
 import { type Client, isNotFound, keyOf } from '@kubelab/client';
-import { ifNotFound, withApiClient } from '../control/api-client.js';
-import { givenLabelsPatch } from './given-labels.js';
+import { ignoreNotFound, withApiClient } from '../control/api-client.js';
+import { labelsAndTaintsPatch } from './given-labels.js';
 import type { Step, StepDependencies } from './step.js';
 
 const namesShownMax = 5;
 /** With force, pods get at most the default grace period. */
 const forcedDrainMs = 30_000;
 
-const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
+const controllerKindOf = ({ metadata }: Pod) =>
+  metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 /** A drain skips the pods of DaemonSets, and static pods, whose controller is their Node. */
-const staysOnNode = (pod: Pod) => controllerOf(pod) === 'DaemonSet' || controllerOf(pod) === 'Node';
-function listed(names: readonly string[]): string {
+const staysOnNode = (pod: Pod) => controllerKindOf(pod) === 'DaemonSet' || controllerKindOf(pod) === 'Node';
+function formatNames(names: readonly string[]): string {
   const more = names.length - namesShownMax;
   return `${names.slice(0, namesShownMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
@@ -57,7 +58,7 @@ export function refuseNodeRemoval(dependencies: StepDependencies): Promise<strin
   const { name } = dependencies;
   return withApi(dependencies, async (client) => {
     const unmanaged = (await podsOn(client, name)).filter(
-      (pod) => !isFinished(pod) && controllerOf(pod) === undefined,
+      (pod) => !isFinished(pod) && controllerKindOf(pod) === undefined,
     );
     const claims = (await volumesOn(client, name))
       .filter(
@@ -70,8 +71,8 @@ export function refuseNodeRemoval(dependencies: StepDependencies): Promise<strin
     const losses = [
       ...(unmanaged.length === 0
         ? []
-        : [`pods that no controller would replace (${listed(unmanaged.map(keyOf))})`]),
-      ...(claims.length === 0 ? [] : [`the local volumes bound to PVCs (${listed(claims)})`]),
+        : [`pods that no controller would replace (${formatNames(unmanaged.map(keyOf))})`]),
+      ...(claims.length === 0 ? [] : [`the local volumes bound to PVCs (${formatNames(claims)})`]),
     ];
     if (losses.length === 0) return undefined;
     return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it anyway${claims.length === 0 ? '' : ', and deletes their data'}`;
@@ -86,7 +87,7 @@ export function labelNode(dependencies: StepDependencies): Step {
   const { name } = dependencies;
   const label = async (client: Client) => {
     const nodes = client.for<Node>(nodeKind);
-    const patch = givenLabelsPatch(await nodes.get(undefined, name), dependencies.cluster().own?.[name]);
+    const patch = labelsAndTaintsPatch(await nodes.get(undefined, name), dependencies.cluster().own?.[name]);
     if (patch !== undefined) await nodes.patch({ name }, 'merge', patch);
     return undefined;
   };
@@ -101,22 +102,22 @@ export function drain(dependencies: StepDependencies): Step {
   const evictAll = async (client: Client) => {
     if (dependencies.isForced()) giveUpMs = Math.min(giveUpMs, clock.monotonicMs() + forcedDrainMs);
     const cordon = { spec: { unschedulable: true } };
-    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordon).catch(ifNotFound);
+    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordon).catch(ignoreNotFound);
     const pods = (await podsOn(client, name)).filter((pod) => !staysOnNode(pod));
-    const end = async (pod: Pod) =>
+    const removePod = async (pod: Pod) =>
       dependencies.isForced()
-        ? void (await client.for(podKind).delete(pod.metadata).catch(ifNotFound))
+        ? void (await client.for(podKind).delete(pod.metadata).catch(ignoreNotFound))
         : evict(client, pod);
     const running = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    const refusal = (await Promise.all(running.map(end))).find((text) => text !== undefined);
+    const refusal = (await Promise.all(running.map(removePod))).find((text) => text !== undefined);
     if (refusal !== undefined)
       return `${refusal} 'kubelab remove ${name} --force' does not wait, and deletes its local volumes`;
     // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if
     // the kubelet is down, because no pod would be reported as terminated.
-    const ending = pods.filter((pod) => !isFinished(pod));
-    if (ending.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
+    const terminating = pods.filter((pod) => !isFinished(pod));
+    if (terminating.length === 0 || clock.monotonicMs() > giveUpMs || !(await machinery.isReady(name)))
       return undefined;
-    return `pods are terminating: ${listed(ending.map(keyOf))}`;
+    return `pods are terminating: ${formatNames(terminating.map(keyOf))}`;
   };
   return { text: `cordon ${name} and evict its pods`, run: () => withApi(dependencies, evictAll) };
 }
@@ -131,7 +132,7 @@ async function evict(client: Client, pod: Pod): Promise<string | undefined> {
   } catch (error) {
     return error instanceof ApiError && !isNotFound(error)
       ? `${keyOf(pod)}: ${error.message}`
-      : ifNotFound(error);
+      : ignoreNotFound(error);
   }
 }
 
@@ -139,10 +140,10 @@ async function evict(client: Client, pod: Pod): Promise<string | undefined> {
 export function deleteNode(dependencies: StepDependencies): Step {
   const { name } = dependencies;
   const deleteAll = async (client: Client) => {
-    await client.for(nodeKind).delete({ name }).catch(ifNotFound);
+    await client.for(nodeKind).delete({ name }).catch(ignoreNotFound);
     for (const { metadata } of await podsOn(client, name)) {
       const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
-      await client.for(podKind).delete(metadata, options).catch(ifNotFound);
+      await client.for(podKind).delete(metadata, options).catch(ignoreNotFound);
     }
     return undefined;
   };

@@ -1,12 +1,12 @@
 import { instanceNamed } from '@kubelab/topology';
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
-import { messageOf, takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue, messageOf } from '@kubelab/world/helpers';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import type { ClusterStatus, Reconfiguration } from '../control/contract.js';
-import type { Change, ChangeProgress, Machinery } from '../control/reconfigure-contract.js';
+import type { Change, ChangeProgress, InstanceDriver } from '../control/reconfigure-contract.js';
 import type { StepDependencies } from './step.js';
-import { begin, finish } from './topology.js';
+import { beginChange, finish } from './topology.js';
 
 const retryMinMs = 100;
 const retryMaxMs = 1_000;
@@ -16,7 +16,7 @@ export interface ReconfigurerOptions {
   readonly tls: TlsMaterial;
   /** The stored topology. Unfinished changes in it are continued. */
   readonly cluster: ClusterOptions;
-  readonly machinery: Machinery;
+  readonly machinery: InstanceDriver;
 }
 
 /** Applies changes to a cluster's topology (control/reconfigure-contract.ts). */
@@ -27,15 +27,15 @@ export class Reconfigurer implements Reconfiguration {
   readonly #progress = new Map<string, ChangeProgress>();
   readonly #working = new Set<string>();
   readonly #forced = new Map<string, { readonly deletesVolumes: boolean }>();
-  readonly #writeInTurn = takingTurns();
+  readonly #serializeWrite = createSerialQueue();
   /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
-  readonly #memberStepInTurn = takingTurns();
+  readonly #serializeMemberStep = createSerialQueue();
   #isStopped = false;
 
   constructor(options: ReconfigurerOptions) {
     this.#options = options;
     this.#cluster = options.cluster;
-    this.#workOnPhases();
+    this.#startPendingChanges();
   }
 
   get cluster(): ClusterOptions {
@@ -44,17 +44,17 @@ export class Reconfigurer implements Reconfiguration {
 
   async accept(change: Change): Promise<readonly string[]> {
     try {
-      const [name = ''] = begin(this.#cluster, change).names;
+      const [name = ''] = beginChange(this.#cluster, change).names;
       const { refuseChange } = await import('./steps.js');
       const refusal = await refuseChange(this.#dependenciesOf(name), change);
       if (refusal !== undefined) throw new Error(refusal);
-      return await this.#writeInTurn(async () => {
-        const { cluster, names } = begin(this.#cluster, change);
+      return await this.#serializeWrite(async () => {
+        const { cluster, names } = beginChange(this.#cluster, change);
         // `add` forces the removal of a node that cannot start. Volumes under its name are older, and stay.
         const deletesVolumes = this.#phaseOf(name) !== 'joining';
-        await this.#store(cluster);
+        await this.#saveTopology(cluster);
         if (change.action === 'remove' && change.force) this.#forced.set(change.name, { deletesVolumes });
-        this.#workOnPhases();
+        this.#startPendingChanges();
         return names;
       });
     } catch (error) {
@@ -63,7 +63,7 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void> {
-    return this.#writeInTurn(() => this.#store(edit(this.#cluster)));
+    return this.#serializeWrite(() => this.#saveTopology(edit(this.#cluster)));
   }
 
   admit(name: string): Promise<void> {
@@ -90,14 +90,14 @@ export class Reconfigurer implements Reconfiguration {
   /** Starts no further step. Resolves when a write of the topology that is in progress has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#writeInTurn(async () => undefined);
+    await this.#serializeWrite(async () => undefined);
   }
 
   #phaseOf(name: string) {
     return this.#cluster.own?.[name]?.phase;
   }
 
-  async #store(cluster: ClusterOptions): Promise<void> {
+  async #saveTopology(cluster: ClusterOptions): Promise<void> {
     if (this.#isStopped) throw new Error('the cluster is shutting down');
     await this.#options.machinery.apply(cluster);
     this.#cluster = cluster;
@@ -110,19 +110,19 @@ export class Reconfigurer implements Reconfiguration {
     return { name, context, tls, machinery, isForced, deletesVolumes, cluster: () => this.#cluster };
   }
 
-  #workOnPhases(): void {
+  #startPendingChanges(): void {
     for (const [name, { phase }] of Object.entries(this.#cluster.own ?? {})) {
       if (phase === undefined || this.#working.has(name)) continue;
       this.#working.add(name);
-      void this.#work(name);
+      void this.#runChange(name);
     }
   }
 
-  async #work(name: string): Promise<void> {
+  async #runChange(name: string): Promise<void> {
     const isMember = instanceNamed(name)?.description.kind === 'etcd-raft';
-    const begun: string[] = [];
+    const startedSteps: string[] = [];
     const report = (waitsFor?: string) =>
-      this.#progress.set(name, { name, steps: begun, done: false, ...(waitsFor && { waitsFor }) });
+      this.#progress.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });
     report();
     const { stepsOf } = await import('./steps.js');
     // The phase changes when a replaced member joins, and when an instance is removed while it joins.
@@ -130,23 +130,27 @@ export class Reconfigurer implements Reconfiguration {
       const isCurrent = () => !this.#isStopped && this.#phaseOf(name) === phase;
       for (const step of stepsOf(this.#dependenciesOf(name), phase)) {
         if (!isCurrent()) break;
-        begun.push(step.text);
+        startedSteps.push(step.text);
         this.#options.context.telemetry.log.info({ name, phase }, step.text);
-        await this.#repeat(isMember ? () => this.#memberStepInTurn(step.run) : step.run, isCurrent, report);
+        await this.#retryUntilDone(
+          isMember ? () => this.#serializeMemberStep(step.run) : step.run,
+          isCurrent,
+          report,
+        );
       }
-      const end = () =>
-        this.#writeInTurn(async () => {
-          if (isCurrent()) await this.#store(finish(this.#cluster, name));
+      const finishPhase = () =>
+        this.#serializeWrite(async () => {
+          if (isCurrent()) await this.#saveTopology(finish(this.#cluster, name));
           return undefined;
         });
-      await this.#repeat(end, isCurrent, report);
+      await this.#retryUntilDone(finishPhase, isCurrent, report);
     }
-    this.#progress.set(name, { name, steps: begun, done: !this.#isStopped });
+    this.#progress.set(name, { name, steps: startedSteps, done: !this.#isStopped });
     this.#working.delete(name);
     this.#forced.delete(name);
   }
 
-  async #repeat(
+  async #retryUntilDone(
     run: () => Promise<string | undefined>,
     isCurrent: () => boolean,
     report: (waitsFor?: string) => void,

@@ -1,7 +1,7 @@
 import type { WireContext } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
-import type { Machinery } from '../control/reconfigure-contract.js';
+import type { InstanceDriver } from '../control/reconfigure-contract.js';
 
 /** One step of a change. It is run again after an error and after a restart of the supervisor. */
 export interface Step {
@@ -15,7 +15,7 @@ export interface StepDependencies {
   readonly name: string;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
-  readonly machinery: Machinery;
+  readonly machinery: InstanceDriver;
   /** Returns the current topology. */
   cluster(): ClusterOptions;
   isForced(): boolean;

@@ -7,7 +7,7 @@ import { deleteNode, drain, eraseNode, labelNode, refuseNodeRemoval } from './no
 import type { Step, StepDependencies } from './step.js';
 
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
-const noticeMs = 500;
+const peerReloadMs = 500;
 
 const kindOf = (name: string) => instanceNamed(name)?.description.kind;
 
@@ -39,19 +39,19 @@ export function stepsOf(
     if (kind === 'etcd-raft') return [addLearner(dependencies), start(dependencies), promote(dependencies)];
     return kind === 'kubelet' ? [start(dependencies), labelNode(dependencies)] : [start(dependencies)];
   }
-  const end = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
+  const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft')
-    return [notifyClients(dependencies), leaveStore(dependencies), end, erase(dependencies)];
+    return [notifyClients(dependencies), leaveStore(dependencies), stopStep, erase(dependencies)];
   if (kind === 'kubelet')
-    return [drain(dependencies), end, deleteNode(dependencies), eraseNode(dependencies)];
-  return kind === 'apiserver' ? [notifyClients(dependencies), end] : [end];
+    return [drain(dependencies), stopStep, deleteNode(dependencies), eraseNode(dependencies)];
+  return kind === 'apiserver' ? [notifyClients(dependencies), stopStep] : [stopStep];
 }
 
 /** Returns the instance, and for a node also its kube-proxy. */
 function namesOf({ name, cluster }: StepDependencies): string[] {
   const instance = instanceNamed(name);
-  const together = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
-  return components(cluster()).flatMap((spec) => (together.includes(spec.name) ? [spec.name] : []));
+  const colocated = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
+  return components(cluster()).flatMap((spec) => (colocated.includes(spec.name) ? [spec.name] : []));
 }
 
 function start(dependencies: StepDependencies): Step {
@@ -72,7 +72,7 @@ function start(dependencies: StepDependencies): Step {
 function notifyClients({ name, context }: StepDependencies): Step {
   return {
     text: `switch the clients of ${name} to the other instances`,
-    run: () => context.world.timers.sleep(noticeMs).then(() => undefined),
+    run: () => context.world.timers.sleep(peerReloadMs).then(() => undefined),
   };
 }
 

@@ -10,17 +10,17 @@ import {
 } from '@kubelab/topology';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
 import type { Change } from '../control/reconfigure-contract.js';
-import { optionalKinds, scalableKinds, scalingOf } from './kinds.js';
+import { findScalableKind, optionalKinds, scalableKinds } from './kinds.js';
 
 /** The options that determine a cluster's components. */
 export type TopologyOptions = Parameters<typeof topologyOf>[0];
 
-export function numbersIn(cluster: TopologyOptions, kind: string): readonly number[] {
+export function instanceNumbers(cluster: TopologyOptions, kind: string): readonly number[] {
   return numbersOf(topologyOf(cluster), descriptionOf(kind));
 }
 
 export function namesIn(cluster: TopologyOptions, kind: string): string[] {
-  return numbersIn(cluster, kind).map((number) => nameOf(descriptionOf(kind), number));
+  return instanceNumbers(cluster, kind).map((number) => nameOf(descriptionOf(kind), number));
 }
 
 /** Returns the cluster with exactly these instances of a kind. Removed instances lose their settings. */
@@ -80,12 +80,14 @@ export function withKind<T extends TopologyOptions>(cluster: T, kind: string): T
  * Returns `count` instance numbers for a kind. Existing instances are preferred, lowest first, then leaving
  * instances, then the lowest free numbers.
  */
-export function resized(cluster: TopologyOptions, kind: string, count: number): number[] {
-  const leaves = (number: number) =>
+export function resizedNumbers(cluster: TopologyOptions, kind: string, count: number): number[] {
+  const leavingRank = (number: number) =>
     Number(cluster.own?.[nameOf(descriptionOf(kind), number)]?.phase === 'leaving');
-  const numbers = [...numbersIn(cluster, kind)].sort((a, b) => leaves(a) - leaves(b)).slice(0, count);
-  for (let free = kind === 'kubelet' ? 1 : 0; numbers.length < count; free += 1)
-    if (!numbers.includes(free)) numbers.push(free);
+  const numbers = [...instanceNumbers(cluster, kind)]
+    .sort((a, b) => leavingRank(a) - leavingRank(b))
+    .slice(0, count);
+  for (let candidate = kind === 'kubelet' ? 1 : 0; numbers.length < count; candidate += 1)
+    if (!numbers.includes(candidate)) numbers.push(candidate);
   return numbers;
 }
 
@@ -100,58 +102,64 @@ export function withRunningStore<T extends TopologyOptions>(cluster: T): T {
   );
 }
 
-export interface Begun {
+export interface StartedChange {
   readonly cluster: ClusterOptions;
   /** The instances that now have a phase. */
   readonly names: readonly string[];
 }
 
 /** Returns the topology at the beginning of a change. Throws UsageError if the topology does not allow it. */
-export function begin(cluster: ClusterOptions, change: Change): Begun {
+export function beginChange(cluster: ClusterOptions, change: Change): StartedChange {
   const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
-  const begun = change.action === 'add' ? add(cluster, kind, change.own) : remove(cluster, kind, change);
-  if (kind !== 'etcd-raft') return begun;
+  const started = change.action === 'add' ? add(cluster, kind, change.own) : remove(cluster, kind, change);
+  if (kind !== 'etcd-raft') return started;
   // Removals are always allowed, because an unfinished change may wait for one.
   const other = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
   if (other !== undefined && change.action === 'add')
     throw new UsageError(
       `members are added one at a time, and ${other} is still ${cluster.own?.[other]?.phase}; 'kubelab status' shows what it is waiting for`,
     );
-  return { ...begun, cluster: withRunningStore(begun.cluster) };
+  return { ...started, cluster: withRunningStore(started.cluster) };
 }
 
 function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
   const all = instancesOf(topologyOf(cluster));
   const found = all.find((instance) => instance.name === name);
   if (found !== undefined) return found.description.kind;
-  const names = all.filter(({ description }) => scalingOf(description.kind)).map((other) => other.name);
+  const names = all
+    .filter(({ description }) => findScalableKind(description.kind))
+    .map((other) => other.name);
   throw new UsageError(`unknown component '${name}'; these can be removed: ${names.join(', ')}`);
 }
 
-function add(cluster: ClusterOptions, kind: string, settings: InstanceSettings): Begun {
-  const before = numbersIn(cluster, kind);
-  const scaling = scalingOf(kind);
-  if (scaling === undefined) return bringBack(cluster, kind);
+function add(cluster: ClusterOptions, kind: string, settings: InstanceSettings): StartedChange {
+  const before = instanceNumbers(cluster, kind);
+  const scaling = findScalableKind(kind);
+  if (scaling === undefined) return addOmittedKind(cluster, kind);
   if (before.length >= scaling.max)
     throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.word}s`);
-  const numbers = resized(cluster, kind, before.length + 1);
+  const numbers = resizedNumbers(cluster, kind, before.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
   const grown = withNumbers(cluster, kind, numbers);
   return { cluster: withSettings(grown, name, { ...settings, phase: 'joining' }), names: [name] };
 }
 
-function bringBack(cluster: ClusterOptions, kind: string): Begun {
+function addOmittedKind(cluster: ClusterOptions, kind: string): StartedChange {
   const next = withKind(cluster, kind);
   const names = namesIn(next, kind);
-  if (numbersIn(cluster, kind).length > 0 || names.length === 0)
+  if (instanceNumbers(cluster, kind).length > 0 || names.length === 0)
     throw new UsageError(`${kind} can only be added to a cluster that was started with '--without ${kind}'`);
   return { cluster: names.reduce((joined, name) => withPhase(joined, name, 'joining'), next), names };
 }
 
-function remove(cluster: ClusterOptions, kind: string, { action, name }: Change & { name: string }): Begun {
+function remove(
+  cluster: ClusterOptions,
+  kind: string,
+  { action, name }: Change & { name: string },
+): StartedChange {
   if (action === 'replace' && kind !== 'etcd-raft')
     throw new UsageError(`only etcd members can be replaced; remove ${name} and add another one`, 2);
-  const scaling = scalingOf(kind);
+  const scaling = findScalableKind(kind);
   if (scaling === undefined) {
     const words = scalableKinds.map(({ word }) => `${word}s`).join(', ');
     throw new UsageError(
@@ -176,6 +184,6 @@ export function finish(cluster: ClusterOptions, name: string): ClusterOptions {
   if (phase !== 'leaving' || instance === undefined)
     return withPhase(cluster, name, phase === 'replacing' ? 'joining' : undefined);
   const { kind } = instance.description;
-  const others = numbersIn(cluster, kind).filter((number) => number !== instance.index);
+  const others = instanceNumbers(cluster, kind).filter((number) => number !== instance.index);
   return withNumbers(cluster, kind, others);
 }

@@ -29,47 +29,50 @@ function foldersOf(group: string): string[] {
 }
 
 /** Returns the group of a process, or undefined if it is outside of this cgroup namespace. */
-async function groupOf(pid: number | 'self'): Promise<string | undefined> {
+async function cgroupOf(pid: number | 'self'): Promise<string | undefined> {
   // `0::/user.slice/x.scope`, or in version 1 `4:memory:/x`. Version 1 has the line `0::` for other purposes.
   const line = isUnified() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
   const [, group] = line.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')) ?? [];
   return group === undefined || group.includes('/..') ? undefined : group.replace(/\/$/, '');
 }
 
-interface GroupOwner {
+interface CgroupOwner {
   readonly dataDirectory: string;
   readonly isRoot: boolean;
 }
 
-/** Returns the possible parents of a cluster's cgroup, for a process in the group `own`. */
-function parentsFor(own: string, isRoot: boolean): Set<string> {
-  return new Set(isRoot ? [''] : [own, own.slice(0, Math.max(0, own.lastIndexOf('/')))]);
+/** Returns the possible parents of a cluster's cgroup, for a process in the group `currentCgroup`. */
+function parentsFor(currentCgroup: string, isRoot: boolean): Set<string> {
+  return new Set(
+    isRoot ? [''] : [currentCgroup, currentCgroup.slice(0, Math.max(0, currentCgroup.lastIndexOf('/')))],
+  );
 }
 
 /**
  * Moves the process that becomes the cluster to a new group in which this user may set limits. Returns a
  * function that removes the group after the cluster has stopped, or undefined if the system allows none.
  */
-export async function giveGroup(
+export async function assignCgroup(
   pid: number,
-  { dataDirectory, isRoot }: GroupOwner,
+  { dataDirectory, isRoot }: CgroupOwner,
 ): Promise<(() => Promise<void>) | undefined> {
-  const own = await groupOf(pid);
-  if (own === undefined) return undefined;
+  const currentCgroup = await cgroupOf(pid);
+  if (currentCgroup === undefined) return undefined;
   const name = nodeNames(dataDirectory).cgroup;
-  for (const group of parentsFor(own, isRoot)) {
-    if (!isGroup(group)) continue;
-    const made = `${group}/${name}`;
-    const remove = () => removeEverywhere(made);
+  for (const group of parentsFor(currentCgroup, isRoot)) {
+    if (!cgroupExists(group)) continue;
+    const clusterCgroup = `${group}/${name}`;
+    const remove = () => removeEverywhere(clusterCgroup);
     try {
-      for (const folder of foldersOf(made)) await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
-      await move(pid, `${made}/${componentsGroup}`);
+      for (const folder of foldersOf(clusterCgroup))
+        await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
+      await move(pid, `${clusterCgroup}/${componentsGroup}`);
       // Fails if the group has other processes, for example this one.
-      if (isUnified()) await enableMemory(`${mountPoint}${group}`);
-      await prioritizeComponents(made);
+      if (isUnified()) await enableControllers(`${mountPoint}${group}`);
+      await prioritizeComponents(clusterCgroup);
       return remove;
     } catch {
-      await move(pid, own).catch(() => undefined); // The first move may have failed too.
+      await move(pid, currentCgroup).catch(() => undefined); // The first move may have failed too.
       await remove();
     }
   }
@@ -78,7 +81,7 @@ export async function giveGroup(
 
 /** Weights only count between sibling cgroups, so the cluster's share of the machine does not change. */
 async function prioritizeComponents(cluster: string): Promise<void> {
-  if (isUnified()) await enableMemory(`${mountPoint}${cluster}`);
+  if (isUnified()) await enableControllers(`${mountPoint}${cluster}`);
   const { file, normal } = isUnified()
     ? { file: 'cpu.weight', normal: 100 }
     : { file: 'cpu.shares', normal: 1024 };
@@ -89,8 +92,8 @@ async function prioritizeComponents(cluster: string): Promise<void> {
 }
 
 /** Removes the group that a killed cluster has left, if it was started from the group of this process. */
-export async function removeLeftGroup({ dataDirectory, isRoot }: GroupOwner): Promise<void> {
-  for (const group of parentsFor((await groupOf('self')) ?? '', isRoot))
+export async function removeStaleCgroup({ dataDirectory, isRoot }: CgroupOwner): Promise<void> {
+  for (const group of parentsFor((await cgroupOf('self')) ?? '', isRoot))
     await removeEverywhere(`${group}/${nodeNames(dataDirectory).cgroup}`);
 }
 
@@ -101,14 +104,14 @@ async function removeEverywhere(group: string): Promise<void> {
 }
 
 /** Called inside the namespaces. Returns the parent of the pods' groups, or undefined if there is none. */
-export async function groupOfPods(): Promise<string | undefined> {
-  const own = await groupOf('self');
-  const end = `/${componentsGroup}`;
-  return own?.endsWith(end) === true ? own.slice(0, -end.length) : undefined;
+export async function podsCgroupRoot(): Promise<string | undefined> {
+  const currentCgroup = await cgroupOf('self');
+  const suffix = `/${componentsGroup}`;
+  return currentCgroup?.endsWith(suffix) === true ? currentCgroup.slice(0, -suffix.length) : undefined;
 }
 
 /** Reports whether the group exists. The cgroup file system may not be mounted. */
-function isGroup(group: string): boolean {
+function cgroupExists(group: string): boolean {
   return foldersOf(group).every((folder) => existsSync(`${folder}/cgroup.procs`));
 }
 
@@ -116,7 +119,7 @@ async function move(pid: number, group: string): Promise<void> {
   for (const folder of foldersOf(group)) await writeFile(`${folder}/cgroup.procs`, String(pid));
 }
 
-async function enableMemory(folder: string): Promise<void> {
+async function enableControllers(folder: string): Promise<void> {
   const controllers = (await readFile(`${folder}/cgroup.controllers`, 'utf8')).trim().split(' ');
   const enabled = ['memory', ...['cpu', 'pids'].filter((name) => controllers.includes(name))];
   await writeFile(`${folder}/cgroup.subtree_control`, enabled.map((name) => `+${name}`).join(' '));

@@ -7,14 +7,14 @@ const lengthBytes = 2;
  * Passes datagrams between a connected UDP socket and a stream, in which each has a two-byte length prefix,
  * as for DNS over TCP. The end of either closes both. Datagrams that the stream cannot take are dropped.
  */
-export function joinDatagrams(stream: Socket, udp: UdpSocket): void {
-  let rest: Buffer = Buffer.alloc(0);
+export function relayDatagrams(stream: Socket, udp: UdpSocket): void {
+  let buffered: Buffer = Buffer.alloc(0);
   stream.on('data', (data: Buffer) => {
-    rest = Buffer.concat([rest, data]);
-    while (rest.length >= lengthBytes && rest.length >= lengthBytes + rest.readUInt16BE()) {
-      const end = lengthBytes + rest.readUInt16BE();
-      udp.send(rest.subarray(lengthBytes, end));
-      rest = rest.subarray(end);
+    buffered = Buffer.concat([buffered, data]);
+    while (buffered.length >= lengthBytes && buffered.length >= lengthBytes + buffered.readUInt16BE()) {
+      const end = lengthBytes + buffered.readUInt16BE();
+      udp.send(buffered.subarray(lengthBytes, end));
+      buffered = buffered.subarray(end);
     }
   });
   udp.on('message', (message) => {

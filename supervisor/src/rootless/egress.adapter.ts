@@ -7,7 +7,7 @@ import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { tryPort } from '@kubelab/cloud-controller-manager';
 import { type Address, surviveAcceptErrors } from '@kubelab/world';
 import { addressAttemptMs } from '@kubelab/world/helpers';
-import { joinDatagrams } from './datagram-tunnel.adapter.js';
+import { relayDatagrams } from './datagram-tunnel.adapter.js';
 import { join } from './join.adapter.js';
 
 /** Limit of concurrent connections. Further ones are closed. */
@@ -47,8 +47,8 @@ export async function serveEgress(path: string, ranges: readonly string[] = []):
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
-  server.on('request', (request, response) => void respond(request, response));
-  server.on('connect', (request, client: Socket, head) => open(request, client, head, ranges));
+  server.on('request', (request, response) => void handleTryPort(request, response));
+  server.on('connect', (request, client: Socket, head) => handleConnect(request, client, head, ranges));
   await rm(path, { force: true });
   // The umask makes the socket private from the start, because listen() creates it synchronously.
   const mask = process.umask(0o177);
@@ -69,16 +69,16 @@ export async function serveEgress(path: string, ranges: readonly string[] = []):
 }
 
 /** Parses HOST:PORT or [IPv6]:PORT. Pure. */
-export function targetOf(authority: string): Address | undefined {
+export function parseAuthority(authority: string): Address | undefined {
   const [, v6, name, digits] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
   const host = v6 ?? name;
   const port = Number(digits);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
 
-async function respond({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleTryPort({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
   const [, protocol, authority = ''] = /^\/try-port\/(TCP|UDP)\/(127\..*)$/.exec(url) ?? [];
-  const target = targetOf(authority);
+  const target = parseAuthority(authority);
   const end = (status: number, text: string) =>
     void response.writeHead(status, { allow: 'CONNECT', connection: 'close' }).end(text);
   if (method !== 'GET' || target === undefined || !isIPv4(target.host))
@@ -97,9 +97,14 @@ function isInCluster({ host, port }: Address, ranges: readonly string[]): boolea
   return ranges.map(parseCidr).some((range) => range !== undefined && containsIp(range, ip));
 }
 
-function open(request: IncomingMessage, client: Socket, head: Buffer, ranges: readonly string[]): void {
+function handleConnect(
+  request: IncomingMessage,
+  client: Socket,
+  head: Buffer,
+  ranges: readonly string[],
+): void {
   client.on('error', () => client.destroy());
-  const target = targetOf(request.url ?? '');
+  const target = parseAuthority(request.url ?? '');
   if (target === undefined) {
     client.end(refusal('400 Bad Request'));
     return;
@@ -117,14 +122,14 @@ const statusOf = ({ code = '' }: NodeJS.ErrnoException) =>
 
 function openUdp(client: Socket, { host, port }: Address): void {
   const udp = createSocket(host.includes(':') ? 'udp6' : 'udp4');
-  const failed = (error: Error) => void client.end(refusal(statusOf(error))).resume();
+  const onError = (error: Error) => void client.end(refusal(statusOf(error))).resume();
   client.once('close', () => udp.close());
   client.setTimeout(idleTimeoutMs, () => client.destroy());
-  udp.once('error', failed);
+  udp.once('error', onError);
   udp.once('connect', () => {
-    udp.off('error', failed);
+    udp.off('error', onError);
     client.write(established);
-    joinDatagrams(client, udp);
+    relayDatagrams(client, udp);
   });
   udp.connect(port, host);
 }
@@ -139,14 +144,14 @@ function openTcp(client: Socket, target: Address): void {
     server.destroy();
     client.end(refusal(status));
   };
-  const failed = (error: Error) => refuse(statusOf(error));
-  const abandoned = () => server.destroy();
+  const onError = (error: Error) => refuse(statusOf(error));
+  const onClientClose = () => server.destroy();
   server.setTimeout(connectTimeoutMs, () => refuse('504 Gateway Timeout'));
-  server.once('error', failed);
-  client.once('close', abandoned);
+  server.once('error', onError);
+  client.once('close', onClientClose);
   server.once('connect', () => {
-    server.off('error', failed);
-    client.off('close', abandoned);
+    server.off('error', onError);
+    client.off('close', onClientClose);
     server.setTimeout(0);
     server.removeAllListeners('timeout');
     server.setTimeout(idleTimeoutMs, () => server.destroy());

@@ -27,7 +27,7 @@ export interface InsideOptions {
  * waits for the command and ends with its exit code. The command has an IPC channel to this
  * process. Rejects with UsageError.
  */
-export async function enter(options: InsideOptions): Promise<ChildProcess> {
+export async function spawnInNamespaces(options: InsideOptions): Promise<ChildProcess> {
   const { ids, env, workingDirectory, outputPath } = options;
   const [program = '', ...args] = commandLine(options);
   const output = outputPath === undefined ? undefined : openSync(outputPath, 'a', 0o600);
@@ -40,8 +40,8 @@ export async function enter(options: InsideOptions): Promise<ChildProcess> {
   });
   if (output !== undefined) closeSync(output);
   const channel = child.stdio[4] as Duplex;
-  channel.on('error', () => undefined); // The child exited; `namespacesCreated` rejects.
-  await namespacesCreated(child, channel);
+  channel.on('error', () => undefined); // The child exited; `waitForNamespaces` rejects.
+  await waitForNamespaces(child, channel);
   try {
     if (ids !== undefined) await mapIds(child.pid ?? 0, ids);
   } catch (error) {
@@ -67,7 +67,7 @@ function commandLine({ ids, command, cluster, launcher = [] }: InsideOptions): s
 
 /** Deletes a folder with files that belong to users of the cluster's containers. */
 export async function removeInside(directory: string): Promise<void> {
-  const child = await enter({
+  const child = await spawnInNamespaces({
     ids: await availableIds(),
     command: ['rm', '-rf', '--', directory],
     env: { LC_ALL: 'C' },
@@ -76,7 +76,7 @@ export async function removeInside(directory: string): Promise<void> {
   await new Promise<void>((resolve) => void child.once('exit', () => resolve()));
 }
 
-function namespacesCreated(child: ChildProcess, channel: Duplex): Promise<void> {
+function waitForNamespaces(child: ChildProcess, channel: Duplex): Promise<void> {
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', () => reject(new UsageError('user namespaces cannot be created on this machine')));

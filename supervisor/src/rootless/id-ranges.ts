@@ -48,7 +48,7 @@ export function mappingsOf(subordinate: string, user: User): IdMapping[] {
  * Returns the mapping of root's cluster, in which each id of `ownMap` (root's own uid_map) maps to itself.
  * The highest id is left out, because programs take a complete map for the absence of a user namespace. Pure.
  */
-export function sameIds(ownMap: string): IdMapping[] {
+export function identityMappings(ownMap: string): IdMapping[] {
   return [...ownMap.matchAll(/^\s*(\d+)\s+\d+\s+(\d+)$/gm)].map(([, first, count]) => ({
     inside: Number(first),
     outside: Number(first),

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { UsageError } from '@kubelab/terminal';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { systemPath } from './contract.js';
-import { freeRange, type IdMapping, mappingsOf, sameIds, type User } from './id-ranges.js';
+import { freeRange, type IdMapping, identityMappings, mappingsOf, type User } from './id-ranges.js';
 
 const run = promisify(execFile);
 const read = (path: string) => readFile(path, 'utf8').catch(() => '');
@@ -21,7 +21,7 @@ export interface Ids {
 
 /** Returns the ids that this user can have inside. */
 export async function availableIds(): Promise<Ids> {
-  const user = thisUser();
+  const user = currentUser();
   if (user.id === 0) return idsOfRoot();
   const gid = process.getgid?.() ?? 0;
   const [subuid, subgid] = [await read('/etc/subuid'), await read('/etc/subgid')];
@@ -31,7 +31,7 @@ export async function availableIds(): Promise<Ids> {
     range.inside === 0 ? { ...range, outside: gid } : range,
   );
   const isRange = users.length > 1 && groups.length > 1;
-  const single = await whySingle({ user, isRange, range: freeRange(subuid, subgid) });
+  const single = await subordinateIdAdvice({ user, isRange, range: freeRange(subuid, subgid) });
   if (single === undefined) return { users, groups, single };
   return { users: users.slice(0, 1), groups: groups.slice(0, 1), single };
 }
@@ -46,33 +46,33 @@ async function idsOfRoot(): Promise<Ids> {
       single: 'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
     };
   const [users, groups] = [
-    sameIds(await read('/proc/self/uid_map')),
-    sameIds(await read('/proc/self/gid_map')),
+    identityMappings(await read('/proc/self/uid_map')),
+    identityMappings(await read('/proc/self/gid_map')),
   ];
   const isRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
   return { users, groups, single: isRange ? undefined : 'start kubelab outside of this user namespace' };
 }
 
-async function whySingle(of: {
+async function subordinateIdAdvice(options: {
   readonly user: User;
   readonly isRange: boolean;
   /** A range that no user has. */
   readonly range: string;
 }): Promise<string | undefined> {
-  const who = of.user.name ?? of.user.id;
-  const isInstalled = await Promise.all(['newuidmap', 'newgidmap'].map(isProgram));
+  const userName = options.user.name ?? options.user.id;
+  const isInstalled = await Promise.all(['newuidmap', 'newgidmap'].map(isOnPath));
   const steps = [
     ...(isInstalled.includes(false) ? ['install newuidmap (Debian, Ubuntu: sudo apt install uidmap)'] : []),
-    ...(of.isRange
+    ...(options.isRange
       ? []
       : [
-          `give ${who} a range of subordinate IDs (sudo usermod --add-subuids ${of.range} --add-subgids ${of.range} ${who})`,
+          `give ${userName} a range of subordinate IDs (sudo usermod --add-subuids ${options.range} --add-subgids ${options.range} ${userName})`,
         ]),
   ];
   return steps.length === 0 ? undefined : steps.join(', and ');
 }
 
-export function thisUser(): User {
+export function currentUser(): User {
   const id = process.getuid?.() ?? 0;
   try {
     return { name: userInfo().username, id };
@@ -81,7 +81,7 @@ export function thisUser(): User {
   }
 }
 
-async function isProgram(name: string): Promise<boolean> {
+async function isOnPath(name: string): Promise<boolean> {
   const found = systemPath.split(':').map((folder) =>
     access(`${folder}/${name}`).then(
       () => true,
@@ -103,7 +103,7 @@ export async function mapIds(pid: number, ids: Ids): Promise<void> {
 async function writeMaps(pid: number, { users, groups, single }: Ids): Promise<void> {
   const lines = (mappings: readonly IdMapping[]) =>
     mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
-  if (single === undefined && thisUser().id !== 0) {
+  if (single === undefined && currentUser().id !== 0) {
     const env = { PATH: systemPath };
     const words = (mappings: readonly IdMapping[]) => lines(mappings).flatMap((line) => line.split(' '));
     await run('newuidmap', [String(pid), ...words(users)], { env });

@@ -1,10 +1,10 @@
 export { bundledUnshare, systemPath } from './contract.js';
-export { groupOfPods, removeLeftGroup } from './control-groups.adapter.js';
-export { enter } from './enter.adapter.js';
-export { availableIds, thisUser } from './ids.adapter.js';
+export { podsCgroupRoot, removeStaleCgroup } from './control-groups.adapter.js';
+export { spawnInNamespaces } from './enter.adapter.js';
+export { availableIds, currentUser } from './ids.adapter.js';
 export { startInside } from './outside.js';
 export { publishedAddresses } from './published-services.js';
 export { removeImageFiles, removeWithAllOwners } from './remove.js';
-export { scopeFor } from './scope.adapter.js';
+export { systemdScopeFor } from './scope.adapter.js';
 export { lastLine, startInNamespaces } from './start-in-namespaces.js';
-export { openWayOut } from './way-out.adapter.js';
+export { startOutboundNetwork } from './way-out.adapter.js';

@@ -3,14 +3,14 @@ import { UsageError } from '@kubelab/terminal';
 import { Changing } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import { clusterPaths } from '../cluster/cluster-file.js';
-import { knownCluster } from '../cluster/cluster-pki.js';
+import { loadKnownCluster } from '../cluster/cluster-pki.js';
 import { addressesOf } from '../cluster/topology.js';
 import type { SupervisorHost } from '../control/host.js';
 import { startSupervisor } from '../processes/supervisor.js';
 import { channelToParent } from './channel.adapter.js';
 import { ComponentPorts } from './component-ports.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
-import { groupOfPods } from './control-groups.adapter.js';
+import { podsCgroupRoot } from './control-groups.adapter.js';
 import { serveOutside } from './gateway.adapter.js';
 import { ownPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
@@ -24,13 +24,13 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
   if (channel === undefined)
     throw new UsageError("this command is internal; only 'kubelab up --runtime namespace' starts it", 2);
   const { world } = host;
-  const known = await knownCluster(world, dataDirectory);
+  const known = await loadKnownCluster(world, dataDirectory);
   if (known === undefined) throw new UsageError(`there is no cluster in ${dataDirectory}`);
   const { cluster: stored, tls } = known;
   const cluster = {
     ...stored,
     egressSocket: egressSocketOf(dataDirectory),
-    cgroupRoot: await groupOfPods(),
+    cgroupRoot: await podsCgroupRoot(),
   };
   const paths = clusterPaths(dataDirectory);
   const context = host.wireContext('supervisor', paths.supervisorLog);
@@ -54,13 +54,13 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelab' });
   const publisher = new ServicePublisher({ world, log, client, events, publish });
-  const end = async () => {
+  const shutDown = async () => {
     publisher.stop();
     events.stop();
     await transport.close();
     await supervisor.shutdown();
   };
-  channel.onClosed(() => void end());
+  channel.onClosed(() => void shutDown());
   channel.onMessage((message, socket) => {
     switch (message.type) {
       case 'port': {
@@ -73,7 +73,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
         publisher.refused(message.address, message.code);
         return;
       case 'shutdown':
-        void end();
+        void shutDown();
         return;
       default:
         message satisfies never;

@@ -13,10 +13,10 @@ import { serveEgress } from './egress.adapter.js';
 import { availableIds } from './ids.adapter.js';
 import { serveInside } from './outside.adapter.js';
 import { lastLine, startInNamespaces } from './start-in-namespaces.js';
-import { openWayOut } from './way-out.adapter.js';
+import { startOutboundNetwork } from './way-out.adapter.js';
 
 /** The inner process exits within this time, or it is killed. The supervisor gives its components 4 s. */
-const endMs = 15_000;
+const shutdownTimeoutMs = 15_000;
 
 /**
  * Starts the cluster inside namespaces that belong to this user. Calls `onUnavailable` with each optional
@@ -47,8 +47,8 @@ export async function startInside(
   });
   if (unlimitedUntil !== undefined) onUnavailable('CPU limits');
   const inside = serveInside(child, componentAddresses(cluster));
-  const wayOut = inside.started.then(() => openWayOut(inside.pid, placement));
-  void wayOut.then((reason) => {
+  const outboundNetwork = inside.started.then(() => startOutboundNetwork(inside.pid, placement));
+  void outboundNetwork.then((reason) => {
     if (reason !== undefined) onUnavailable('outbound pod traffic');
   });
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
@@ -71,7 +71,7 @@ export async function startInside(
     shutdown: async () => {
       isStopping = true;
       inside.shutdown();
-      const timer = world.timers.setTimeout(() => inside.kill(), endMs);
+      const timer = world.timers.setTimeout(() => inside.kill(), shutdownTimeoutMs);
       await inside.ended;
       timer.cancel();
     },

@@ -6,7 +6,7 @@ import type { User } from './id-ranges.js';
 
 const run = promisify(execFile);
 
-export interface Scope {
+export interface SystemdScope {
   /** A command prefix that makes systemd run the command in its own scope. May be empty. */
   readonly launcher: readonly string[];
   /** If the user gets no cgroup: the requirement for CPU limits, phrased to complete a sentence. */
@@ -14,7 +14,7 @@ export interface Scope {
 }
 
 /** See control-groups.adapter.ts. */
-export async function scopeFor({ name, id }: User): Promise<Scope> {
+export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope> {
   if (id === 0) return { launcher: [], until: '/sys/fs/cgroup is mounted and writable' };
   const isSystemd = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
   if (!isSystemd)

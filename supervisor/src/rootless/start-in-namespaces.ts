@@ -1,10 +1,10 @@
 import type { Placement } from '../cluster/placement.js';
 import type { SupervisorHost } from '../control/host.js';
 import { allocatorSettings, supervisorFlags } from '../processes/process-settings.js';
-import { giveGroup } from './control-groups.adapter.js';
-import { enter } from './enter.adapter.js';
-import { availableIds, thisUser } from './ids.adapter.js';
-import { scopeFor } from './scope.adapter.js';
+import { assignCgroup } from './control-groups.adapter.js';
+import { spawnInNamespaces } from './enter.adapter.js';
+import { availableIds, currentUser } from './ids.adapter.js';
+import { systemdScopeFor } from './scope.adapter.js';
 
 export interface NamespacesOptions {
   readonly placement: Placement;
@@ -18,8 +18,8 @@ export interface NamespacesOptions {
   readonly ranges: readonly string[];
 }
 
-export interface InNamespaces {
-  readonly child: Awaited<ReturnType<typeof enter>>;
+export interface NamespacedProcess {
+  readonly child: Awaited<ReturnType<typeof spawnInNamespaces>>;
   /** If the command got no cgroup: the requirement for CPU limits, phrased to complete a sentence. */
   readonly unlimitedUntil: string | undefined;
   /** Removes the cgroup. To be called after the child has exited. */
@@ -33,16 +33,16 @@ export interface InNamespaces {
 export async function startInNamespaces(
   host: SupervisorHost,
   options: NamespacesOptions,
-): Promise<InNamespaces> {
+): Promise<NamespacedProcess> {
   const { placement, dataDirectory, command, outputPath, ranges } = options;
-  const user = thisUser();
-  const { launcher, until } = await scopeFor(user);
-  let removeGroup: Awaited<ReturnType<typeof giveGroup>>;
-  const child = await enter({
+  const user = currentUser();
+  const { launcher, until } = await systemdScopeFor(user);
+  let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
+  const child = await spawnInNamespaces({
     ids: placement === 'user-namespace' ? await availableIds() : undefined,
     launcher,
     prepare: async (pid) => {
-      removeGroup = await giveGroup(pid, { dataDirectory, isRoot: user.id === 0 });
+      removeGroup = await assignCgroup(pid, { dataDirectory, isRoot: user.id === 0 });
     },
     command: [
       host.node,

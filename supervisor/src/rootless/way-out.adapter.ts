@@ -41,12 +41,12 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
  * Connects the network namespace of a process with other networks, until this process exits. Returns
  * undefined, or the reason if that is not possible. The reason is '' if no such program is installed.
  */
-export async function openWayOut(pid: number, placement: Placement): Promise<string | undefined> {
+export async function startOutboundNetwork(pid: number, placement: Placement): Promise<string | undefined> {
   const reasons: string[] = [];
   for (const [name, command] of Object.entries(programs)) {
-    const failed = await start(command(String(pid), placement));
-    if (failed === undefined) return undefined;
-    if (!/not found/.test(failed)) reasons.push(`${name}: ${failed}`);
+    const failure = await start(command(String(pid), placement));
+    if (failure === undefined) return undefined;
+    if (!/not found/.test(failure)) reasons.push(`${name}: ${failure}`);
   }
   return reasons.join('; ');
 }
@@ -63,9 +63,9 @@ function start(command: readonly string[]): Promise<string | undefined> {
     child.stderr?.on('data', (chunk: Buffer) => {
       output = `${output}${chunk.toString('utf8')}`.slice(-outputBytesMax);
     });
-    const works = () => resolve(undefined);
-    const timer = setTimeout(works, startMs);
-    (child.stdio[3] as Duplex).once('data', works);
+    const onReady = () => resolve(undefined);
+    const timer = setTimeout(onReady, startMs);
+    (child.stdio[3] as Duplex).once('data', onReady);
     child.once('error', (error) => resolve(error.message));
     child.once('close', (code) => resolve(output.trim().split('\n').at(-1) || `exit code ${code}`));
     child.once('exit', () => clearTimeout(timer));

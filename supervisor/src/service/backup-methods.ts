@@ -3,7 +3,7 @@ import type { Tracer } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
 import { noBytes, type UnaryHandler, WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
-import type { Supervised } from '../control/contract.js';
+import type { SupervisedCluster } from '../control/contract.js';
 import { namesIn, type TopologyOptions, withPhase } from '../reconfigure/topology.js';
 
 /**
@@ -38,7 +38,7 @@ function requireAdministrator({ organizations, commonName }: Parameters<UnaryHan
     );
 }
 
-export function restoreMethods(tracer: Tracer, cluster: Supervised): Record<string, UnaryHandler> {
+export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Record<string, UnaryHandler> {
   return {
     [restoreVersionMethod]: async ({ head }, { peer }) => {
       requireAdministrator(peer);

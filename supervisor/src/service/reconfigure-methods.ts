@@ -1,10 +1,10 @@
 import { groups } from '@kubelab/topology';
 import { noBytes, WireError, type WireService } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import { instanceSettings } from '../cluster/stored-topology.js';
+import { parseInstanceSettings } from '../cluster/stored-topology.js';
 import { type Reconfiguration, supervisorMethods } from '../control/contract.js';
 import type { Change } from '../control/reconfigure-contract.js';
-import { optionalKinds, scalingOf } from '../reconfigure/kinds.js';
+import { findScalableKind, optionalKinds } from '../reconfigure/kinds.js';
 
 /** Returns the supervisor's methods for changes (see supervisorMethods). */
 export function reconfigureMethods(reconfigurer: Reconfiguration): NonNullable<WireService['unary']> {
@@ -13,7 +13,7 @@ export function reconfigureMethods(reconfigurer: Reconfiguration): NonNullable<W
       // A change deletes data and can start any program, so it is not for all operators.
       if (!peer.organizations.includes(groups.masters))
         throw new WireError('permissionDenied', `only ${groups.masters} may add and remove components`);
-      return { head: { names: await reconfigurer.accept(changeOf(head)) }, payload: noBytes };
+      return { head: { names: await reconfigurer.accept(parseChange(head)) }, payload: noBytes };
     },
     [supervisorMethods.changeProgress]: async ({ head }) => ({
       head: reconfigurer.progress(isRecord(head) ? String(head.name) : ''),
@@ -22,10 +22,11 @@ export function reconfigureMethods(reconfigurer: Reconfiguration): NonNullable<W
   };
 }
 
-function changeOf(head: unknown): Change {
+function parseChange(head: unknown): Change {
   const { action, kind, name, own, force } = isRecord(head) ? head : {};
-  const known = scalingOf(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
-  if (action === 'add' && known !== undefined) return { action, kind: known, own: instanceSettings(own) };
+  const known = findScalableKind(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
+  if (action === 'add' && known !== undefined)
+    return { action, kind: known, own: parseInstanceSettings(own) };
   if (action === 'remove' && typeof name === 'string') return { action, name, force: force === true };
   if (action === 'replace' && typeof name === 'string') return { action, name };
   throw new WireError(

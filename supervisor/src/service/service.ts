@@ -9,10 +9,10 @@ import {
   type ClusterStatus,
   type ComponentStatus,
   type ControlAction,
-  type Supervised,
+  type SupervisedCluster,
   supervisorMethods,
 } from '../control/contract.js';
-import { instancesOf } from '../control/targets.js';
+import { resolveTargets } from '../control/targets.js';
 import { restoreMethods } from './backup-methods.js';
 import { lockHandler, lockMethod } from './command-lock.js';
 import { reconfigureMethods } from './reconfigure-methods.js';
@@ -29,22 +29,28 @@ const controlActions: readonly ControlAction[] = [
 ];
 
 /** Returns the wire service of a supervisor (see supervisorMethods). */
-export function supervisorService({ world, telemetry }: WireContext, cluster: Supervised): WireService {
+export function supervisorService(
+  { world, telemetry }: WireContext,
+  cluster: SupervisedCluster,
+): WireService {
   const { reconfigurer } = cluster;
-  const described = (status: ClusterStatus) => reconfigurer?.describe(status) ?? status;
+  const withPendingChanges = (status: ClusterStatus) => reconfigurer?.describe(status) ?? status;
   return {
     authorize: requireOperator,
     stream: { [journalMethod]: journalStream(world, telemetry.journal), [lockMethod]: lockHandler() },
     unary: {
       ...restoreMethods(telemetry.tracer, cluster),
       ...(reconfigurer && reconfigureMethods(reconfigurer)),
-      [supervisorMethods.status]: async () => ({ head: described(await cluster.status()), payload: noBytes }),
+      [supervisorMethods.status]: async () => ({
+        head: withPendingChanges(await cluster.status()),
+        payload: noBytes,
+      }),
       [supervisorMethods.isDown]: async ({ head }) => ({
         head: isRecord(head) && (await cluster.isDown?.(String(head.name))) === true,
         payload: noBytes,
       }),
       [supervisorMethods.progress]: async ({ head }) => ({
-        head: described(await cluster.progress(isRecord(head) ? Number(head.ready) : 0)),
+        head: withPendingChanges(await cluster.progress(isRecord(head) ? Number(head.ready) : 0)),
         payload: noBytes,
       }),
       [supervisorMethods.control]: controlHandler(telemetry.tracer, cluster),
@@ -56,14 +62,14 @@ export function supervisorService({ world, telemetry }: WireContext, cluster: Su
   };
 }
 
-type Controlled = Pick<Supervised, 'status' | 'control' | 'resumePods'> & {
+type ControllableCluster = Pick<SupervisedCluster, 'status' | 'control' | 'resumePods'> & {
   readonly specs: readonly Pick<ComponentStatus, 'name' | 'kind'>[];
 };
 
 /** Serves `supervisor.control`. */
-export function controlHandler(tracer: Tracer, cluster: Controlled): UnaryHandler {
+export function controlHandler(tracer: Tracer, cluster: ControllableCluster): UnaryHandler {
   return async (request, { peer }) => {
-    const { name, action, wholeNode } = controlRequest(request.head);
+    const { name, action, wholeNode } = parseControlRequest(request.head);
     if (action === 'resume' && isRecord(request.head) && request.head.podsOnly === true) {
       if (cluster.resumePods === undefined)
         throw new WireError('unimplemented', 'this supervisor cannot resume pods without their kubelet');
@@ -72,14 +78,14 @@ export function controlHandler(tracer: Tracer, cluster: Controlled): UnaryHandle
     }
     // In a power-off, chaos-0 decides whether the node's kube-proxy dies too.
     const sparesProxy = isRecord(request.head) && request.head.sparesProxy === true;
-    const names = await affected(cluster, name, wholeNode && !sparesProxy);
+    const names = await affectedInstances(cluster, name, wholeNode && !sparesProxy);
     recordCommand(tracer, { action, targets: names, wholeNode, caller: peer });
     const states = await cluster.control(names, action, wholeNode);
     return { head: { names, states }, payload: noBytes };
   };
 }
 
-function controlRequest(head: unknown): { name: string; action: ControlAction; wholeNode: boolean } {
+function parseControlRequest(head: unknown): { name: string; action: ControlAction; wholeNode: boolean } {
   if (!isRecord(head) || typeof head.name !== 'string') {
     throw new WireError('invalidArgument', 'a component name is needed');
   }
@@ -90,13 +96,17 @@ function controlRequest(head: unknown): { name: string; action: ControlAction; w
   return { name: head.name, action, wholeNode: head.wholeNode === true };
 }
 
-async function affected(cluster: Controlled, name: string, wholeNode: boolean): Promise<string[]> {
+async function affectedInstances(
+  cluster: ControllableCluster,
+  name: string,
+  wholeNode: boolean,
+): Promise<string[]> {
   // Only roles need the components' own responses, which take longer if one of them is unresponsive.
   const isRole = roleOf(name) !== undefined;
   const all = isRole
     ? (await cluster.status()).components
     : cluster.specs.map((spec) => ({ ...spec, role: '' }));
-  const targets = instancesOf(name, all);
+  const targets = resolveTargets(name, all);
   if (targets.length === 0 && isRole)
     throw new WireError('unavailable', `there is no ${name} right now; try again`, { retryable: true });
   if (targets.length === 0) {

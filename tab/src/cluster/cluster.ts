@@ -9,8 +9,8 @@ import { type Network, NetworkError, Simulation, type World } from '@kubelab/wor
 import type { ShellContext } from '../contract.js';
 import { SimulatedPods } from '../pods/index.js';
 import { componentsOf, supervisorHost } from './components.js';
-import { telemetryOf } from './process-dependencies.js';
-import { type Machine, SimulatedProcess } from './simulated-process.js';
+import { createHostTelemetry } from './process-dependencies.js';
+import { type ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 import { StoreMirror } from './store-mirror.js';
 import { serveSupervisor } from './supervisor.js';
 import { ViewingNetwork } from './viewing-network.js';
@@ -18,7 +18,7 @@ import { ViewingNetwork } from './viewing-network.js';
 export const userHost = 'kubectl';
 
 /** All hosts of a tab: the components, their supervisor, and the user's machine. */
-export class Cluster implements Machine {
+export class Cluster implements ProcessEnvironment {
   readonly simulation: Simulation;
   /** The network on which the dashboard reads from the components. */
   readonly viewing = new ViewingNetwork();
@@ -33,7 +33,7 @@ export class Cluster implements Machine {
   constructor(seed: number, site: Site) {
     this.simulation = new Simulation({ seed, independentLinks: true });
     const world = this.simulation.world(supervisorHost);
-    this.supervisor = { world, telemetry: telemetryOf(world, supervisorHost), links: createLinks() };
+    this.supervisor = { world, telemetry: createHostTelemetry(world, supervisorHost), links: createLinks() };
     this.pods = new SimulatedPods(this.simulation, { dnsIp: '10.96.0.10' });
     this.processes = componentsOf(this.mirror, this.pods, site).map(
       (definition) => new SimulatedProcess(this, definition),
@@ -42,7 +42,7 @@ export class Cluster implements Machine {
     // paused. Only the store's disks keep their latency, which matters for Raft.
     for (const { definition } of this.processes)
       if (definition.kind !== 'etcd-raft') this.simulation.makeDiskInstant(definition.name);
-    this.user = this.#userMachine();
+    this.user = this.#createUserMachine();
     for (const [path, text] of site.files)
       if (/^examples\/(course\/)?[^/]+$/.test(path)) this.user.files.set(path, text);
   }
@@ -65,11 +65,11 @@ export class Cluster implements Machine {
       this.viewing.offer(name, { ...options, address: listener.address });
       return listener;
     };
-    return { ...world, network: { listen, connect: this.checkingCertificates(name, world.network) } };
+    return { ...world, network: { listen, connect: this.connectWithCertificateCheck(name, world.network) } };
   }
 
   /** Returns a connect() that fails if the certificate of either side has expired. */
-  checkingCertificates(name: string, network: Network): Network['connect'] {
+  connectWithCertificateCheck(name: string, network: Network): Network['connect'] {
     return async (options) => {
       const { port } = options.address;
       const host = this.simulation.network.hostOf(options.address.host);
@@ -85,7 +85,7 @@ export class Cluster implements Machine {
     return this.processes.find(({ definition }) => definition.name === host)?.telemetry;
   }
 
-  #userMachine(): ShellContext {
+  #createUserMachine(): ShellContext {
     const world = this.boot(userHost);
     const wire = { world, telemetry: silentTelemetry(world, userHost, userHost), links: createLinks() };
     const tls = tlsOf('kubernetes-admin', [groups.masters, groups.operators]);

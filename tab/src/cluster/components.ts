@@ -16,7 +16,7 @@ import {
 import type { ComponentKind } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { SimulatedPods } from '../pods/index.js';
-import { withMaterial } from './material.js';
+import { withLabFiles } from './material.js';
 import type { StoreMirror } from './store-mirror.js';
 import { webhookCaller } from './webhooks.js';
 
@@ -55,12 +55,12 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
 export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Site): ComponentDefinition[] {
   const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
     names.map((name) => ({ name, kind, start }));
-  const pair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
+  const definePair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
     define(kind, [`${kind}-0`, `${kind}-1`], start);
-  const othersThan = (self: string) => all.map(({ name }) => name).filter((name) => name !== self);
+  const namesExcept = (self: string) => all.map(({ name }) => name).filter((name) => name !== self);
   const all: ComponentDefinition[] = [
     ...define('etcd-raft', members, (world, config) => startMember(world, config, mirror)),
-    ...pair('apiserver', (world, config) =>
+    ...definePair('apiserver', (world, config) =>
       startSimulatedApiserver(world, config, {
         ...apiserverSettings,
         callWebhook: webhookCaller(pods.outsideClient(world)),
@@ -68,8 +68,8 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
         advertise: { host: `192.168.49.10${config.name.at(-1)}`, port: 6_443 },
       }),
     ),
-    ...pair('controller-manager', startSimulatedControllers),
-    ...pair('scheduler', startSimulatedScheduler),
+    ...definePair('controller-manager', startSimulatedControllers),
+    ...definePair('scheduler', startSimulatedScheduler),
     ...nodeNumbers.flatMap((index) => {
       const node = { apiservers, index, nodeName: `node-${index}` };
       return [
@@ -87,9 +87,9 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
       ),
     ),
     ...define('chaos', [chaosHost], (world, config) =>
-      startChaos(withMaterial(world, site), {
+      startChaos(withLabFiles(world, site), {
         ...config,
-        components: wireAddressesOf(othersThan(chaosHost)),
+        components: wireAddressesOf(namesExcept(chaosHost)),
         apiservers,
         supervisor: wireAddressOf(supervisorHost),
         dataDirectory: '/own',
@@ -103,7 +103,7 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
     ),
     ...define('history', [historyHost], (world, config) =>
       startSimulatedHistory(world, config, {
-        others: [...othersThan(historyHost), supervisorHost],
+        others: [...namesExcept(historyHost), supervisorHost],
         bytesMax: historyBytesMax,
       }),
     ),

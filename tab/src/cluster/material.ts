@@ -2,10 +2,10 @@ import type { Site } from '@kubelab/dashboard/tab';
 import type { Disk, World } from '@kubelab/world';
 import { loadTexts } from '../substitutes/module.js';
 
-const materialPath = /^\/(examples|own\/exercises)(\/|$)/;
+const labPathPattern = /^\/(examples|own\/exercises)(\/|$)/;
 
 /** Adds a site's labs and exercises to the disk. Loading them takes no virtual time, and changes no run. */
-export function withMaterial(world: World, site: Site): World {
+export function withLabFiles(world: World, site: Site): World {
   return { ...world, disk: overlay(world.disk, site) };
 }
 
@@ -15,16 +15,16 @@ function overlay(disk: Disk, { files, material }: Site): Disk {
     loaded ??= new Map([...files, ...(material === undefined ? [] : loadTexts(material))]);
     return loaded;
   };
-  const textOf = (path: string) => (materialPath.test(path) ? texts().get(path.slice(1)) : undefined);
+  const textOf = (path: string) => (labPathPattern.test(path) ? texts().get(path.slice(1)) : undefined);
   const namesIn = (folder: string) => {
     const paths = [...texts().keys()].filter((path) => `/${path}`.startsWith(`${folder}/`));
     return [...new Set(paths.map((path) => path.slice(folder.length).replace(/\/.*/, '')))].sort();
   };
   return {
     ...disk,
-    list: async (path) => (materialPath.test(path) ? namesIn(path) : disk.list(path)),
+    list: async (path) => (labPathPattern.test(path) ? namesIn(path) : disk.list(path)),
     exists: async (path) =>
-      materialPath.test(path) ? textOf(path) !== undefined || namesIn(path).length > 0 : disk.exists(path),
+      labPathPattern.test(path) ? textOf(path) !== undefined || namesIn(path).length > 0 : disk.exists(path),
     readFile: async (path, enoughBytes) => {
       const text = textOf(path);
       return text === undefined ? disk.readFile(path, enoughBytes) : new TextEncoder().encode(text);

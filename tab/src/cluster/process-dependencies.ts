@@ -10,7 +10,7 @@ const feedMethod = 'debug.messages';
 const feedBatchMs = 100;
 
 /** Logs go only to history-0. The reads of the dashboard leave no records. */
-export function telemetryOf(world: World, component: string): Telemetry {
+export function createHostTelemetry(world: World, component: string): Telemetry {
   const destination = { write: () => undefined };
   const telemetry = createTelemetry({
     component,
@@ -28,17 +28,21 @@ export function telemetryOf(world: World, component: string): Telemetry {
 /** Creates the dependencies that runComponent() gives to a real process. */
 export function processDependencies(
   host: World,
-  about: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,
+  options: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,
 ): { readonly world: World; readonly config: ComponentConfig } {
   const { world, faults } = faultyWorld(host);
   const name = world.host;
-  const { user, groups } = descriptionOf(about.component).identity;
-  const dependencies = { name, telemetry: telemetryOf(host, about.component), links: createLinks() };
+  const { user, groups } = descriptionOf(options.component).identity;
+  const dependencies = {
+    name,
+    telemetry: createHostTelemetry(host, options.component),
+    links: createLinks(),
+  };
   const config = {
     ...dependencies,
     listen: wireAddressOf(name),
     tls: tlsOf(user?.(name) ?? name, groups),
-    debug: viewableDebugService({ ...about, ...dependencies, world, worldFaults: faults }),
+    debug: viewableDebugService({ ...options, ...dependencies, world, worldFaults: faults }),
     dnsFaults: () => faults.dns ?? [],
   };
   return { world, config };
@@ -46,15 +50,19 @@ export function processDependencies(
 
 /** The dashboard gets its batches of messages in real time, so that they also arrive in slow motion. */
 function viewableDebugService(options: DebugOptions): WireService {
-  const inRun = debugService(options);
+  const forSimulation = debugService(options);
   const timers = { ...realTimers, sleep: nextBatch };
-  const forPage = debugService({ ...options, world: { ...options.world, timers } });
+  const forDashboard = debugService({ ...options, world: { ...options.world, timers } });
   return {
-    ...inRun,
+    ...forSimulation,
     stream: {
-      ...inRun.stream,
+      ...forSimulation.stream,
       [feedMethod]: (stream, request, context) =>
-        (context.from === viewerName ? forPage : inRun).stream?.[feedMethod]?.(stream, request, context),
+        (context.from === viewerName ? forDashboard : forSimulation).stream?.[feedMethod]?.(
+          stream,
+          request,
+          context,
+        ),
     },
   };
 }

@@ -1,7 +1,7 @@
-import { type RunningComponent, recordCrash, sampleUsage, withLifeSteps } from '@kubelab/component';
+import { type RunningComponent, recordCrash, sampleUsage, withLifecycleSteps } from '@kubelab/component';
 import { wireAddressOf } from '@kubelab/sim/control-plane';
 import type { ComponentStatus, ProcessState } from '@kubelab/supervisor/control';
-import { recordExit, recordRestart, restartDelayMs, steadyMs } from '@kubelab/supervisor/processes';
+import { backoffResetMs, recordExit, recordRestart, restartDelayMs } from '@kubelab/supervisor/processes';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import type { Simulation, Timer, World } from '@kubelab/world';
@@ -14,7 +14,7 @@ const stopGraceMs = 4_000;
 /** A failing process has this long to send its last log lines. */
 const logFlushMs = 1;
 
-export interface Machine {
+export interface ProcessEnvironment {
   readonly simulation: Simulation;
   readonly viewing: ViewingNetwork;
   readonly supervisor: WireContext;
@@ -26,7 +26,7 @@ export interface Machine {
 }
 
 /** One run of the process, from its start to its exit. */
-interface Life {
+interface ProcessRun {
   readonly pid: number;
   readonly startedAtMs: number;
   running?: RunningComponent;
@@ -38,15 +38,15 @@ export class SimulatedProcess {
   state: ProcessState = 'stopped';
   /** The telemetry of the latest run. */
   telemetry: Telemetry | undefined;
-  readonly #machine: Machine;
-  #life: Life | undefined;
+  readonly #environment: ProcessEnvironment;
+  #currentRun: ProcessRun | undefined;
   #restartTimer: Timer | undefined;
   #restarts = 0;
   #exitsInARow = 0;
   #lastError: string | null = null;
 
-  constructor(machine: Machine, definition: ComponentDefinition) {
-    this.#machine = machine;
+  constructor(environment: ProcessEnvironment, definition: ComponentDefinition) {
+    this.#environment = environment;
     this.definition = definition;
   }
 
@@ -55,18 +55,18 @@ export class SimulatedProcess {
   }
 
   get #responding(): RunningComponent | undefined {
-    const isReachable = this.state === 'running' && !this.#machine.expired.has(this.definition.name);
-    return isReachable ? this.#life?.running : undefined;
+    const isReachable = this.state === 'running' && !this.#environment.expired.has(this.definition.name);
+    return isReachable ? this.#currentRun?.running : undefined;
   }
 
   status(): ComponentStatus {
     const { name, kind } = this.definition;
-    const certificateExpired = this.#machine.expired.get(name) ?? null;
+    const certificateExpired = this.#environment.expired.get(name) ?? null;
     const unresponsiveState = certificateExpired === null ? 'starting' : 'unresponsive';
     return {
       name,
       kind,
-      pid: this.#life?.pid ?? null,
+      pid: this.#currentRun?.pid ?? null,
       address: `${name}:${wireAddressOf(name).port}`,
       state: this.state === 'running' && this.#responding === undefined ? unresponsiveState : this.state,
       role: this.#responding?.role() ?? '',
@@ -79,84 +79,85 @@ export class SimulatedProcess {
   }
 
   start(): void {
-    if (this.#life !== undefined) return;
+    if (this.#currentRun !== undefined) return;
     this.#restartTimer?.cancel();
-    this.#life = { pid: this.#machine.nextPid(), startedAtMs: this.#machine.simulation.nowMs };
+    this.#currentRun = { pid: this.#environment.nextPid(), startedAtMs: this.#environment.simulation.nowMs };
     this.state = 'running';
-    void this.#live(this.#life);
+    void this.#runComponent(this.#currentRun);
   }
 
   kill({ stayDown }: { readonly stayDown: boolean }): void {
-    if (stayDown) this.#end('by SIGKILL');
-    else this.#endAndRestart('by SIGKILL');
+    if (stayDown) this.#exit('by SIGKILL');
+    else this.#exitAndRestart('by SIGKILL');
   }
 
   async stop(): Promise<void> {
     this.resume();
-    const stopped = this.#life?.running?.stop().then(
+    const stopped = this.#currentRun?.running?.stop().then(
       () => 'with exit code 0',
-      (error: unknown) => this.#failed(error),
+      (error: unknown) => this.#recordFailure(error),
     );
-    const { timers } = this.#machine.supervisor.world;
-    this.#end((await Promise.race([stopped, timers.sleep(stopGraceMs)])) ?? 'by SIGKILL');
+    const { timers } = this.#environment.supervisor.world;
+    this.#exit((await Promise.race([stopped, timers.sleep(stopGraceMs)])) ?? 'by SIGKILL');
   }
 
   pause(): void {
     if (this.state !== 'running') return;
     this.state = 'paused';
-    this.#machine.simulation.pause(this.definition.name);
-    this.#machine.viewing.pause(this.definition.name);
+    this.#environment.simulation.pause(this.definition.name);
+    this.#environment.viewing.pause(this.definition.name);
   }
 
   resume(): void {
     if (this.state !== 'paused') return;
     this.state = 'running';
-    this.#machine.simulation.resume(this.definition.name);
-    this.#machine.viewing.resume(this.definition.name);
+    this.#environment.simulation.resume(this.definition.name);
+    this.#environment.viewing.resume(this.definition.name);
   }
 
-  async #live(life: Life): Promise<void> {
+  async #runComponent(run: ProcessRun): Promise<void> {
     const { name, kind, start } = this.definition;
-    const { world, config } = processDependencies(this.#machine.boot(name), {
+    const { world, config } = processDependencies(this.#environment.boot(name), {
       component: kind,
-      running: () => life.running,
-      processInfo: () => ({ pid: life.pid, memoryBytes: 0 }),
+      running: () => run.running,
+      processInfo: () => ({ pid: run.pid, memoryBytes: 0 }),
     });
     const { telemetry } = config;
     this.telemetry = telemetry;
     try {
-      life.running = await withLifeSteps(world, telemetry, () => start(world, config));
+      run.running = await withLifecycleSteps(world, telemetry, () => start(world, config));
       sampleUsage(world, telemetry);
-      if (life.running.failed !== undefined) throw await life.running.failed;
+      if (run.running.failed !== undefined) throw await run.running.failed;
     } catch (error) {
-      const how = this.#failed(error);
+      const exitReason = this.#recordFailure(error);
       telemetry.log.error({ error }, 'cannot go on');
       recordCrash(telemetry, this.#lastError ?? '');
-      world.timers.setTimeout(() => this.#endAndRestart(how), logFlushMs);
+      world.timers.setTimeout(() => this.#exitAndRestart(exitReason), logFlushMs);
     }
   }
 
-  #failed(error: unknown): string {
+  #recordFailure(error: unknown): string {
     this.#lastError = messageOf(error);
     return 'with exit code 1';
   }
 
-  #end(how: string): void {
-    const { simulation, viewing, supervisor } = this.#machine;
+  #exit(exitReason: string): void {
+    const { simulation, viewing, supervisor } = this.#environment;
     this.#restartTimer?.cancel();
     this.state = 'stopped';
-    if (this.#life === undefined) return;
-    this.#life = undefined;
+    if (this.#currentRun === undefined) return;
+    this.#currentRun = undefined;
     simulation.crash(this.definition.name);
     viewing.crash(this.definition.name);
-    recordExit(supervisor.telemetry.tracer, this.definition.name, how);
+    recordExit(supervisor.telemetry.tracer, this.definition.name, exitReason);
   }
 
-  #endAndRestart(how: string): void {
-    if (this.#life === undefined) return;
-    const { simulation, supervisor } = this.#machine;
-    this.#exitsInARow = simulation.nowMs - this.#life.startedAtMs >= steadyMs ? 1 : this.#exitsInARow + 1;
-    this.#end(how);
+  #exitAndRestart(exitReason: string): void {
+    if (this.#currentRun === undefined) return;
+    const { simulation, supervisor } = this.#environment;
+    this.#exitsInARow =
+      simulation.nowMs - this.#currentRun.startedAtMs >= backoffResetMs ? 1 : this.#exitsInARow + 1;
+    this.#exit(exitReason);
     this.state = 'restarting';
     const delayMs = restartDelayMs(this.#exitsInARow);
     this.#restartTimer = supervisor.world.timers.setTimeout(() => {

@@ -4,11 +4,11 @@ import { type ClusterStatus, type ControlAction, supervisorMethods } from '@kube
 import { controlHandler } from '@kubelab/supervisor/service';
 import { noBytes, serveWire, type WireServer } from '@kubelab/wire';
 import type { SimulatedPods } from '../pods/index.js';
-import type { Machine, SimulatedProcess } from './simulated-process.js';
+import type { ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 
 /** Serves the methods of the supervisor of `kubelab up` that report and control processes. */
 export function serveSupervisor(
-  machine: Machine,
+  machine: ProcessEnvironment,
   processes: readonly SimulatedProcess[],
   pods: SimulatedPods,
 ): Promise<WireServer> {
@@ -46,7 +46,7 @@ export function serveSupervisor(
 }
 
 async function perform(
-  machine: Machine,
+  machine: ProcessEnvironment,
   target: SimulatedProcess,
   action: ControlAction,
   wholeNode: boolean,

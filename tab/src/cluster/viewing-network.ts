@@ -28,7 +28,7 @@ export class ViewingNetwork {
   offer(name: string, options: ListenOptions): void {
     const host = this.#hosts.get(name) ?? { listeners: [], missed: undefined };
     this.#hosts.set(name, host);
-    const accept = (connection: Connection) => options.accept(deafWhilePaused(host, connection));
+    const accept = (connection: Connection) => options.accept(dropMessagesWhilePaused(host, connection));
     host.listeners.push(this.network.listen({ ...options, accept }));
   }
 
@@ -52,7 +52,7 @@ export class ViewingNetwork {
   }
 }
 
-function deafWhilePaused(host: Host, connection: Connection): Connection {
+function dropMessagesWhilePaused(host: Host, connection: Connection): Connection {
   return {
     peer: connection.peer,
     remote: connection.remote,

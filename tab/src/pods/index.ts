@@ -9,7 +9,7 @@ import { asFailure, ConnectError, type Server } from './network/contract.js';
 import { dnsSockets } from './network/dns-sockets.js';
 import { PodNetwork } from './network/network.js';
 import { probeClientOver } from './network/probes.js';
-import { SimulatedPlane } from './network/service-plane.js';
+import { SimulatedDataPlane } from './network/service-plane.js';
 import { Machine, nodeIpOf } from './node/machine.js';
 import { MachineFaults } from './node/machine-faults.js';
 import { MachineRuntime } from './node/runtime.js';
@@ -63,7 +63,7 @@ export class SimulatedPods {
     this.pauseMachine(nodeName, false);
     const { ip, podCidr } = machine;
     this.#simulation.network.alias(ip, world.host);
-    const view = {
+    const kubeletMachine = {
       nodeName,
       nodeIp: ip,
       podCidr,
@@ -75,7 +75,7 @@ export class SimulatedPods {
       writeFolder: machine.writeFolder.bind(machine),
       readFile: (path: string) => machine.disk.get(diskPath(path)),
     };
-    const kubelet = await startKubeletOn(view, world, { ...config, containerRestartBackoffMs });
+    const kubelet = await startKubeletOn(kubeletMachine, world, { ...config, containerRestartBackoffMs });
     return { ...kubelet, endMachine: async () => this.endMachine(nodeName) };
   }
 
@@ -93,7 +93,7 @@ export class SimulatedPods {
   startKubeProxy(world: World, config: NodeConfig): Promise<RunningComponent> {
     const nodeIp = nodeIpOf(config.index);
     const simulatedPlane = (options: DataPlaneOptions) => {
-      const plane = new SimulatedPlane(options, nodeIp);
+      const plane = new SimulatedDataPlane(options, nodeIp);
       this.#network.setPlane(nodeIp, plane);
       return plane;
     };

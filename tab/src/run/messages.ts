@@ -6,10 +6,10 @@ import type { Cluster } from '../cluster/cluster.js';
 import { historyHost } from '../cluster/components.js';
 
 /** Delivered messages are pruned each time this many new messages have been sent. */
-const tidyEvery = 64;
+const pruneEvery = 64;
 const raftKinds = /^((PreVote|RequestVote|AppendEntries)(Reply)?|TimeoutNow|Commit|InstallSnapshot)$/;
 
-interface Sent {
+interface SentMessage {
   readonly flight: Flight;
   /** Computed on demand. `null` marks a protocol message, such as a ping. */
   description?: PendingMessage | null;
@@ -21,7 +21,7 @@ interface Sent {
  */
 export class Messages {
   readonly #cluster: Cluster;
-  readonly #sent = new Map<number, Sent>();
+  readonly #sent = new Map<number, SentMessage>();
   #count = 0;
   #hash = 0x811c9dc5;
   /** The latest election among the described messages, and the first log entry of its winner. */
@@ -39,12 +39,12 @@ export class Messages {
   }
 
   pending(filter: MessageFilter): PendingMessage[] {
-    this.#forgetArrived();
+    this.#pruneDelivered();
     const found: PendingMessage[] = [];
     for (const [id, sent] of this.#sent) {
       if (filter !== 'all' && !sent.flight.isDatagram) continue;
       const message = this.find(id);
-      if (message !== undefined && this.#passes(message, filter)) found.push(message);
+      if (message !== undefined && this.#matchesFilter(message, filter)) found.push(message);
     }
     return found.sort((a, b) => a.arrivesAtMs - b.arrivesAtMs);
   }
@@ -71,10 +71,10 @@ export class Messages {
     this.#hash = hash;
     this.#count += 1;
     this.#sent.set(this.#count, { flight });
-    if (this.#count % tidyEvery === 0) this.#forgetArrived();
+    if (this.#count % pruneEvery === 0) this.#pruneDelivered();
   }
 
-  #forgetArrived(): void {
+  #pruneDelivered(): void {
     const { nowMs } = this.#cluster.simulation;
     for (const [id, { flight }] of this.#sent) if (flight.arrivesAtMs <= nowMs) this.#sent.delete(id);
   }
@@ -102,16 +102,16 @@ export class Messages {
             );
     const { kind, key } = label ?? { kind: first.frame.type, key: '' };
     const more = frames.length > 1 ? ` and ${frames.length - 1} more` : '';
-    const facts = { id, from, to, bytes: data.length, sentAtMs, arrivesAtMs, isDatagram };
-    return { ...facts, kind, key: key + more, ...(isDatagram && { raft: raftFactsOf(key) }) };
+    const fields = { id, from, to, bytes: data.length, sentAtMs, arrivesAtMs, isDatagram };
+    return { ...fields, kind, key: key + more, ...(isDatagram && { raft: parseRaftLabel(key) }) };
   }
 
-  #passes(message: PendingMessage, filter: MessageFilter): boolean {
+  #matchesFilter(message: PendingMessage, filter: MessageFilter): boolean {
     if (filter === 'all') return !/^(debug\.|supervisor\.status)/.test(message.kind);
-    return raftKinds.test(message.kind) && (this.#isOfElection(message) || filter === 'raft');
+    return raftKinds.test(message.kind) && (this.#isElectionMessage(message) || filter === 'raft');
   }
 
-  #isOfElection({ kind, key, raft }: PendingMessage): boolean {
+  #isElectionMessage({ kind, key, raft }: PendingMessage): boolean {
     const term = raft?.term ?? 0;
     if (/Vote|TimeoutNow/.test(kind)) {
       if (kind.startsWith('RequestVote') && term > (this.#election?.term ?? 0)) this.#election = { term };
@@ -125,10 +125,10 @@ export class Messages {
 }
 
 /** Reads a label such as `term 3 idx 17..20` or `term 3 refused`. */
-function raftFactsOf(key: string): NonNullable<PendingMessage['raft']> {
+function parseRaftLabel(key: string): NonNullable<PendingMessage['raft']> {
   const [, term, word = '', first, last] = /^term (\d+) ?(\w+)? ?(\d+)?(?:\.\.(\d+))?/.exec(key) ?? [];
-  const facts = { term: Number(term) };
-  if (word === 'idx') return { ...facts, entries: Number(last) - Number(first) + 1 };
-  if (word === 'granted' || word === 'match') return { ...facts, rejected: false };
-  return word === 'refused' || word === 'rejected' ? { ...facts, rejected: true } : facts;
+  const fields = { term: Number(term) };
+  if (word === 'idx') return { ...fields, entries: Number(last) - Number(first) + 1 };
+  if (word === 'granted' || word === 'match') return { ...fields, rejected: false };
+  return word === 'refused' || word === 'rejected' ? { ...fields, rejected: true } : fields;
 }

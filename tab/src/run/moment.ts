@@ -25,7 +25,7 @@ const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
  * 1 MiB.
  */
 const pieceBytes = 1_024;
-const form = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
+const linkPattern = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 
 /** Returns an earlier moment, before the inputs of that time. */
 export function momentBefore(moment: Moment, atUs: number): Moment {
@@ -51,11 +51,11 @@ export function decodeMoment(text: string): Moment {
   if (text.length > momentLengthMax) throw tooLarge(`${momentLengthMax} characters`);
   if (/^\d+~/.test(text) && !text.startsWith(`${format}~`))
     throw new TabError('This link was made by a newer version of kubelab, and this site cannot read it.');
-  const [, version = '', build = '', seed, time, hash = '', data] = form.exec(text) ?? [];
+  const [, version = '', build = '', seed, time, hash = '', data] = linkPattern.exec(text) ?? [];
   if (data === undefined) throw damaged();
   const atUs = Number(time);
   if (atUs > limits.runUsMax) throw tooLarge(`${limits.runUsMax / 3_600e6} hours`);
-  return { version, build, seed: Number(seed), atUs, hash, inputs: inputsOf(unpack(data), atUs) };
+  return { version, build, seed: Number(seed), atUs, hash, inputs: parseInputs(unpack(data), atUs) };
 }
 
 function unpack(data: string): unknown {
@@ -76,7 +76,7 @@ function unpack(data: string): unknown {
   }
 }
 
-function inputsOf(pairs: unknown, endUs: number): TimedInput[] {
+function parseInputs(pairs: unknown, endUs: number): TimedInput[] {
   if (!Array.isArray(pairs)) throw damaged();
   if (pairs.length > limits.inputsMax) throw tooLarge(`${limits.inputsMax} inputs`);
   let atUs = 0;

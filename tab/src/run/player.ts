@@ -33,7 +33,7 @@ export class Player {
   #reportedRate = 0;
   #tickedAtMs = 0;
   #timer: Timer | undefined;
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  #queueTail: Promise<unknown> = Promise.resolve();
 
   constructor(real: Pick<World, 'clock' | 'timers'>, run: Run, listener: PlayerListener) {
     this.#real = real;
@@ -51,7 +51,7 @@ export class Player {
   }
 
   /** Returns real timers that fire only between two advances. An interval skips the times that it misses. */
-  timersBetweenTurns(): Timers {
+  timersBetweenAdvances(): Timers {
     const { timers } = this.#real;
     const deferred =
       (start: Timers['setTimeout']): Timers['setTimeout'] =>
@@ -64,7 +64,7 @@ export class Player {
         };
         const timer = start(() => {
           state = 'due';
-          void this.#lastTurn.then(fire);
+          void this.#queueTail.then(fire);
         }, delayMs);
         const cancel = () => {
           state = 'cancelled';
@@ -76,8 +76,8 @@ export class Player {
   }
 
   #enqueue<T>(work: () => Promise<T> | T): Promise<T> {
-    const result = this.#lastTurn.then(work);
-    this.#lastTurn = Promise.allSettled([result]);
+    const result = this.#queueTail.then(work);
+    this.#queueTail = Promise.allSettled([result]);
     return result;
   }
 

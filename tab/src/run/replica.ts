@@ -3,12 +3,12 @@ import type { Moment } from './moment.js';
 import { Run } from './run.js';
 
 /** A worker's copy of a run, with the output of its commands. */
-export interface Copy {
+export interface RunWithTranscript {
   readonly run: Run;
   readonly transcript: Transcript;
 }
 
-export async function startCopy(site: Site, seed: number): Promise<Copy> {
+export async function startRunWithTranscript(site: Site, seed: number): Promise<RunWithTranscript> {
   const run = new Run(site, seed);
   const transcript = new Transcript();
   run.shellListeners.add((event) => transcript.add(event));
@@ -20,16 +20,22 @@ export async function startCopy(site: Site, seed: number): Promise<Copy> {
  * Replays a run up to a given moment. It continues the previous replay if that is a prefix of the requested
  * run.
  */
-export class Replica {
-  #copy: Promise<Copy> | undefined;
+export class Replayer {
+  #copy: Promise<RunWithTranscript> | undefined;
   #goal: Moment | undefined;
 
-  /** Stops early if `mayGoOn` returns false, or if a later call names another goal. */
-  reach(site: Site, moment: Moment, mayGoOn: (run: Run) => boolean = () => true): Promise<Copy> {
+  /** Stops early if `shouldContinue` returns false, or if a later call names another goal. */
+  reach(
+    site: Site,
+    moment: Moment,
+    shouldContinue: (run: Run) => boolean = () => true,
+  ): Promise<RunWithTranscript> {
     this.#goal = moment;
     this.#copy = Promise.resolve(this.#copy).then(async (earlier) => {
-      const copy = earlier?.run.leadsTo(moment) ? earlier : await startCopy(site, moment.seed);
-      await copy.run.replay(moment, () => this.#goal === moment && mayGoOn(copy.run));
+      const copy = earlier?.run.isPrefixOf(moment)
+        ? earlier
+        : await startRunWithTranscript(site, moment.seed);
+      await copy.run.replay(moment, () => this.#goal === moment && shouldContinue(copy.run));
       return copy;
     });
     return this.#copy;

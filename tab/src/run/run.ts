@@ -56,7 +56,7 @@ export class Run {
   async start(): Promise<void> {
     this.cluster.start();
     const unready = () =>
-      this.cluster.processes.filter(({ isReady }) => !isReady).map((late) => late.status());
+      this.cluster.processes.filter(({ isReady }) => !isReady).map((component) => component.status());
     while (unready().length > 0 && this.#nowUs < startUsMax) await this.advanceTo(this.#nowUs + readyCheckUs);
     const problems = unready().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
     if (problems.length > 0) throw new Error(`the cluster failed to start. ${problems.join('; ')}`);
@@ -79,9 +79,9 @@ export class Run {
   }
 
   /** Records an input and begins to carry it out. Returns its position. Throws TabError beyond the limits. */
-  async apply(given: Input, reader?: Replier): Promise<number> {
+  async apply(rawInput: Input, reader?: Replier): Promise<number> {
     // A replay gets the input from JSON, so this run must get exactly the same.
-    const json = JSON.stringify(given);
+    const json = JSON.stringify(rawInput);
     const input: unknown = JSON.parse(json);
     if (!isInput(input)) throw new TabError('A cluster in a browser tab does not support this request.');
     const id = this.#inputs.length;
@@ -113,17 +113,17 @@ export class Run {
   }
 
   /** Whether this run is a prefix of the moment's run. */
-  leadsTo({ seed, atUs, inputs }: Moment): boolean {
+  isPrefixOf({ seed, atUs, inputs }: Moment): boolean {
     const { length } = this.#inputs;
     const hasSamePast = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);
     return seed === this.#seed && hasSamePast && this.#nowUs <= (inputs[length]?.atUs ?? atUs);
   }
 
-  /** Replays the rest of a moment. Polls `mayGoOn`, and returns false if that cancels the replay. */
-  async replay({ inputs, atUs }: Moment, mayGoOn: () => boolean = () => true): Promise<boolean> {
+  /** Replays the rest of a moment. Polls `shouldContinue`, and returns false if that cancels the replay. */
+  async replay({ inputs, atUs }: Moment, shouldContinue: () => boolean = () => true): Promise<boolean> {
     for (const next of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {
       do {
-        if (!mayGoOn()) return false;
+        if (!shouldContinue()) return false;
         await this.advanceTo(Math.min(next.atUs, this.#nowUs + replayPieceUs));
       } while (this.#nowUs < next.atUs);
       if (next.input !== undefined) await this.apply(next.input);

@@ -1,4 +1,4 @@
-import { type Calls, createCalls, relay } from '@kubelab/dashboard';
+import { type ComponentClients, createComponentClients, relay } from '@kubelab/dashboard';
 import type { OpenStream, Reply, ShellEvent } from '@kubelab/dashboard/tab';
 import { wireAddressesOf } from '@kubelab/sim/control-plane';
 import { chaosHost } from '../cluster/components.js';
@@ -23,7 +23,7 @@ export class User {
   readonly #context: ShellContext;
   readonly #shell: Shell;
   readonly #report: (event: ShellEvent) => void;
-  readonly #calls: Calls;
+  readonly #calls: ComponentClients;
   readonly #cancels = new Map<number, () => void>();
   readonly #edits = new Map<number, (text: string | undefined) => void>();
   readonly #keyboards = new Map<number, Tty>();
@@ -33,7 +33,7 @@ export class User {
     this.#context = context;
     this.#shell = shell;
     this.#report = report;
-    this.#calls = createCalls(context.wire, context.tls, wireAddressesOf([chaosHost]));
+    this.#calls = createComponentClients(context.wire, context.tls, wireAddressesOf([chaosHost]));
   }
 
   async perform(
@@ -44,7 +44,7 @@ export class User {
     const reply: Replier = (part) => reader?.(part);
     switch (input.type) {
       case 'command':
-        return this.#command(id, input.line);
+        return this.#runCommand(id, input.line);
       case 'edited':
         return this.#finishEdit(input.of, input.text ?? undefined);
       case 'typed': {
@@ -63,7 +63,7 @@ export class User {
           answer: await this.#calls.call(input.component, input.method, input.head),
         }));
       case 'stream':
-        return this.#stream(id, input, reader);
+        return this.#openStream(id, input, reader);
       case 'cancel':
         this.#cancels.get(input.of)?.();
         return this.#finishEdit(input.of, undefined);
@@ -95,7 +95,7 @@ export class User {
     return undefined;
   }
 
-  async #command(id: number, line: string): Promise<void> {
+  async #runCommand(id: number, line: string): Promise<void> {
     const interrupt = new AbortController();
     const stdin = new Tty({
       reading: (isReading) => this.#report({ id, type: 'reading', isReading }),
@@ -127,7 +127,7 @@ export class User {
     if (this.#edits.delete(id)) this.#report({ id, type: 'edited' });
   }
 
-  #stream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {
+  #openStream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {
     const stream: Stream = { about: { component, method, head }, replies: [], reader };
     const socket = relay(this.#calls, component, method);
     this.#streams.set(id, stream);

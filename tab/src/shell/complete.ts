@@ -1,5 +1,5 @@
 import { ApiError, findResourceByName, kinds } from '@kubelab/api';
-import { wordsAfter } from '@kubelab/cli/in-tab';
+import { completionsAfter } from '@kubelab/cli/in-tab';
 import { type ApiTransport, Client } from '@kubelab/client';
 import { commonFlags, verbs as ownVerbs, titleOf } from '@kubelab/kubectl';
 import { imageNames } from '../pods/images/catalogue.js';
@@ -8,7 +8,7 @@ import { Pipe } from '../pods/system/pipe.js';
 import { pathOf } from '../pods/system/task.js';
 import { helpTopics } from './help.js';
 import { tabHost } from './kubelab.js';
-import type { Surroundings } from './session.js';
+import type { ShellEnvironment } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
 const verbs = [...ownVerbs, ...tabVerbs];
@@ -31,8 +31,8 @@ const impliedTypes = new Map(
   }),
 );
 
-interface Sources {
-  readonly context: Surroundings;
+interface CompletionSources {
+  readonly context: ShellEnvironment;
   readonly reader: ApiTransport;
   readonly programs: readonly string[];
   readonly aliases: ReadonlyMap<string, string>;
@@ -42,7 +42,7 @@ interface Sources {
 }
 
 /** Returns the words that can replace the last word of the line. */
-export async function complete(sources: Sources, line: string): Promise<string[]> {
+export async function complete(sources: CompletionSources, line: string): Promise<string[]> {
   const command = line.split(/[|;&(\n]/).at(-1) ?? '';
   const words = command
     .trimStart()
@@ -50,61 +50,64 @@ export async function complete(sources: Sources, line: string): Promise<string[]
     .split(/\s+/);
   const typed = words.pop() ?? '';
   const namespace = /\s(?:-n|--namespace)[= ]([\w-]+)\s/.exec(command)?.[1] ?? sources.namespace;
-  const fitting = (await candidates({ ...sources, namespace }, words, typed)).filter(
+  const matching = (await candidates({ ...sources, namespace }, words, typed)).filter(
     (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
   );
   // Skips names that would need quoting: files and roles can contain shell operators.
-  return [...new Set(fitting)]
+  return [...new Set(matching)]
     .filter((word) => /^[\w./:=@+-]+$/.test(word))
     .sort()
     .slice(0, candidatesMax);
 }
 
 async function candidates(
-  sources: Sources,
+  sources: CompletionSources,
   [program, ...args]: readonly string[],
   typed: string,
 ): Promise<readonly string[]> {
   const previous = args.at(-1) ?? '';
   if (program === undefined) return sources.programs;
-  if (previous === '-n' || previous === '--namespace') return namesOf(sources, 'namespaces');
+  if (previous === '-n' || previous === '--namespace') return listNames(sources, 'namespaces');
   if (fileFlags.includes(previous) && !(previous === '-f' && args.includes('logs')))
     return fileNames(sources, typed);
-  if (program === 'kubectl' || program === 'k') return ofKubectl(sources, args, typed);
-  if (program === 'kubelab') return ofKubelab(sources, args);
+  if (program === 'kubectl' || program === 'k') return kubectlCandidates(sources, args, typed);
+  if (program === 'kubelab') return kubelabCandidates(sources, args);
   if (program === 'help') return [...helpTopics.keys()];
   return ['curl', 'wget', 'nslookup'].includes(program)
-    ? namesOf(sources, 'services')
+    ? listNames(sources, 'services')
     : fileNames(sources, typed);
 }
 
-async function ofKubectl(
-  sources: Sources,
+async function kubectlCandidates(
+  sources: CompletionSources,
   args: readonly string[],
   typed: string,
 ): Promise<readonly string[]> {
   if (args.at(-1) === '-o') return ['json', 'name', 'wide', 'yaml'];
   if (typed.startsWith('--image=')) return imageNames().map((name) => `--image=${name}`);
   const words = args.filter((word, at) => !word.startsWith('-') && !flagsWithValue.test(args[at - 1] ?? ''));
-  const given = words.map((word) => `${word} `).join('');
-  const verb = verbs.findLast((known) => given.startsWith(`${titleOf(known)} `));
+  const typedWords = words.map((word) => `${word} `).join('');
+  const verb = verbs.findLast((known) => typedWords.startsWith(`${titleOf(known)} `));
   if (typed.startsWith('-'))
     return [...(verb?.flags ?? []), ...commonFlags].flatMap((flag) => /--[\w-]+/.exec(flag) ?? []);
   const next = verbs
     .map(titleOf)
-    .filter((title) => title.startsWith(given))
+    .filter((title) => title.startsWith(typedWords))
     .flatMap((title) => title.split(' ')[words.length] ?? []);
   if (verb === undefined || next.length > 0) return next;
   const [prefix = '', name] = typed.split('/');
-  if (name !== undefined) return (await namesOf(sources, prefix)).map((found) => `${prefix}/${found}`);
+  if (name !== undefined) return (await listNames(sources, prefix)).map((found) => `${prefix}/${found}`);
   const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];
-  return type === undefined ? kinds.map(({ resource }) => resource) : namesOf(sources, type);
+  return type === undefined ? kinds.map(({ resource }) => resource) : listNames(sources, type);
 }
 
-async function ofKubelab(sources: Sources, args: readonly string[]): Promise<readonly string[]> {
+async function kubelabCandidates(
+  sources: CompletionSources,
+  args: readonly string[],
+): Promise<readonly string[]> {
   const { context, env } = sources;
   const silent = { env, stdin: Pipe.of(''), stdout: () => {}, stderr: () => {}, signal: AbortSignal.abort() };
-  const words = wordsAfter(tabHost(context, context.wire.world, silent), args);
+  const words = completionsAfter(tabHost(context, context.wire.world, silent), args);
   const [command = ''] = args;
   if (
     words.some((word) => !word.startsWith('-')) ||
@@ -113,18 +116,20 @@ async function ofKubelab(sources: Sources, args: readonly string[]): Promise<rea
     return words;
   return [
     ...words,
-    ...(command === 'why' ? await namesOf(sources, 'pods') : ['leader', ...Object.keys(context.components)]),
+    ...(command === 'why'
+      ? await listNames(sources, 'pods')
+      : ['leader', ...Object.keys(context.components)]),
   ];
 }
 
-function fileNames(sources: Sources, typed: string): string[] {
+function fileNames(sources: CompletionSources, typed: string): string[] {
   const { files } = sources;
   const folder = typed.slice(0, typed.lastIndexOf('/') + 1);
   const paths = (files.list(pathOf(sources, folder)) ?? []).map((name) => folder + name);
   return paths.map((path) => (files.read(pathOf(sources, path)) === undefined ? `${path}/` : path));
 }
 
-async function namesOf({ reader, namespace }: Sources, type: string): Promise<string[]> {
+async function listNames({ reader, namespace }: CompletionSources, type: string): Promise<string[]> {
   const kind = findResourceByName(type);
   if (kind === undefined) return [];
   try {

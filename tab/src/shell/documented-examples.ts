@@ -33,11 +33,14 @@ const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text
 const nginx = (tag = 'latest') => ({ name: 'nginx', image: `nginx:${tag}`, ports: [{ containerPort: 80 }] });
 const nginxDeployment = (tag: string, replicas: number) =>
   workload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginx(tag), { replicas });
-const withPages = (name: string) => ({
+const nginxWithVolume = (name: string) => ({
   ...nginx(),
   volumeMounts: [{ name, mountPath: '/usr/share/nginx/html' }],
 });
-const claim = (storage: string) => ({ accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } });
+const pvcSpec = (storage: string) => ({
+  accessModes: ['ReadWriteOnce'],
+  resources: { requests: { storage } },
+});
 const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
 
 const examples = new Map(
@@ -73,9 +76,9 @@ const examples = new Map(
     }),
     'pods/storage/pv-claim': object('v1 PersistentVolumeClaim', 'task-pv-claim', {
       storageClassName: 'manual',
-      ...claim('3Gi'),
+      ...pvcSpec('3Gi'),
     }),
-    'pods/storage/pv-pod': pod('task-pv-pod', withPages('pages'), {
+    'pods/storage/pv-pod': pod('task-pv-pod', nginxWithVolume('pages'), {
       volumes: [{ name: 'pages', persistentVolumeClaim: { claimName: 'task-pv-claim' } }],
     }),
     'debug/counter-pod': pod('counter', {
@@ -83,7 +86,7 @@ const examples = new Map(
       ...script('while sleep 1; do lines=$((lines + 1)); echo "line $lines of $HOSTNAME"; done'),
     }),
     'admin/dns/dnsutils': pod('dnsutils', { image: agnhost }),
-    'application/shell-demo': pod('shell-demo', withPages('pages'), { volumes: [{ name: 'pages' }] }),
+    'application/shell-demo': pod('shell-demo', nginxWithVolume('pages'), { volumes: [{ name: 'pages' }] }),
     'application/deployment': nginxDeployment('1.14.2', 2),
     'application/deployment-update': nginxDeployment('1.16.1', 2),
     'application/deployment-scale': nginxDeployment('1.16.1', 4),
@@ -123,10 +126,10 @@ const examples = new Map(
     ],
     'application/web/web': [
       service('nginx', { app: 'nginx' }, { clusterIP: 'None' }),
-      workload('StatefulSet', 'web', { app: 'nginx' }, withPages('www'), {
+      workload('StatefulSet', 'web', { app: 'nginx' }, nginxWithVolume('www'), {
         replicas: 2,
         serviceName: 'nginx',
-        volumeClaimTemplates: [{ metadata: { name: 'www' }, spec: claim('1Gi') }],
+        volumeClaimTemplates: [{ metadata: { name: 'www' }, spec: pvcSpec('1Gi') }],
       }),
     ],
     'service/networking/run-my-nginx': workload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginx(), {

@@ -24,19 +24,23 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
     killable(child, new AbortController(), terminatedCode, (inner) => invoke(session, inner, args, verb));
   const listens =
     (verb === 'proxy' || verb === 'port-forward') && !args.some((word) => /^(-h|--help)$/.test(word));
-  return listens && task.stdin instanceof Tty ? asJob(session, task, work) : work(task);
+  return listens && task.stdin instanceof Tty ? runInBackground(session, task, work) : work(task);
 }
 
 /** Tutorials run these commands in a second terminal. A tab has only one, so they go to the background. */
-async function asJob({ jobs }: Session, task: Task, work: (task: Task) => Promise<number>): Promise<number> {
+async function runInBackground(
+  { jobs }: Session,
+  task: Task,
+  work: (task: Task) => Promise<number>,
+): Promise<number> {
   const listening = new AbortController();
   const stdout = (text: string) => {
     task.stdout(text);
     listening.abort();
   };
   const job = jobs.start({ ...task, stdout }, task.title ?? '', (child) => fork(child, 'kubectl', work));
-  const forget = onAbort(task.signal, () => job.killer.abort());
-  const code = await Promise.race([job.ended, aborted(listening.signal)]).finally(forget);
+  const removeAbortListener = onAbort(task.signal, () => job.killer.abort());
+  const code = await Promise.race([job.ended, aborted(listening.signal)]).finally(removeAbortListener);
   if (typeof code === 'number') return code;
   task.stderr(
     `Running in the background, so you can use curl in this terminal. To stop it, run 'kill %${job.number}'.\n`,
@@ -69,9 +73,9 @@ function takeFlag(args: string[], name: string): string | undefined {
 }
 
 /** A tab checks no credentials. It impersonates the context's user, or the subject of that user's token. */
-function contextOf(task: Task, chosen: string | undefined) {
+function resolveContext(task: Task, contextName: string | undefined) {
   const config = new Kubeconfig(task);
-  const name = chosen ?? config.current;
+  const name = contextName ?? config.current;
   const entry = config.entries('context').get(name);
   if (entry === undefined) throw new ProgramError(`the context "${name}" does not exist in ${config.path}`);
   const { server = defaultServer } = config.entries('cluster').get(String(entry.cluster)) ?? {};
@@ -87,21 +91,21 @@ function contextOf(task: Task, chosen: string | undefined) {
 async function invoke(
   session: Session,
   task: Task,
-  given: readonly string[],
+  rawArgs: readonly string[],
   verb: string | undefined,
 ): Promise<number> {
   const { context, io } = session;
-  const args = [...given];
-  const [file, chosen] = [takeFlag(args, 'kubeconfig'), takeFlag(args, 'context')];
+  const args = [...rawArgs];
+  const [file, contextName] = [takeFlag(args, 'kubeconfig'), takeFlag(args, 'context')];
   if (file !== undefined) task.env.set('KUBECONFIG', file);
   const { namespace, flags } =
-    verb === 'config' ? { namespace: 'default', flags: [] } : contextOf(task, chosen);
+    verb === 'config' ? { namespace: 'default', flags: [] } : resolveContext(task, contextName);
   const verbs = tabVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));
   const { world, end } = commandWorld(context.wire.world, task.system.files);
-  const forget = onAbort(task.signal, end);
-  const surroundings = {
+  const removeAbortListener = onAbort(task.signal, end);
+  const environment = {
     reach: (server: string | undefined) =>
-      linkOf(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
+      createServerLink(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
     version: context.version,
     command: undefined,
     namespace,
@@ -117,14 +121,14 @@ async function invoke(
     },
   };
   try {
-    return await builtInKubectl(surroundings, [...flags, ...args], verbs);
+    return await builtInKubectl(environment, [...flags, ...args], verbs);
   } finally {
-    forget();
+    removeAbortListener();
     end();
   }
 }
 
-function linkOf(
+function createServerLink(
   { components, tls }: ShellContext,
   wire: WireContext,
   task: Task,

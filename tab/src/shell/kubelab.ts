@@ -5,7 +5,7 @@ import { linesOf } from '../pods/system/pipe.js';
 import { onAbort, pathOf } from '../pods/system/task.js';
 import { commandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
-import { type Session, type Surroundings, stdinBytes, terminalOf } from './session.js';
+import { type Session, type ShellEnvironment, stdinBytes, terminalOf } from './session.js';
 
 /** After Ctrl+C, a command has this time to heal its faults. */
 const cleanupMsMax = 10_000;
@@ -23,7 +23,7 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
     { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => handlers.push(handler) },
     args,
   );
-  const forget = onAbort(task.signal, () => {
+  const removeAbortListener = onAbort(task.signal, () => {
     if (handlers.length === 0) return stopped.abort();
     const cleaned = Promise.allSettled([running, ...handlers.map((handler) => handler())]);
     session.cleanups.push(
@@ -33,13 +33,13 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   try {
     return await running;
   } finally {
-    forget();
+    removeAbortListener();
     stopped.abort();
   }
 }
 
 export function tabHost(
-  { wire, tls, components, supervisor, version }: Surroundings,
+  { wire, tls, components, supervisor, version }: ShellEnvironment,
   world: World,
   task: Omit<Task, 'system'>,
 ): TabHost {

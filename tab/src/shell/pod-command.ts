@@ -1,5 +1,5 @@
 import { channelHead, channels, isObject, type Status } from '@kubelab/api';
-import { ConnectionError, isStatus, type StreamRequest, upgradeRefusal } from '@kubelab/kubectl';
+import { ConnectionError, isStatus, type StreamRequest, upgradeError } from '@kubelab/kubectl';
 import { noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
 import type { Task } from '../pods/system/contract.js';
 import { onAbort } from '../pods/system/task.js';
@@ -18,7 +18,7 @@ export async function podCommand(
     head: { method: 'POST', path, query, headers },
     payload: noBytes,
   });
-  const input = stdin ? passInput(task, stream, tty) : undefined;
+  const input = stdin ? forwardStdin(task, stream, tty) : undefined;
   const stdout = (text: string) => {
     input?.answered();
     task.stdout(text);
@@ -35,7 +35,7 @@ export async function podCommand(
 }
 
 /** With `tty`, the container gets Ctrl+C and Ctrl+D. If it does not respond, the next Ctrl+C ends kubectl. */
-function passInput({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
+function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
   const keyboard = stdin instanceof Tty ? stdin : undefined;
   const send = (text: string, end = false) =>
     stream.send({ head: { channel: channels.stdin, end }, payload: Buffer.from(text) });
@@ -61,12 +61,12 @@ function passInput({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
     if (!isStopped) send('', true);
   };
   answered();
-  const forget = onAbort(signal, stop);
+  const removeAbortListener = onAbort(signal, stop);
   void pump();
   return {
     answered,
     stop: () => {
-      forget();
+      removeAbortListener();
       stop();
     },
   };
@@ -75,7 +75,7 @@ function passInput({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
 async function printUntilStatus(task: Task, stream: WireStream): Promise<unknown> {
   for await (const { head, payload } of stream) {
     if (isObject(head) && typeof head.code === 'number' && head.code >= 400)
-      throw upgradeRefusal(head.code, payload);
+      throw upgradeError(head.code, payload);
     const channel = channelHead(head)?.channel;
     const text = new TextDecoder().decode(payload);
     if (channel === channels.error) return JSON.parse(text);

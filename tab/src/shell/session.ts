@@ -4,10 +4,10 @@ import type { CommandIo, ShellContext } from '../contract.js';
 import type { SimulatedPods } from '../pods/index.js';
 import type { Jobs } from '../pods/sh/jobs.js';
 import type { Task } from '../pods/system/contract.js';
-import { wholeText } from '../pods/system/pipe.js';
+import { readAllText } from '../pods/system/pipe.js';
 import type { LocalPorts } from './local-ports.js';
 
-export interface Surroundings extends ShellContext {
+export interface ShellEnvironment extends ShellContext {
   readonly pods: SimulatedPods;
   /** kubelab's version. */
   readonly version: string;
@@ -15,7 +15,7 @@ export interface Surroundings extends ShellContext {
 
 /** Shared by the programs of one command line. */
 export interface Session {
-  readonly context: Surroundings;
+  readonly context: ShellEnvironment;
   readonly io: CommandIo;
   /** These are shared by all command lines. The namespace is that of kubectl's current context. */
   readonly settings: { namespace: string };
@@ -45,5 +45,5 @@ export function terminalOf(
 }
 
 export async function stdinBytes({ stdin }: Pick<Task, 'stdin'>): Promise<Uint8Array> {
-  return Buffer.from(await wholeText(stdin));
+  return Buffer.from(await readAllText(stdin));
 }

@@ -1,6 +1,6 @@
 import type { CommandIo, Shell } from '../contract.js';
 import { commonPrograms } from '../pods/programs/index.js';
-import { continued } from '../pods/sh/interactive.js';
+import { readContinuationLines } from '../pods/sh/interactive.js';
 import { Interpreter } from '../pods/sh/interpreter.js';
 import { Jobs } from '../pods/sh/jobs.js';
 import type { Program, Task } from '../pods/system/contract.js';
@@ -8,7 +8,7 @@ import { ProgramError } from '../pods/system/errors.js';
 import { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
 import {
-  ifKilled,
+  exitCodeIfKilled,
   interruptedCode,
   killable,
   notFoundCode,
@@ -23,7 +23,7 @@ import { kubectl } from './kubectl.js';
 import { kubelab } from './kubelab.js';
 import { LocalPorts } from './local-ports.js';
 import { minikube } from './minikube.js';
-import type { Session, Surroundings } from './session.js';
+import type { Session, ShellEnvironment } from './session.js';
 
 async function edit({ io }: Session, task: Task, [name, ...more]: readonly string[]): Promise<number> {
   const { files } = task.system;
@@ -54,7 +54,7 @@ const npx: Program = (task, args) =>
 const otherPrograms = { ...commonPrograms, help, minikube, docker, npx, complete: () => 0 };
 
 /** The shell of the user's machine. Variables, aliases, functions and jobs last from line to line. */
-export function startShell(context: Surroundings): Shell {
+export function startShell(context: ShellEnvironment): Shell {
   const { world } = context.wire;
   const env = new Map(
     Object.entries({ PWD: '/', HOME: '/', USER: 'root', SHELL: '/bin/bash', HOSTNAME: 'browser' }),
@@ -73,10 +73,14 @@ export function startShell(context: Surroundings): Shell {
     tasks: new Set<Task>(),
     adviceIfMissing: "; 'help' lists the commands",
   };
-  const lasting = { jobs: new Jobs(new AbortController().signal), aliases: new Map(), functions: new Map() };
+  const persistentState = {
+    jobs: new Jobs(new AbortController().signal),
+    aliases: new Map(),
+    functions: new Map(),
+  };
   let lastCode = 0;
   const run = async (line: string, io: CommandIo) => {
-    const session: Session = { context, io, settings, ports, jobs: lasting.jobs, cleanups: [] };
+    const session: Session = { context, io, settings, ports, jobs: persistentState.jobs, cleanups: [] };
     const programs = new Map<string, Program>(Object.entries(otherPrograms));
     // The limit on the inputs of a run also bounds this list.
     history.push(`${String(history.length + 1).padStart(5)}  ${line}`);
@@ -85,7 +89,7 @@ export function startShell(context: Surroundings): Shell {
       programs.set(name, (task, args) => program(session, task, args));
     const client = context.pods.outsideClient(world, settings.namespace);
     const system = { ...machine, programs, client: ports.before({ client, world }) };
-    const shell = new Interpreter({ args: ['sh'], lastCode, ...lasting });
+    const shell = new Interpreter({ args: ['sh'], lastCode, ...persistentState });
     lastCode = await killable(
       {
         ...io,
@@ -96,8 +100,8 @@ export function startShell(context: Surroundings): Shell {
       },
       new AbortController(),
       interruptedCode,
-      async (task) => shell.runScript(task, await continued(task, line)),
-    ).catch(ifKilled(io.signal, interruptedCode));
+      async (task) => shell.runScript(task, await readContinuationLines(task, line)),
+    ).catch(exitCodeIfKilled(io.signal, interruptedCode));
     const code = lastCode;
     await Promise.all(session.cleanups);
     return code;
@@ -107,7 +111,15 @@ export function startShell(context: Surroundings): Shell {
     run,
     complete: (line, reader) =>
       complete(
-        { context, reader, programs, env, files: machine.files, aliases: lasting.aliases, ...settings },
+        {
+          context,
+          reader,
+          programs,
+          env,
+          files: machine.files,
+          aliases: persistentState.aliases,
+          ...settings,
+        },
         line,
       ),
   };

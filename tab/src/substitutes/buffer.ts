@@ -45,12 +45,12 @@ Object.assign(Buffer.prototype, {
     if (!isUtf8(rest.find((argument) => typeof argument === 'string')))
       return Reflect.apply(write, this, [text, ...rest]);
     const [offset = 0, length = this.length] = rest.filter((argument) => typeof argument === 'number');
-    const room = new Uint8Array(
+    const destination = new Uint8Array(
       this.buffer,
       this.byteOffset + offset,
       Math.min(length, this.length - offset),
     );
-    return encoder.encodeInto(text, room).written;
+    return encoder.encodeInto(text, destination).written;
   },
   equals(this: Buffer, other: Uint8Array): boolean {
     return this.length === other.length && Buffer.compare(this, other) === 0;

@@ -27,11 +27,11 @@ export const RE2JS = {
   LONGEST_MATCH: 16,
   compile(source: string, flags = 0): Compiled {
     let compiled = isPlainlyValid(source) ? undefined : compile(source, flags);
-    const needed = () => {
+    const getCompiled = () => {
       compiled ??= compile(source, flags);
       return compiled;
     };
-    return { matcher: (text) => needed().matcher(text), re2: () => needed().re2() };
+    return { matcher: (text) => getCompiled().matcher(text), re2: () => getCompiled().re2() };
   },
 };
 

@@ -1,10 +1,10 @@
 import type { WorkerCalls } from '@kubelab/dashboard/tab';
 import { type Input, TabError } from '../run/inputs.js';
 import { encodeMoment } from '../run/moment.js';
-import type { Playing } from './routes.js';
+import type { ActiveRun } from './routes.js';
 
 /** Returns the calls that the dashboard can make once the cluster is ready. */
-export function callsOf({ run, player, viewer }: Playing): Omit<WorkerCalls, 'stopReplay'> {
+export function callsOf({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
   const record = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
   return {
     pause: () => player.set({ paused: true }),

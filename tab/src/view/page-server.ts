@@ -1,18 +1,18 @@
-import type { Beginning, FromWorker, Phase, Site, ToWorker } from '@kubelab/dashboard/tab';
+import type { FromWorker, InitialState, Phase, Site, ToWorker } from '@kubelab/dashboard/tab';
 import { realClock, realTimers } from '@kubelab/world';
 import { limits, TabError } from '../run/inputs.js';
 import { decodeMoment, encodeMoment, type Moment } from '../run/moment.js';
 import { Player } from '../run/player.js';
-import { type Copy, Replica, startCopy } from '../run/replica.js';
+import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replica.js';
 import type { Run } from '../run/run.js';
 import { callsOf } from './calls.js';
-import { type Exchange, type Playing, pageLeft, serveRequest, serveSocket } from './routes.js';
+import { type ActiveRun, type Exchange, reloadReason, serveRequest, serveSocket } from './routes.js';
 import { startViewer } from './viewer.js';
 
 const progressEveryMs = 100;
 const endNotice = `A cluster in a tab runs for at most ${limits.runUsMax / 3_600e6} hours. Rewind it, or start over.`;
 
-type PageMessage = Extract<ToWorker, { id: number }>;
+type DashboardMessage = Extract<ToWorker, { id: number }>;
 export type Post = (message: FromWorker) => void;
 
 interface OpenExchange extends Exchange {
@@ -23,41 +23,41 @@ interface OpenExchange extends Exchange {
 /**
  * The worker's side of the dashboard: it starts or replays a run, and then serves the dashboard's messages.
  */
-export class PageServer {
+export class DashboardServer {
   #post: Post;
-  readonly #playing: Promise<Playing & Copy>;
+  readonly #playing: Promise<ActiveRun & RunWithTranscript>;
   readonly #exchanges = new Map<number, OpenExchange>();
   #phase: Phase = { type: 'starting' };
   #mayReplay = true;
-  #endTranscript = () => {};
+  #unfollowTranscript = () => {};
 
-  constructor(site: Site, beginning: Beginning, post: Post, replica = new Replica()) {
+  constructor(site: Site, beginning: InitialState, post: Post, replayer = new Replayer()) {
     this.#post = post;
-    this.#playing = this.#begin(site, beginning, replica);
+    this.#playing = this.#begin(site, beginning, replayer);
     this.#playing.catch((error: unknown) => this.#fail(error));
   }
 
   /** Serves the dashboard after its reload, from the state that the run has. */
   async attach(post: Post): Promise<void> {
-    for (const { over } of this.#exchanges.values()) over.abort(pageLeft);
+    for (const { over } of this.#exchanges.values()) over.abort(reloadReason);
     this.#exchanges.clear();
-    this.#endTranscript();
+    this.#unfollowTranscript();
     this.#post = post;
     const playing = await this.#playing;
     await playing.player.inTurn(() => {
       playing.run.user.detach();
       this.#report(playing);
     });
-    this.#enter(this.#phase.type === 'failed' ? this.#phase : { type: 'ready' });
+    this.#setPhase(this.#phase.type === 'failed' ? this.#phase : { type: 'ready' });
   }
 
   /** Messages wait until the cluster is ready. */
-  receive(message: PageMessage): void {
+  receive(message: DashboardMessage): void {
     const isFollowUp = message.type === 'send' || message.type === 'close';
     const exchange = isFollowUp ? this.#exchanges.get(message.id) : this.#open(message.id);
     if (exchange === undefined) return;
     this.#serve(message, exchange).catch((error: unknown) =>
-      exchange.reply({ type: 'end', error: textOf(error) }),
+      exchange.reply({ type: 'end', error: errorText(error) }),
     );
   }
 
@@ -85,7 +85,7 @@ export class PageServer {
     return exchange;
   }
 
-  async #serve(message: PageMessage, exchange: Exchange): Promise<void> {
+  async #serve(message: DashboardMessage, exchange: Exchange): Promise<void> {
     if (message.type === 'call' && message.name === 'stopReplay') this.#mayReplay = false;
     const playing = await this.#playing;
     switch (message.type) {
@@ -106,46 +106,50 @@ export class PageServer {
     }
   }
 
-  async #begin(site: Site, beginning: Beginning, replica: Replica): Promise<Playing & Copy> {
+  async #begin(
+    site: Site,
+    beginning: InitialState,
+    replayer: Replayer,
+  ): Promise<ActiveRun & RunWithTranscript> {
     const { copy, notice } =
       'seed' in beginning
-        ? { copy: await startCopy(site, beginning.seed), notice: undefined }
-        : await this.#replay(site, decodeMoment(beginning.moment), replica);
+        ? { copy: await startRunWithTranscript(site, beginning.seed), notice: undefined }
+        : await this.#replay(site, decodeMoment(beginning.moment), replayer);
     const { run } = copy;
     this.#report(copy);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       changed: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
-      ended: () => this.#enter({ type: 'ready', notice: endNotice }),
+      ended: () => this.#setPhase({ type: 'ready', notice: endNotice }),
       failed: (error) => this.#fail(error),
     });
-    const viewer = await startViewer(run.cluster, player.timersBetweenTurns());
+    const viewer = await startViewer(run.cluster, player.timersBetweenAdvances());
     const { paused, speed } = 'moment' in beginning ? beginning : { paused: false, speed: 1 };
     await player.set({ paused, speed });
-    this.#enter({ type: 'ready', ...(notice !== undefined && { notice }) });
+    this.#setPhase({ type: 'ready', ...(notice !== undefined && { notice }) });
     return { ...copy, player, viewer };
   }
 
   /** Sends the inputs and the output so far, and from then on each new one. */
-  #report({ run, transcript }: Copy): void {
+  #report({ run, transcript }: RunWithTranscript): void {
     run.onInput = (mark) => this.#post({ type: 'input', mark });
     for (const mark of run.marks()) run.onInput(mark);
-    this.#endTranscript = transcript.follow((event) => this.#post({ type: 'shell', event }));
+    this.#unfollowTranscript = transcript.follow((event) => this.#post({ type: 'shell', event }));
   }
 
-  async #replay(site: Site, moment: Moment, replica: Replica) {
+  async #replay(site: Site, moment: Moment, replayer: Replayer) {
     let reportAtMs = 0;
-    const copy = await replica.reach(site, moment, (run) => {
+    const copy = await replayer.reach(site, moment, (run) => {
       if (realClock.monotonicMs() >= reportAtMs) {
         reportAtMs = realClock.monotonicMs() + progressEveryMs;
-        this.#enter({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });
+        this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });
       }
       return this.#mayReplay;
     });
-    return { copy, notice: this.#differenceOf(copy.run, moment) };
+    return { copy, notice: this.#divergenceNotice(copy.run, moment) };
   }
 
   /** Returns a notice if the result of a replay may differ from the moment. */
-  #differenceOf(run: Run, moment: Moment): string | undefined {
+  #divergenceNotice(run: Run, moment: Moment): string | undefined {
     const { version, build, hash } = run.moment();
     if (build !== moment.build) {
       const outcome =
@@ -158,16 +162,16 @@ export class PageServer {
     return 'Replaying the recorded actions produced different messages. The cluster may differ.';
   }
 
-  #enter(phase: Phase): void {
+  #setPhase(phase: Phase): void {
     this.#phase = phase;
     this.#post({ type: 'phase', phase });
   }
 
   #fail(error: unknown): void {
-    this.#enter({ type: 'failed', message: textOf(error) });
+    this.#setPhase({ type: 'failed', message: errorText(error) });
   }
 }
 
-export function textOf(error: unknown): string {
+export function errorText(error: unknown): string {
   return error instanceof TabError ? error.message : `The cluster in this tab has failed: ${String(error)}`;
 }

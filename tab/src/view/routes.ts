@@ -1,4 +1,4 @@
-import { callOf, readsOnly, type SocketHandler } from '@kubelab/dashboard';
+import { parseCall, readsOnly, type SocketHandler } from '@kubelab/dashboard';
 import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
 import { aborted } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -13,9 +13,9 @@ import type { Viewer } from './viewer.js';
 const dashboardPrefix = '/dashboard/';
 
 /** The reason for which exchanges abort at a reload. The run's streams then stay open. */
-export const pageLeft = new TabError('The page was reloaded.');
+export const reloadReason = new TabError('The page was reloaded.');
 
-export interface Playing {
+export interface ActiveRun {
   readonly run: Run;
   readonly player: Player;
   readonly viewer: Viewer;
@@ -31,7 +31,7 @@ export interface Exchange {
 }
 
 export async function serveRequest(
-  { run, player, viewer }: Playing,
+  { run, player, viewer }: ActiveRun,
   request: PageRequest,
   { reply, signal }: Exchange,
 ): Promise<void> {
@@ -42,13 +42,13 @@ export async function serveRequest(
     return;
   }
   const body: unknown = JSON.parse(request.body ?? '{}');
-  const call = path === `${dashboardPrefix}call` ? callOf(body) : undefined;
+  const call = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
   if (call === undefined || readsOnly(call.method))
     return replyJson(reply, () => viewer.answer(path.slice(dashboardPrefix.length), body));
   await player.inTurn(() => run.apply({ type: 'call', ...call, head: propertiesOf(call.head) }, reply));
 }
 
-export async function serveSocket(playing: Playing, url: string, exchange: Exchange): Promise<void> {
+export async function serveSocket(playing: ActiveRun, url: string, exchange: Exchange): Promise<void> {
   const { api, live } = playing.viewer;
   const { path, query } = splitUrl(url);
   const { component = '', method = '', watch, 'kubelab.accept': accept = 'application/json' } = query;
@@ -75,7 +75,7 @@ function connect(handler: SocketHandler, exchange: Exchange): void {
 }
 
 async function recordStream(
-  { run, player }: Playing,
+  { run, player }: ActiveRun,
   stream: OpenStream,
   { reply, signal }: Exchange,
 ): Promise<void> {
@@ -83,7 +83,7 @@ async function recordStream(
     () => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply),
   );
   await aborted(signal);
-  if (signal.reason === pageLeft) return;
+  if (signal.reason === reloadReason) return;
   await player.inTurn(async () => {
     if (run.user.isRunning(id)) await run.apply({ type: 'cancel', of: id });
   });

@@ -1,7 +1,7 @@
 import { newestVersion } from '@kubelab/api';
 import { createInProcessTransport, serveApiserver } from '@kubelab/apiserver';
 import type { ApiTransport } from '@kubelab/client';
-import { createCalls, createLive, type Live, respond } from '@kubelab/dashboard';
+import { createComponentClients, createLiveData, type LiveData, respond } from '@kubelab/dashboard';
 import { simulatedApiserverConfig, tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
@@ -15,7 +15,7 @@ import { viewerName } from '../cluster/viewing-network.js';
 export interface Viewer {
   /** An apiserver of its own, on the mirror of the store. */
   readonly api: ApiTransport;
-  readonly live: Live;
+  readonly live: LiveData;
   /** Handles a request below /dashboard/. The caller has checked that it only reads. */
   answer(path: string, body: unknown): Promise<unknown>;
   stop(): Promise<void>;
@@ -35,8 +35,8 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
     debug: {},
   });
   const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReader: true }, store);
-  const calls = createCalls(context, tls, cluster.user.components);
-  const live = createLive(context, calls, () => undefined);
+  const calls = createComponentClients(context, tls, cluster.user.components);
+  const live = createLiveData(context, calls, () => undefined);
   const visitor = cluster.user.tls.identity;
   const user = { name: visitor.commonName, groups: [...visitor.organizations, 'system:authenticated'] };
   const mint = () => {
@@ -67,6 +67,6 @@ function worldOf(cluster: Cluster, timers: Timers): World {
       ...simulated.disk,
       readFile: (path) => Promise.reject(new DiskError('notFound', path, `${path}: the viewer has no files`)),
     },
-    network: { listen: network.listen, connect: cluster.checkingCertificates(viewerName, network) },
+    network: { listen: network.listen, connect: cluster.connectWithCertificateCheck(viewerName, network) },
   };
 }

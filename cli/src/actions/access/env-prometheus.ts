@@ -2,14 +2,14 @@ import { machineAddress, topologyOf } from '@kubelab/supervisor/cluster';
 import { targetsByJob } from '@kubelab/supervisor/containers';
 import { UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { placeOnMachine } from '../../features/access/machine-paths.js';
+import { locationOnHost } from '../../features/access/machine-paths.js';
 import { prometheusConfig } from '../../features/compose/prometheus-config.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Prints a prometheus.yml for a Prometheus on the user's machine, also if this runs in a container. */
 export async function envPrometheus(host: CommandHost, dataDirectory: string): Promise<void> {
   const { cluster } = await requireCluster(host.world, dataDirectory);
-  const { below, path: pki } = placeOnMachine(host, cluster, 'pki');
+  const { below, path: pki } = locationOnHost(host, cluster, 'pki');
   if (below === 'home')
     throw new UsageError(
       "Prometheus does not expand the '~' in KUBELAB_DATA; set it to a path that begins with / or ./, and run 'docker compose up' again",

@@ -1,19 +1,19 @@
 import { addressText, type ClusterOptions, machineAddress, topologyOf } from '@kubelab/supervisor/cluster';
 import { instancesOf } from '@kubelab/topology';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { pathOnMachine } from '../../features/access/machine-paths.js';
+import { shellPathOnHost } from '../../features/access/machine-paths.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Prints shell exports for `eval "$(kubelab env)"`. The values are for the host, not for a container. */
 export async function env(
   host: CommandHost,
   dataDirectory: string,
-  which: 'kubectl' | 'etcdctl',
+  tool: 'kubectl' | 'etcdctl',
 ): Promise<void> {
   const { cluster } = await requireCluster(host.world, dataDirectory);
-  const path = (file: string) => pathOnMachine(host, cluster, file);
+  const path = (file: string) => shellPathOnHost(host, cluster, file);
   const variables =
-    which === 'kubectl'
+    tool === 'kubectl'
       ? { KUBECONFIG: path('kubeconfig') }
       : {
           ETCDCTL_API: '3',

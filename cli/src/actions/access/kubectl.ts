@@ -1,5 +1,5 @@
 import type { Server } from '@kubelab/kubectl';
-import { builtInKubectl, overHttps, userFiles } from '@kubelab/kubectl';
+import { builtInKubectl, createHttpsLink, userFiles } from '@kubelab/kubectl';
 import {
   clusterPaths,
   type KnownCluster,
@@ -45,12 +45,12 @@ async function runKubectl(
   { cluster, tls }: KnownCluster,
   args: readonly string[],
 ): Promise<number> {
-  const stock = await findOnPath(host, 'kubectl');
-  if (stock !== undefined) {
+  const installedKubectl = await findOnPath(host, 'kubectl');
+  if (installedKubectl !== undefined) {
     const environment = Object.entries(host.env).filter(
       (entry): entry is [string, string] => entry[1] !== undefined,
     );
-    return host.runForeground(stock, args, {
+    return host.runForeground(installedKubectl, args, {
       ...Object.fromEntries(environment),
       KUBECONFIG: clusterPaths(cluster.dataDirectory).kubeconfig,
     });
@@ -65,7 +65,7 @@ export function runBuiltInKubectl(
   args: readonly string[],
 ): Promise<number> {
   const context = {
-    reach: (url = server.url) => overHttps({ ...server, url }),
+    reach: (url = server.url) => createHttpsLink({ ...server, url }),
     version: host.version,
     command: commandName(host) ?? 'kubelab',
     terminal: host.terminal,

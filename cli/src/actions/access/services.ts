@@ -3,8 +3,8 @@ import { keyOf } from '@kubelab/client';
 import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manager';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { columns, UsageError } from '@kubelab/terminal';
-import { withOwnCommands } from '../../cluster/data-directory.js';
-import { emptyServiceLines, emptyServices } from '../../cluster/empty-services.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
+import { emptyServiceLines, servicesWithoutEndpoints } from '../../cluster/empty-services.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { type ServiceUrl, serviceUrls } from '../../features/access/service-urls.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -32,9 +32,9 @@ export async function services(
   };
   const ingressService = all.services.find((service) => keyOf(service) === ingressServiceKey);
   const urls = serviceUrls({ ...requested, ingressService, inContainers: all.inContainers });
-  const place = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
+  const scopeText = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
   const empty = requested.services.map(keyOf).filter((service) => all.empty.includes(service));
-  const warnings = emptyServiceLines(empty).map((line) => withOwnCommands(host, dataDirectory, line));
+  const warnings = emptyServiceLines(empty).map((line) => adaptQuotedCommands(host, dataDirectory, line));
   if (name !== undefined && urls.length === 0) {
     for (const line of warnings) host.terminal.progress(line);
     if (requested.services.length > 0)
@@ -45,7 +45,7 @@ export async function services(
       throw new UsageError(
         `the Ingress ${name} has no address from the kubelab IngressClass; see 'kubectl describe ingress ${name}'`,
       );
-    throw new UsageError(`there is no Service or Ingress ${name} in ${place}`);
+    throw new UsageError(`there is no Service or Ingress ${name} in ${scopeText}`);
   }
   const marked = urls.map((url) =>
     url.type !== 'Ingress' && empty.includes(`${url.namespace}/${url.name}`)
@@ -53,7 +53,8 @@ export async function services(
       : url,
   );
   if (options.output === 'json') host.terminal.print(JSON.stringify(marked, undefined, 2));
-  else if (urls.length === 0) host.terminal.print(`No NodePorts, load balancers or Ingresses in ${place}.`);
+  else if (urls.length === 0)
+    host.terminal.print(`No NodePorts, load balancers or Ingresses in ${scopeText}.`);
   else for (const line of urlLines(urls, allNamespaces)) host.terminal.print(line);
   if (options.output === 'table' && warnings.length > 0)
     for (const line of ['', ...warnings]) host.terminal.print(line);
@@ -70,7 +71,7 @@ async function readObjects(host: CommandHost, dataDirectory: string) {
     return {
       services,
       ingresses,
-      empty: await emptyServices(client, services),
+      empty: await servicesWithoutEndpoints(client, services),
       inContainers: cluster.containers === true,
     };
   }).catch((error: unknown) => {
@@ -81,8 +82,8 @@ async function readObjects(host: CommandHost, dataDirectory: string) {
 
 export function urlLines(urls: readonly ServiceUrl[], withNamespace: boolean): string[] {
   const rows = urls.map(({ namespace, name, type, port, url, host }) => {
-    const way = url === undefined ? '<none>' : `${url}${host === undefined ? '' : ` (Host: ${host})`}`;
-    return [namespace, name, type, port, way];
+    const urlCell = url === undefined ? '<none>' : `${url}${host === undefined ? '' : ` (Host: ${host})`}`;
+    return [namespace, name, type, port, urlCell];
   });
   const table = [['NAMESPACE', 'NAME', 'TYPE', 'PORT', 'URL'], ...rows];
   const lines = columns(table.map((row) => row.slice(withNamespace ? 0 : 1)));

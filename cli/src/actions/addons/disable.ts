@@ -1,9 +1,9 @@
-import { definitionKind, type KubeObject } from '@kubelab/api';
+import { crdKind, type KubeObject } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
-import { existing, withApi } from '../../features/addons/api.js';
-import { catalogue, objectsOf } from '../../features/addons/catalogue.js';
+import { fetchExisting, withApi } from '../../features/addons/api.js';
+import { catalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from '../../features/addons/contract.js';
-import { objectsDefinedBy, removeAll, summaryOf } from '../../features/addons/remove.js';
+import { listCustomResources, removeAll, summaryOf } from '../../features/addons/remove.js';
 import { belongsTo } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
@@ -24,20 +24,18 @@ export async function disable(
         `${title} to be deleted`,
         removeAll(host, client, { dataDirectory, name, objects, timeoutMs }),
       );
-    const wanted = await objectsOf(host.world.disk, host.root, name);
-    const present = (await existing(client, wanted)).filter((object) => belongsTo(name, object));
+    const wanted = await readAddonObjects(host.world.disk, host.root, name);
+    const present = (await fetchExisting(client, wanted)).filter((object) => belongsTo(name, object));
     await remove(`the objects of ${name}`, present.toReversed());
-    const { items: definitions } = await client
-      .for(definitionKind)
-      .list({ labelSelector: `${addonLabel}=${name}` });
+    const { items: crds } = await client.for(crdKind).list({ labelSelector: `${addonLabel}=${name}` });
     // Keeps CRDs that are in use, because deleting one also deletes all its objects.
-    const inUse = deleteRoutes ? [] : await objectsDefinedBy(client, definitions);
-    if (inUse.length === 0) await remove('the definitions', definitions);
+    const inUse = deleteRoutes ? [] : await listCustomResources(client, crds);
+    if (inUse.length === 0) await remove('the definitions', crds);
     host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is already disabled.`);
     if (inUse.length > 0)
       host.terminal.print(
         `The Gateway API CRDs were kept for ${summaryOf(inUse)}. To delete these too, run: kubelab addons disable ${name} --delete-routes`,
       );
-    else if (definitions.length > 0) host.terminal.print('The Gateway API CRDs were deleted.');
+    else if (crds.length > 0) host.terminal.print('The Gateway API CRDs were deleted.');
   });
 }

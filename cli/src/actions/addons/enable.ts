@@ -2,8 +2,8 @@ import { type Node, nodeKind, type Service, serviceKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { UsageError } from '@kubelab/terminal';
 import { serviceUrls } from '../../features/access/service-urls.js';
-import { changing, existing, holdsWithin, withApi } from '../../features/addons/api.js';
-import { catalogue, objectsOf } from '../../features/addons/catalogue.js';
+import { fetchExisting, pollUntil, withAddonLock, withApi } from '../../features/addons/api.js';
+import { catalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import {
   type AddonName,
   addonLabel,
@@ -12,10 +12,10 @@ import {
 } from '../../features/addons/contract.js';
 import {
   apply,
-  controllerMs,
-  labelled,
-  missingDefinitions,
+  controllerTimeoutMs,
+  loadMissingCrds,
   untilReady,
+  withAddonLabel,
 } from '../../features/addons/install.js';
 import { belongsTo, titleOf, whyNoImages } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -33,15 +33,15 @@ export async function enable(
   await withApi(host, dataDirectory, async (client, inContainers) => {
     const refusal = whyNoImages((await client.for<Node>(nodeKind).list()).items, inContainers);
     if (refusal !== undefined) throw new UsageError(refusal);
-    const wanted = await objectsOf(host.world.disk, host.root, name);
-    const foreign = (await existing(client, wanted)).find((object) => !belongsTo(name, object));
-    if (foreign !== undefined)
+    const wanted = await readAddonObjects(host.world.disk, host.root, name);
+    const conflicting = (await fetchExisting(client, wanted)).find((object) => !belongsTo(name, object));
+    if (conflicting !== undefined)
       throw new UsageError(
-        `${titleOf(foreign)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,
+        `${titleOf(conflicting)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,
       );
-    const definitions = usesGatewayApi ? await missingDefinitions(host, client, options.definitions) : [];
-    const objects = [...definitions.map((definition) => labelled(definition, name)), ...wanted];
-    await changing(host, dataDirectory, () => apply(host, client, objects));
+    const crds = usesGatewayApi ? await loadMissingCrds(host, client, options.definitions) : [];
+    const objects = [...crds.map((crd) => withAddonLabel(crd, name)), ...wanted];
+    await withAddonLock(host, dataDirectory, () => apply(host, client, objects));
     if (ranWith === undefined) host.terminal.progress(`note: the ${name} add-on is untested`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
@@ -60,7 +60,7 @@ async function urlOrHint(
 ): Promise<string> {
   const options = { namespace: addonNamespace, labelSelector: `${addonLabel}=${name}` };
   let url: string | undefined;
-  await holdsWithin(host, controllerMs, async () => {
+  await pollUntil(host, controllerTimeoutMs, async () => {
     const { items: services } = await client.for<Service>(serviceKind).list(options);
     url = serviceUrls({ services, ingresses: [], ingressService: undefined, inContainers })[0]?.url;
     return url !== undefined;

@@ -1,7 +1,7 @@
 import type { Client } from '@kubelab/client';
 import { columns } from '@kubelab/terminal';
-import { existing, podsOf, withApi } from '../../features/addons/api.js';
-import { catalogue, objectsOf } from '../../features/addons/catalogue.js';
+import { fetchExisting, podsOf, withApi } from '../../features/addons/api.js';
+import { catalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../../features/addons/contract.js';
 import { belongsTo, isWorkload, stateOf } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -28,8 +28,8 @@ export function list(host: CommandHost, dataDirectory: string, output: 'table' |
 
 async function describe({ world, root }: CommandHost, client: Client, name: AddonName) {
   const { description, ranWith = null } = catalogue[name];
-  const wanted = await objectsOf(world.disk, root, name);
-  const present = (await existing(client, wanted)).filter((object) => belongsTo(name, object));
+  const wanted = await readAddonObjects(world.disk, root, name);
+  const present = (await fetchExisting(client, wanted)).filter((object) => belongsTo(name, object));
   const containers = wanted.filter(isWorkload).flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
   return {
     name,

@@ -4,14 +4,14 @@ import { UsageError } from '@kubelab/terminal';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
 import { writeArchive } from '../../features/backup/archive.js';
-import { Calls } from '../../features/backup/calls.js';
-import { writeWhole } from '../../features/backup/files.adapter.js';
+import { ComponentCaller } from '../../features/backup/calls.js';
+import { writeAtomically } from '../../features/backup/files.adapter.js';
 import {
+  type BackupSource,
   backupPath,
   listVolumes,
   openSnapshot,
   respondingNodes,
-  type Source,
 } from '../../features/backup/sources.js';
 import { VolumeSaver } from '../../features/backup/volume-saver.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -39,8 +39,8 @@ export async function backup(
       // The command that held the lock may have changed the topology.
       const known = await requireCluster(world, dataDirectory);
       await requireRunning(world, known);
-      const calls = new Calls(host.wireContext('kubelab'), known);
-      const isWhole = await interruptible((interrupted) => {
+      const calls = new ComponentCaller(host.wireContext('kubelab'), known);
+      const isComplete = await interruptible((interrupted) => {
         // The pending call then fails, and the unfinished file is removed.
         for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void calls.close());
         return save({ host, known, calls }, { path, file }, options).catch((error: unknown) => {
@@ -48,7 +48,7 @@ export async function backup(
           throw interrupted.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
         });
       }).finally(() => calls.close());
-      if (!isWhole)
+      if (!isComplete)
         throw new UsageError(
           `${file} is incomplete: the data named in the warnings is missing, but the rest can be restored. If files changed during the backup, stop their pods and back up again`,
         );
@@ -58,7 +58,7 @@ export async function backup(
 
 /** Returns whether the backup is complete. */
 async function save(
-  source: Source,
+  source: BackupSource,
   { path, file }: { readonly path: string; readonly file: string },
   options: BackupOptions,
 ): Promise<boolean> {
@@ -77,7 +77,7 @@ async function save(
   const created = new Date(world.clock.nowMs()).toISOString();
   const manifest = { version: host.version, created, withVolumes: options.volumes };
   const gaps = () => saver.gaps.all();
-  const bytes = await writeWhole(
+  const bytes = await writeAtomically(
     path,
     writeArchive({ manifest, snapshot, volumes: saver.entries(wanted), gaps }),
   );

@@ -5,14 +5,19 @@ import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { chosenCluster, isRunning } from '../../cluster/running-cluster.js';
-import { chunksOf } from '../../features/backup/archive.js';
-import { hasTerminal, type OpenFile, openFile, writeWhole } from '../../features/backup/files.adapter.js';
+import { readChunks } from '../../features/backup/archive.js';
+import {
+  hasTerminal,
+  type OpenFile,
+  openFile,
+  writeAtomically,
+} from '../../features/backup/files.adapter.js';
 import { type Backup, backupName, loadBackup, planRestore } from '../../features/backup/plan.js';
-import { RunningSite } from '../../features/backup/running-site.js';
+import { RunningClusterDriver } from '../../features/backup/running-site.js';
 import { backupPath } from '../../features/backup/sources.js';
-import { carryOut } from '../../features/backup/steps.js';
-import { stoppedSite } from '../../features/backup/stopped-site.js';
-import { waitingPaths } from '../../features/backup/waiting.js';
+import { runRestore } from '../../features/backup/steps.js';
+import { stoppedClusterDriver } from '../../features/backup/stopped-site.js';
+import { pendingBackupPaths } from '../../features/backup/waiting.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { interruptible } from '../../host/signals.adapter.js';
 
@@ -35,7 +40,7 @@ export async function restore(
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
       throw new UsageError(`${name} contains no volume data, because it was made without --volumes`);
     const known = await chosenCluster(host.world, dataDirectory);
-    if (known === undefined) await leaveForFirstStart(host, { dataDirectory, file, backup }, options);
+    if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
     else
       await withCommandLock(host, { of: known, command: 'restore', waitMs: 0 }, ({ lost }) =>
@@ -54,8 +59,8 @@ async function restoreInto(
 ): Promise<void> {
   const { world, terminal } = host;
   const { cluster, tls } = known;
-  const runs = await isRunning(world, known);
-  if (!runs && (cluster.containers === true || cluster.byHand)) throw new NoSupervisor(cluster);
+  const isClusterRunning = await isRunning(world, known);
+  if (!isClusterRunning && (cluster.containers === true || cluster.byHand)) throw new NoSupervisor(cluster);
   const plan = planRestore(backup, { cluster, caPem: tls.caPem, withVolumes: options.volumes !== false });
   for (const note of plan.notes) terminal.progress(`note: ${note}`);
   const where = cluster.containers === true ? 'docker compose' : cluster.dataDirectory;
@@ -64,26 +69,29 @@ async function restoreInto(
     options,
     `Replace all objects of the cluster in ${where} with ${backupName(backup)}? Later changes will be lost.`,
   );
-  const lock = runs ? undefined : await lockForRestore(host, cluster.dataDirectory);
+  const lock = isClusterRunning ? undefined : await lockForRestore(host, cluster.dataDirectory);
   const facts = {
     name: backupName(backup),
     isOfThisVersion: backup.archive.manifest?.version === host.version,
     minors: plan.minors,
   };
-  const site = runs ? new RunningSite(host, known, facts) : stoppedSite(host, cluster);
+  const driver = isClusterRunning
+    ? new RunningClusterDriver(host, known, facts)
+    : stoppedClusterDriver(host, cluster);
   try {
     // Removes a backup left by an interrupted first start. The next start would restore it over this one.
-    if (!runs)
-      for (const path of Object.values(waitingPaths(cluster.dataDirectory))) await world.disk.remove(path);
+    if (!isClusterRunning)
+      for (const path of Object.values(pendingBackupPaths(cluster.dataDirectory)))
+        await world.disk.remove(path);
     await interruptible((interrupted) =>
-      carryOut(world, site, plan, { progress: terminal.progress, interrupted, lost }),
+      runRestore(world, driver, plan, { progress: terminal.progress, interrupted, lost }),
     );
   } finally {
-    await site.close();
+    await driver.close();
     await lock?.release();
   }
   terminal.print(`restored ${backupName(backup)}`);
-  if (!runs) terminal.progress("run 'kubelab up' to start the cluster");
+  if (!isClusterRunning) terminal.progress("run 'kubelab up' to start the cluster");
 }
 
 function lockForRestore(host: CommandHost, dataDirectory: string) {
@@ -105,7 +113,7 @@ async function confirm(host: CommandHost, { yes }: RestoreOptions, question: str
  * Copies the backup into the folder for `kubelab up` to restore, because only that command knows the port,
  * the runtime and the components of a new cluster.
  */
-async function leaveForFirstStart(
+async function stageForFirstStart(
   host: CommandHost,
   { dataDirectory, file, backup }: { dataDirectory: string; file: OpenFile; backup: Backup },
   options: RestoreOptions,
@@ -120,10 +128,10 @@ async function leaveForFirstStart(
   await world.disk.makeDirectory(dataDirectory);
   const lock = await lockForRestore(host, dataDirectory);
   try {
-    const paths = waitingPaths(dataDirectory);
+    const paths = pendingBackupPaths(dataDirectory);
     for (const path of Object.values(paths)) await world.disk.remove(path);
     const path = options.volumes === false ? paths.withoutVolumes : paths.whole;
-    await writeWhole(path, chunksOf(file, { from: 0, to: file.bytes }));
+    await writeAtomically(path, readChunks(file, { from: 0, to: file.bytes }));
   } finally {
     await lock.release();
   }

@@ -9,8 +9,8 @@ import {
 import { columns, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
-import { changeCluster, clusterByHand } from '../../features/by-hand/folder.js';
-import { takenPort } from '../../features/by-hand/observe.js';
+import { changeCluster, readByHandCluster } from '../../features/by-hand/folder.js';
+import { findTakenPort } from '../../features/by-hand/observe.js';
 import { completeCluster, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/plan.js';
 import { portForNewCluster } from '../../features/lifecycle/named-clusters.js';
 import { isPortInUse } from '../../features/machine/port.adapter.js';
@@ -23,7 +23,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * or wrong.
  */
 export async function certificates(host: CommandHost, directory: string, port?: number): Promise<void> {
-  const known = await clusterByHand(host, directory);
+  const known = await readByHandCluster(host, directory);
   if (known !== undefined && port !== undefined && port !== known.port)
     throw new UsageError(
       `this cluster already uses port ${known.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
@@ -62,7 +62,7 @@ async function create(host: CommandHost, cluster: ClusterOptions): Promise<Clust
   await requireUsableOptions(world, completeCluster(cluster));
   const remedy = `choose other ports, for example with --port ${port + 1000}`;
   for (const instance of possibleInstances(cluster)) {
-    const taken = await takenPort(cluster, instance);
+    const taken = await findTakenPort(cluster, instance);
     if (taken !== undefined)
       throw new UsageError(`port ${taken}, which ${instance.name} needs, is in use; ${remedy}`);
   }

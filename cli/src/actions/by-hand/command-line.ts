@@ -1,6 +1,6 @@
 import { shellQuote, styled, type Terminal } from '@kubelab/terminal';
 import { type Instance, programOf } from '@kubelab/topology';
-import { type Flag, flagWord } from '../../features/by-hand/plan.js';
+import { type Flag, formatFlag } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const helpMsMax = 60_000;
@@ -9,7 +9,7 @@ const helpBytesMax = 1 << 16;
 const columnMax = 56;
 
 /** Queries the program itself for the help text of its flags, so that they are never out of date. */
-export async function flagMeanings(
+export async function flagDescriptions(
   host: CommandHost,
   { description }: Instance,
 ): Promise<Map<string, string>> {
@@ -32,15 +32,15 @@ export function explainedLines(
   terminal: Terminal,
   { description }: Instance,
   flags: readonly Flag[],
-  meanings: ReadonlyMap<string, string>,
+  descriptions: ReadonlyMap<string, string>,
 ): string[] {
-  const words = flags.map(flagWord);
+  const words = flags.map(formatFlag);
   const width = Math.max(...words.map(({ length }) => length).filter((length) => length <= columnMax));
   return [
     `node ${programOf(description.kind)}`,
     ...flags.map(
       (flag) =>
-        `  ${flagWord(flag).padEnd(width)}  ${styled(terminal, 'dim', `# ${meanings.get(flag[0]) ?? ''}`)}`,
+        `  ${formatFlag(flag).padEnd(width)}  ${styled(terminal, 'dim', `# ${descriptions.get(flag[0]) ?? ''}`)}`,
     ),
   ];
 }
@@ -49,7 +49,7 @@ export function explainedLines(
 export function shellLines(root: string, { description }: Instance, flags: readonly Flag[]): string[] {
   const lines = [
     `cd ${shellQuote(root)} && node ${programOf(description.kind)}`,
-    ...flags.map((flag) => `  ${shellQuote(flagWord(flag))}`),
+    ...flags.map((flag) => `  ${shellQuote(formatFlag(flag))}`),
   ];
   return lines.map((line, at) => (at === lines.length - 1 ? line : `${line} \\`));
 }

@@ -2,7 +2,7 @@ import { UsageError } from '@kubelab/terminal';
 import { requireByHand } from '../../features/by-hand/folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
 import { componentProcesses } from '../../features/by-hand/processes.adapter.js';
-import { endProcess, stopGraceMs } from '../../features/by-hand/stop.js';
+import { stopGraceMs, terminateProcess } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** `kill` sends SIGKILL. `stop` sends SIGTERM, so that the component can hand over its work. */
@@ -21,12 +21,12 @@ export async function end(
       `${inPod.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, inPod.name))}`,
     );
   await Promise.all(
-    running.map((found) => endProcess(host.world, found, action === 'kill' ? 0 : stopGraceMs)),
+    running.map((found) => terminateProcess(host.world, found, action === 'kill' ? 0 : stopGraceMs)),
   );
   for (const name of new Set(names)) {
     const found = running.find((candidate) => candidate.name === name);
-    const sequel = found?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
-    const done = `${name} (pid ${found?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${sequel}`;
-    host.terminal.print(found === undefined ? `${name} is not running` : done);
+    const restartNote = found?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
+    const message = `${name} (pid ${found?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${restartNote}`;
+    host.terminal.print(found === undefined ? `${name} is not running` : message);
   }
 }

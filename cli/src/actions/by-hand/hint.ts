@@ -1,8 +1,8 @@
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Prints a line whose quoted commands select this cluster. */
 export function printHint(host: CommandHost, { dataDirectory }: ClusterOptions, line: string): void {
-  host.terminal.print(withOwnCommands(host, dataDirectory, line));
+  host.terminal.print(adaptQuotedCommands(host, dataDirectory, line));
 }

@@ -9,7 +9,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
 import { WireError } from '@kubelab/wire';
 import { changeCluster } from '../../features/by-hand/folder.js';
-import { observeMachine, requireKind, tlsOf } from '../../features/by-hand/observe.js';
+import { loadAdminTls, observeMachine, requireKind } from '../../features/by-hand/observe.js';
 import { isAdded, requireInstance, withInstance } from '../../features/by-hand/plan.js';
 import { factsOf } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
@@ -17,7 +17,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { printHint } from './hint.js';
 
 /** etcd rejects membership changes while a learner is behind, and shortly after a member has connected. */
-const refusedMsMax = 30_000;
+const retryTimeoutMs = 30_000;
 const retryMs = 200;
 
 /** `add-learner` and `promote` are safe to repeat, even after an interruption. */
@@ -30,9 +30,9 @@ export async function addLearner(host: CommandHost, directory: string, name: str
       `etcd accepts one learner at a time; first run 'kubelab by-hand promote ${learner.name}'`,
     );
   if (isAdded(before, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
-  const joining = (cluster: ClusterOptions) =>
+  const withJoiningMember = (cluster: ClusterOptions) =>
     withRunningStore(withPhase(withInstance(cluster, member), name, 'joining'));
-  const added = components(joining(before)).filter((spec) => spec.name === name);
+  const added = components(withJoiningMember(before)).filter((spec) => spec.name === name);
   await changeMembers(host, before, async (members) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.
     const present = (await members.list()).map((known) => known.name);
@@ -40,7 +40,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
       if (!present.includes(name) && !present.includes(`https://${addressText(spec.listen)}`))
         await members.addLearner(spec);
   });
-  await changeCluster(host, directory, joining);
+  await changeCluster(host, directory, withJoiningMember);
   printHint(
     host,
     before,
@@ -61,7 +61,7 @@ export async function promote(host: CommandHost, directory: string, name: string
       if (known.name === name && known.isLearner) await members.promote(known.id);
     return members.list();
   });
-  await changeCluster(host, directory, (now) => withPhase(now, name, undefined));
+  await changeCluster(host, directory, (latest) => withPhase(latest, name, undefined));
   const voters = all.filter(({ isLearner }) => !isLearner).length;
   host.terminal.print(
     `${name} is a voting member. A write now needs ${Math.floor(voters / 2) + 1} of ${voters} members.`,
@@ -82,10 +82,10 @@ async function changeMembers<T>(
 ): Promise<T> {
   const { clock, timers } = host.world;
   const known = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
-  const untilMs = clock.monotonicMs() + refusedMsMax;
+  const untilMs = clock.monotonicMs() + retryTimeoutMs;
   for (; ; await timers.sleep(retryMs)) {
     // A new client for each attempt, because the leader may have changed.
-    const members = connectMembers(host.wireContext('kubelab'), await tlsOf(host, cluster), known);
+    const members = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), known);
     try {
       return await change(members);
     } catch (error) {

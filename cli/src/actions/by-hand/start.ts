@@ -9,15 +9,15 @@ import {
   type Flag,
   firstNode,
   flagsByHand,
-  flagWord,
+  formatFlag,
   requireInstance,
   shortPath,
   withInstance,
 } from '../../features/by-hand/plan.js';
-import { factsOf, obstacleOf, quorumProblem } from '../../features/by-hand/problems.js';
+import { factsOf, quorumProblem, startProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { explainedLines, flagMeanings, shellLines } from './command-line.js';
+import { explainedLines, flagDescriptions, shellLines } from './command-line.js';
 import { printHint } from './hint.js';
 
 const readyMsMax = 120_000;
@@ -36,14 +36,19 @@ export async function printLine(host: CommandHost, directory: string, name: stri
   const before = await requireByHand(host, directory);
   const instance = requireInstance(before, name);
   const facts = await observeMachine(host, before);
-  const { flags } = await admit(host, before, instance, facts);
+  const { flags } = await registerComponent(host, before, instance, facts);
   if (factsOf(facts, name).pid !== undefined)
     host.terminal.progress(`${name} is already running; stop it first: 'kubelab by-hand stop ${name}'`);
   for (const line of shellLines(host.root, instance, flags)) host.terminal.print(line);
 }
 
-async function admit(host: CommandHost, before: ClusterOptions, instance: Instance, facts: Facts) {
-  const obstacle = obstacleOf(facts, factsOf(facts, instance.name));
+async function registerComponent(
+  host: CommandHost,
+  before: ClusterOptions,
+  instance: Instance,
+  facts: Facts,
+) {
+  const obstacle = startProblem(facts, factsOf(facts, instance.name));
   if (obstacle !== undefined) throw new UsageError(obstacle);
   const cluster = await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
   const flags = flagsByHand(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
@@ -63,32 +68,32 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
     await changeCluster(host, before.dataDirectory, (latest) => withInstance(latest, instance));
     return terminal.print(`${name} is already running (pid ${pid})`);
   }
-  const { cluster, flags: common } = await admit(host, before, instance, facts);
+  const { cluster, flags: common } = await registerComponent(host, before, instance, facts);
   const paths = logPaths(cluster, name);
   const flags: Flag[] = [...common, ['log-file', shortPath(host.root, paths.log)]];
   await world.disk.remove(paths.errors);
   const child = await world.processes.spawn({
     command: host.node,
-    args: [programOf(description.kind), ...flags.map(flagWord)],
+    args: [programOf(description.kind), ...flags.map(formatFlag)],
     env: environmentOf(description.kind, host.childEnv),
     workingDirectory: host.root,
     outputPath: paths.errors,
     detached: true,
   });
-  let isFinished = false;
+  let hasExited = false;
   void child.exited.then(() => {
-    isFinished = true;
+    hasExited = true;
   });
   // Flags are explained only at a component's first start.
   if (!isAdded || isLearner) {
     terminal.print(styled(terminal, 'bold', `${name}: ${description.about}`));
-    for (const line of explainedLines(terminal, instance, flags, await flagMeanings(host, instance)))
+    for (const line of explainedLines(terminal, instance, flags, await flagDescriptions(host, instance)))
       terminal.print(line);
   }
   const quorumLoss =
     description.kind === 'etcd-raft' ? quorumProblem(await observeMachine(host, cluster)) : undefined;
   const role = await untilReady(host, cluster, instance, {
-    hasEnded: () => isFinished,
+    hasEnded: () => hasExited,
     responseIsEnough: quorumLoss !== undefined,
   });
   if (quorumLoss !== undefined)

@@ -8,15 +8,15 @@ import { observeMachine } from '../../features/by-hand/observe.js';
 import {
   addedInstances,
   controlPlaneKinds,
-  deploymentOf,
   firstNode,
-  flagWord,
+  formatFlag,
+  layoutOf,
   manifestFolder,
   manifestPath,
   requireInstance,
   shortPath,
 } from '../../features/by-hand/plan.js';
-import { factsOf, staticObstacleOf } from '../../features/by-hand/problems.js';
+import { factsOf, staticPodProblem } from '../../features/by-hand/problems.js';
 import { stopComponents } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { untilReady } from './start.js';
@@ -27,11 +27,11 @@ const systemNodeCritical = 2_000_001_000;
 /** Returns the pod of a component, with the same flags, ports and folders as its process. */
 export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
   const { name, description } = instance;
-  const deployment = deploymentOf(cluster);
-  const data = description.container.keepsData ? { data: deployment.dataDirectory(instance) } : {};
-  const folders = Object.entries({ pki: deployment.pki, ...data });
+  const layout = layoutOf(cluster);
+  const data = description.container.keepsData ? { data: layout.dataDirectory(instance) } : {};
+  const folders = Object.entries({ pki: layout.pki, ...data });
   // Escapes `$`, because the kubelet would expand `$(NAME)` in an argument.
-  const args = flagsOf(deployment, instance).map((flag) => flagWord(flag).split('$').join('$$'));
+  const args = flagsOf(layout, instance).map((flag) => formatFlag(flag).split('$').join('$$'));
   const volumeMounts = folders.map(([volume, mountPath]) => ({ name: volume, mountPath }));
   return {
     apiVersion: 'v1',
@@ -67,7 +67,7 @@ export async function makeStatic(
       ? addedInstances(cluster).filter(({ description }) => controlPlaneKinds.includes(description.kind))
       : names.map((name) => requireInstance(cluster, name));
   const facts = await observeMachine(host, cluster);
-  const obstacle = staticObstacleOf(
+  const obstacle = staticPodProblem(
     facts,
     instances.map(({ name }) => factsOf(facts, name)),
   );

@@ -20,14 +20,14 @@ export async function check(
   const supervisor = connectSupervisor(context, cluster, tls);
   const members = components(cluster).filter((spec) => spec.kind === 'etcd-raft');
   const stop = new AbortController();
-  let finished: () => void = () => {};
-  const over = new Promise<void>((resolve) => {
-    finished = resolve;
+  let markFinished: () => void = () => {};
+  const whenFinished = new Promise<void>((resolve) => {
+    markFinished = resolve;
   });
   // The first Ctrl-C ends the faults and the workload, repairs the cluster and checks the results so far.
   host.onInterrupt(() => {
     stop.abort();
-    return over;
+    return whenFinished;
   });
   try {
     await requireReady(supervisor);
@@ -48,6 +48,6 @@ export async function check(
     return report.verdict === 'undecided' ? 2 : 0;
   } finally {
     await supervisor.close();
-    finished();
+    markFinished();
   }
 }

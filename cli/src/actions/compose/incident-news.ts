@@ -16,7 +16,7 @@ const settleMs = 10_000;
 const reportedMax = 2_000;
 
 /** Turns the repeated summaries of incidents into lines, each of which is returned once. */
-export class IncidentNews {
+export class IncidentUpdates {
   readonly #reported = new Set<string>();
 
   linesOf({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
@@ -31,24 +31,24 @@ export class IncidentNews {
     const end = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
     const lines = [effect?.failure ?? title, ...outcome, ...remedies, ...end]
       .map((text) => `Incident ${id}: ${printable(text)}`)
-      .filter((line) => !this.#reported.has(keyOf(line)));
-    for (const line of lines) this.#reported.add(keyOf(line));
+      .filter((line) => !this.#reported.has(deduplicationKey(line)));
+    for (const line of lines) this.#reported.add(deduplicationKey(line));
     for (const key of this.#reported) if (this.#reported.size > reportedMax) this.#reported.delete(key);
     return lines;
   }
 }
 
 /** A line in which only durations or counts have changed does not count as new. */
-const keyOf = (line: string) => line.replace(/ [\d.,]+ (?:(?:ms|s|min)\b)?/g, ' ');
+const deduplicationKey = (line: string) => line.replace(/ [\d.,]+ (?:(?:ms|s|min)\b)?/g, ' ');
 
 /** Prints the incidents that have steps after `sinceMs`, until `signal` aborts. */
-export async function tellIncidents(
+export async function printIncidentUpdates(
   host: CommandHost,
   dataDirectory: string,
   { sinceMs, signal }: { readonly sinceMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
   const { clock, timers } = host.world;
-  const news = new IncidentNews();
+  const updates = new IncidentUpdates();
   let fromMs = sinceMs;
   while (!signal.aborted) {
     try {
@@ -58,7 +58,8 @@ export async function tellIncidents(
           const settled = incidents.filter(
             ({ state, lastMs }) => state !== 'resolved' || clock.nowMs() - lastMs > settleMs,
           );
-          for (const line of settled.flatMap((incident) => news.linesOf(incident))) host.terminal.print(line);
+          for (const line of settled.flatMap((incident) => updates.linesOf(incident)))
+            host.terminal.print(line);
           fromMs = Math.max(sinceMs, clock.nowMs() - overlapMs);
           await timers.sleep(pollMs);
         }

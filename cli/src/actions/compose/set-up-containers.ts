@@ -6,24 +6,24 @@ import {
   type ClusterOptions,
   clusterPaths,
   readCluster,
-  registryConfigOf,
+  registryConfigPath,
   topologyOf,
   writeCluster,
 } from '@kubelab/supervisor/cluster';
 import {
   chooseInstances,
-  everyAddress,
-  fileTopologyRecord,
+  distributeKeys,
+  fileTopologyPath,
   fileTopologyVariable,
-  handOut,
   identityFiles,
-  inSwarm,
   prepareContainerPki,
+  toSwarmTopology,
+  wildcardAddress,
 } from '@kubelab/supervisor/containers';
 import { lockCluster } from '../../cluster/cluster-lock.js';
-import { noteFile } from '../../features/compose/docker-note.js';
-import { handOutRuntime } from '../../features/compose/runtime-file.js';
-import { type ContainerOptions, lacksHistory, writeForMachine } from '../../features/compose/set-up-files.js';
+import { pendingWorkPath } from '../../features/compose/docker-note.js';
+import { writeRuntimeFile } from '../../features/compose/runtime-file.js';
+import { type ContainerOptions, lacksHistory, writeHostFiles } from '../../features/compose/set-up-files.js';
 import { requireUsableAuditVariable, requireUsableVariables } from '../../features/settings/tuning.js';
 import {
   chooseVersion,
@@ -32,7 +32,7 @@ import {
   versionVariable,
 } from '../../features/settings/version-choice.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { giveToOwnerOf } from '../../host/owner.adapter.js';
+import { copyOwnership } from '../../host/owner.adapter.js';
 import { chooseRuntime } from './node-runtime.js';
 
 /**
@@ -55,11 +55,12 @@ export async function setUpContainers(
     // Waits longer for the lock, because the supervisor holds it while it stores a change.
     ...(options.folder === undefined ? {} : { waitMs: 30_000 }),
   });
-  const address = options.address === everyAddress ? '127.0.0.1' : options.address;
+  const address = options.address === wildcardAddress ? '127.0.0.1' : options.address;
   const published = { prefix: options.portPrefix, ports: options.published, address, folder: options.folder };
   const isNew = !(await host.world.disk.exists(clusterPaths(dataDirectory).clusterFile));
   // A new cluster deletes any note of an unfinished change, which can outlive `down --volumes`.
-  if (isNew) await host.world.disk.remove(noteFile(clusterPaths(dirname(options.kubeconfigPath)).compose));
+  if (isNew)
+    await host.world.disk.remove(pendingWorkPath(clusterPaths(dirname(options.kubeconfigPath)).compose));
   const cluster: ClusterOptions = {
     port: options.port,
     ...(await chooseInstances(host, dataDirectory, options)),
@@ -71,7 +72,7 @@ export async function setUpContainers(
     kubernetesVersion,
     ...((await lacksHistory(host, options)) ? { withoutHistory: true } : {}),
   };
-  const topology = options.anyAddress ? inSwarm(topologyOf(cluster)) : topologyOf(cluster);
+  const topology = options.anyAddress ? toSwarmTopology(topologyOf(cluster)) : topologyOf(cluster);
   const admin = await prepareContainerPki(host.world, dataDirectory, topology, options);
   await writeCluster(host.world, cluster);
   if (options.anyAddress)
@@ -82,25 +83,25 @@ export async function setUpContainers(
     );
   if (options.folder !== undefined)
     await host.world.disk.writeFileAtomic(
-      fileTopologyRecord(dataDirectory),
+      fileTopologyPath(dataDirectory),
       host.env[fileTopologyVariable] ?? '',
     );
-  await handOutRuntime(host, runtime, options);
+  await writeRuntimeFile(host, runtime, options);
   if (options.identities !== undefined) {
     const { identities } = options;
     // In a container, these folders already exist as volumes.
     for (const name of identityFiles(topology).keys())
       await host.world.disk.makeDirectory(`${identities}/${name}`);
-    await handOut(host.world, { pki: clusterPaths(dataDirectory).pki, identities }, topology);
+    await distributeKeys(host.world, { pki: clusterPaths(dataDirectory).pki, identities }, topology);
   }
   await lock.release();
   const server = apiUrl(cluster);
   const text = kubeconfig({ ...admin, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
-  const written = await writeForMachine(host.world, cluster, options.kubeconfigPath, text);
+  const written = await writeHostFiles(host.world, cluster, options.kubeconfigPath, text);
   if (options.ownerOf !== undefined) {
-    const registryConfig = registryConfigOf(dirname(options.kubeconfigPath));
+    const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));
     await host.world.disk.makeDirectory(registryConfig);
-    await giveToOwnerOf(options.ownerOf, [registryConfig, ...written]);
+    await copyOwnership(options.ownerOf, [registryConfig, ...written]);
   }
   // Compose runs this again for each `docker compose start`.
   if (!isNew && options.folder !== undefined) return;

@@ -7,7 +7,7 @@ import {
   supervisorContainer,
 } from '@kubelab/supervisor/cluster';
 import {
-  containerMachinery,
+  containerDriver,
   copyKeys,
   hasMoved,
   isReconfigured,
@@ -18,15 +18,15 @@ import {
 import { type ClusterStatus, describeOverload } from '@kubelab/supervisor/control';
 import { type Reconfigurer, startReconfigurer } from '@kubelab/supervisor/reconfigure';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { pathOnMachine } from '../../features/access/machine-paths.js';
+import { shellPathOnHost } from '../../features/access/machine-paths.js';
 import { joiningServices } from '../../features/compose/docker-plan.js';
 import { remediesOf } from '../../features/lifecycle/remedies.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { type Attempt, printWelcome, storeAttempts } from '../lifecycle/welcome.js';
-import { tellIncidents } from './incident-news.js';
+import { commonSuggestions, printWelcome, type SuggestedCommand } from '../lifecycle/welcome.js';
+import { printIncidentUpdates } from './incident-news.js';
 
 /** At this interval, the supervisor names the components that it still waits for. */
-const reportMs = 45_000;
+const reportIntervalMs = 45_000;
 /** An older run of set-up belongs to another command, such as `docker compose start NAME`. */
 const setUpAgeMsMax = 600_000;
 
@@ -76,7 +76,7 @@ export async function superviseContainers(
     },
     startReconfigurer: async (containers) => {
       if (!reshapes) return undefined;
-      const machinery = containerMachinery({ context, tls, reissue, containers, net, identities });
+      const machinery = containerDriver({ context, tls, reissue, containers, net, identities });
       // Distributes the keys again: the previous supervisor container may have lacked a new instance's
       // volume.
       if (await isReconfigured(world, dataDirectory)) await machinery.apply(cluster);
@@ -88,20 +88,23 @@ export async function superviseContainers(
   const interrupted = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
-  const report = startReport();
-  const late = world.timers.setInterval(async () => {
+  const report = createSlowStartReporter();
+  const slowStartTimer = world.timers.setInterval(async () => {
     for (const line of report(await supervisor.status(), await describeOverload(world))) terminal.print(line);
-  }, reportMs);
+  }, reportIntervalMs);
   terminal.print('kubelab is starting; a dashboard link will follow');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
-    late.cancel();
-    await greet(host, known, world.clock.nowMs() - (await startTimeMs(host, known, sinceMs)));
+    slowStartTimer.cancel();
+    await printComposeWelcome(host, known, world.clock.nowMs() - (await startTimeMs(host, known, sinceMs)));
     const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (directory !== undefined)
       keepHealthFiles({ directory, name: supervisorContainer.host, running: { ready: () => true }, log });
     const stop = new AbortController();
-    await Promise.race([interrupted, tellIncidents(host, dataDirectory, { sinceMs, signal: stop.signal })]);
+    await Promise.race([
+      interrupted,
+      printIncidentUpdates(host, dataDirectory, { sinceMs, signal: stop.signal }),
+    ]);
     stop.abort();
   }
   await supervisor.close();
@@ -127,7 +130,7 @@ async function startTimeMs(
 }
 
 /** Returns the lines for each status of a slow start. Advice comes once, when a status shows no progress. */
-export function startReport(): (status: ClusterStatus, overload?: string) => string[] {
+export function createSlowStartReporter(): (status: ClusterStatus, overload?: string) => string[] {
   let before = '';
   let hasAdvised = false;
   return (status, overload) => {
@@ -148,21 +151,21 @@ function waitingLines({ components: all }: ClusterStatus): string[] {
   if (cause === undefined) return [];
   const names = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
-    `kubelab has made no progress for ${reportMs / 1_000} s; still waiting for: ${names}`,
+    `kubelab has made no progress for ${reportIntervalMs / 1_000} s; still waiting for: ${names}`,
     ...remediesOf(all),
     `Check the logs first: docker compose logs ${cause.name}`,
   ];
 }
 
-function greet(host: CommandHost, known: KnownCluster, tookMs: number): Promise<void> {
+function printComposeWelcome(host: CommandHost, known: KnownCluster, tookMs: number): Promise<void> {
   const kubelab = './kubelab';
-  const attempts: Attempt[] = [
+  const attempts: SuggestedCommand[] = [
     [
       `${kubelab} kubectl create deployment nginx --image=nginx`,
       'start a pod (no kubectl installation needed)',
     ],
     [`${kubelab} kubectl get pods -o wide`, 'show its name, node and IP'],
-    ...storeAttempts(kubelab),
+    ...commonSuggestions(kubelab),
     [
       'docker compose kill etcd-raft-0',
       `take an etcd member down; '${kubelab} status' shows how to start it`,
@@ -171,7 +174,7 @@ function greet(host: CommandHost, known: KnownCluster, tookMs: number): Promise<
   ];
   return printWelcome(host.terminal, known, {
     tookMs,
-    access: `export KUBECONFIG=${pathOnMachine(host, known.cluster, 'kubeconfig')}`,
+    access: `export KUBECONFIG=${shellPathOnHost(host, known.cluster, 'kubeconfig')}`,
     attempts,
     ending:
       "Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' stops the cluster and keeps its state.",

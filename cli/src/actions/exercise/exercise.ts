@@ -4,7 +4,7 @@ import { noBytes, type WireClient } from '@kubelab/wire';
 import { withWrapper } from '../../cluster/data-directory.js';
 import { callChaos, withEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { checkLines, listLines, proseLines } from './lines.js';
+import { checkLines, listLines, wrapParagraphs } from './lines.js';
 
 const checkEveryMs = 1_000;
 
@@ -27,7 +27,7 @@ export async function listExercises(
   const symptom =
     list.open === undefined
       ? []
-      : ['', ...proseLines(terminal, `${list.open.name} is open: ${list.open.symptom}`)];
+      : ['', ...wrapParagraphs(terminal, `${list.open.name} is open: ${list.open.symptom}`)];
   for (const line of [...listLines(list), ...symptom]) terminal.print(line);
   for (const message of list.invalid) terminal.progress(`warning: ${message}`);
 }
@@ -39,12 +39,12 @@ export async function checkExercise(
   { output, wait = 0 }: OutputOptions & { readonly wait?: number },
 ): Promise<number> {
   const { terminal } = host;
-  const open = await withEngine(host, dataDirectory, {}, (client) => untilPassed(host, client, wait));
-  const { passed = false, goals = [] } = open.check ?? {};
+  const exercise = await withEngine(host, dataDirectory, {}, (client) => untilPassed(host, client, wait));
+  const { passed = false, goals = [] } = exercise.check ?? {};
   const conclusion = passed
-    ? ['', styled(terminal, 'bold', 'Solved.'), ...proseLines(terminal, open.explanation ?? '')]
+    ? ['', styled(terminal, 'bold', 'Solved.'), ...wrapParagraphs(terminal, exercise.explanation ?? '')]
     : [];
-  if (output === 'json') terminal.print(JSON.stringify(open, null, 2));
+  if (output === 'json') terminal.print(JSON.stringify(exercise, null, 2));
   else {
     for (const line of [...checkLines(terminal, goals), ...conclusion, '']) terminal.print(line);
     terminal.progress(
@@ -63,8 +63,8 @@ async function untilPassed(
 ): Promise<OpenExercise> {
   const untilMs = world.clock.monotonicMs() + waitMs;
   for (;;) {
-    const open = await callChaos<OpenExercise>(client, exerciseMethods.check, {});
-    if (open.check?.passed === true || world.clock.monotonicMs() >= untilMs) return open;
+    const exercise = await callChaos<OpenExercise>(client, exerciseMethods.check, {});
+    if (exercise.check?.passed === true || world.clock.monotonicMs() >= untilMs) return exercise;
     await world.timers.sleep(checkEveryMs);
   }
 }
@@ -73,7 +73,7 @@ export async function showHint(host: CommandHost, dataDirectory: string): Promis
   const { terminal } = host;
   const { hints, hintsLeft } = await call<OpenExercise>(host, dataDirectory, exerciseMethods.hint);
   const texts = hints.map((hint, index) => `Hint ${index + 1} of ${hints.length + hintsLeft}: ${hint}`);
-  for (const line of proseLines(terminal, texts.join('\n\n'))) terminal.print(line);
+  for (const line of wrapParagraphs(terminal, texts.join('\n\n'))) terminal.print(line);
   if (hintsLeft === 0)
     terminal.progress("That was the last hint. Run 'kubelab exercise solve' to see a solution.");
 }
@@ -84,16 +84,16 @@ export async function showSolution(
   { output }: OutputOptions,
 ): Promise<void> {
   const { terminal, env } = host;
-  const open = await call<OpenExercise>(host, dataDirectory, exerciseMethods.solve);
-  if (output === 'json') return terminal.print(JSON.stringify(open, null, 2));
-  const { solution = [], explanation = '' } = open;
+  const exercise = await call<OpenExercise>(host, dataDirectory, exerciseMethods.solve);
+  if (output === 'json') return terminal.print(JSON.stringify(exercise, null, 2));
+  const { solution = [], explanation = '' } = exercise;
   const commands = solution.map((line) =>
     line
       .split(' | ')
       .map((command) => withWrapper(command, env.KUBELAB_COMMAND))
       .join(' | '),
   );
-  for (const line of [...proseLines(terminal, explanation), '', ...commands, '']) terminal.print(line);
+  for (const line of [...wrapParagraphs(terminal, explanation), '', ...commands, '']) terminal.print(line);
   terminal.progress("Run these commands, then run 'kubelab exercise check'.");
 }
 

@@ -1,13 +1,13 @@
 import type { ExerciseCheck, ExerciseList } from '@kubelab/chaos';
 import { columns, styled, type Terminal } from '@kubelab/terminal';
-import { wrapped } from '../../host/words.js';
+import { wrapText } from '../../host/words.js';
 
 const widthMax = 100;
 
 /** Wraps the paragraphs of a text. */
-export function proseLines(terminal: Terminal, text: string): string[] {
+export function wrapParagraphs(terminal: Terminal, text: string): string[] {
   const width = Math.min(widthMax, terminal.columns ?? widthMax);
-  return text.split('\n').flatMap((paragraph) => wrapped(paragraph, width));
+  return text.split('\n').flatMap((paragraph) => wrapText(paragraph, width));
 }
 
 export function listLines({ exercises, solved, open }: ExerciseList): string[] {
@@ -28,12 +28,12 @@ export function listLines({ exercises, solved, open }: ExerciseList): string[] {
 }
 
 export function checkLines(terminal: Terminal, goals: ExerciseCheck['goals']): string[] {
-  return goals.flatMap(({ text, met, saw }) =>
+  return goals.flatMap(({ text, met, saw: observed }) =>
     met
       ? [`${styled(terminal, 'green', 'ok')}       ${text}`]
       : [
           `${styled(terminal, 'red', 'not yet')}  ${text}`,
-          `         ${styled(terminal, 'dim', saw === undefined ? '' : `Found: ${saw}`)}`,
+          `         ${styled(terminal, 'dim', observed === undefined ? '' : `Found: ${observed}`)}`,
         ],
   );
 }

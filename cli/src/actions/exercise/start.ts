@@ -13,10 +13,10 @@ import { noBytes, type WireClient } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { callChaos, withEngine } from '../../features/faults/engine.js';
-import { patchThrough } from '../../features/faults/user-patch.js';
+import { createPatcher } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
-import { proseLines } from './lines.js';
+import { wrapParagraphs } from './lines.js';
 
 /** `kubelab exercise start`. If it is interrupted, chaos-0 undoes the set-up. */
 export async function openExercise(
@@ -32,7 +32,7 @@ export async function openExercise(
   const callerWith = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => callChaos(engine, method, head),
     stream: (method, head) => eventsOf(engine, method, head),
-    patch: patchThrough(api),
+    patch: createPatcher(api),
     onStep: (step, steps) => live.show(step === 0 ? 'cleaning up' : `setting up: step ${step} of ${steps}`),
     backup:
       backup &&
@@ -47,7 +47,7 @@ export async function openExercise(
     live.clear();
     return api.close();
   });
-  for (const line of [styled(terminal, 'bold', title), ...proseLines(terminal, symptom), ''])
+  for (const line of [styled(terminal, 'bold', title), ...wrapParagraphs(terminal, symptom), ''])
     terminal.print(line);
   terminal.progress(
     `The objects are in the '${exerciseNamespace}' namespace. Add '-n ${exerciseNamespace}' to your kubectl commands.`,

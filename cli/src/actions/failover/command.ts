@@ -76,14 +76,14 @@ export function commandLine(host: CommandHost, words: readonly string[]): string
   return [invokedCommand(host), ...words.map(shellQuote)].join(' ');
 }
 
-export function progressOf({ world, terminal }: CommandHost): (text: string) => void {
+export function createProgressPrinter({ world, terminal }: CommandHost): (text: string) => void {
   const startedMs = world.clock.monotonicMs();
   return (text) =>
     terminal.progress(`${humanDuration(world.clock.monotonicMs() - startedMs).padStart(7)}  ${text}`);
 }
 
 /** Prints and saves the report. Returns the exit code. */
-export async function publish(
+export async function publishReport(
   host: CommandHost,
   report: TestReport,
   attachments: Attachments,

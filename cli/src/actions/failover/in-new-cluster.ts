@@ -14,10 +14,10 @@ import { appArguments, sourcePath, writePlan } from './app.js';
 import {
   applyFlags,
   commandLine,
+  createProgressPrinter,
   exitWith,
   type FailoverFlags,
-  progressOf,
-  publish,
+  publishReport,
   readSource,
 } from './command.js';
 
@@ -55,7 +55,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
   const configured = withOverrides(test, Object.fromEntries(overrides));
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
   const cache = cacheSettings(host);
-  const progress = progressOf(host);
+  const progress = createProgressPrinter(host);
   return interruptible(async (signal) => {
     const cluster = new TemporaryCluster(host);
     const run = new TestRun({
@@ -74,7 +74,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       const report = await run.run((warn) =>
         cluster.start(configured, { parent, cache, signal, progress, warn }),
       );
-      const code = await publish(host, report, run, flags);
+      const code = await publishReport(host, report, run, flags);
       if (flags.keep && code !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
         progress(
           `the cluster runs until you press Ctrl-C: ${commandLine(host, ['--data', cluster.dataDirectory, 'dashboard'])}`,

@@ -11,10 +11,10 @@ import { appArguments, writePlan } from './app.js';
 import {
   applyFlags,
   commandLine,
+  createProgressPrinter,
   exitWith,
   type FailoverFlags,
-  progressOf,
-  publish,
+  publishReport,
   readSource,
 } from './command.js';
 
@@ -26,11 +26,11 @@ export async function runScenarioOrTest(
   dataDirectory: string,
   flags: Omit<ScenarioOptions, 'scenario'> & FailoverFlags,
 ): Promise<number> {
-  const refuse = exitWith(exitCodes.invalid);
+  const exitAsInvalid = exitWith(exitCodes.invalid);
   const { scenario, plan } = flags;
   const commandWith = (...words: string[]): string =>
     `${commandLine(host, ['scenario', 'run', ...words])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
-  if (plan !== undefined) return writePlan(host, flags, commandWith(plan)).catch(refuse);
+  if (plan !== undefined) return writePlan(host, flags, commandWith(plan)).catch(exitAsInvalid);
   const hasTestFlags = (flags.only ?? flags.report ?? flags.strict) !== undefined;
   if (scenario !== undefined && (await isLabName(host, scenario))) {
     if (hasTestFlags)
@@ -41,8 +41,8 @@ export async function runScenarioOrTest(
     return runScenario(host, dataDirectory, { ...flags, scenario });
   }
   const renderer = createRenderer(host);
-  const source = await readSource(host, flags, renderer).catch(refuse);
-  if (scenario !== undefined && !hasTestFlags && !(await isFailoverTest(source).catch(refuse)))
+  const source = await readSource(host, flags, renderer).catch(exitAsInvalid);
+  if (scenario !== undefined && !hasTestFlags && !(await isFailoverTest(source).catch(exitAsInvalid)))
     return runScenario(host, dataDirectory, { ...flags, scenario, text: source.text });
   if (flags.step || (flags.engine ?? flags.kubeconfig) !== undefined)
     throw new UsageError(
@@ -50,14 +50,21 @@ export async function runScenarioOrTest(
       exitCodes.invalid,
     );
   const test = await readFailoverTest(host.world.disk, source, { renderer, isStrict: flags.strict })
-    .then((whole) => applyFlags(host, whole, flags))
-    .catch(refuse);
+    .then((fullTest) => applyFlags(host, fullTest, flags))
+    .catch(exitAsInvalid);
   const command = commandWith(
     ...(scenario === undefined ? appArguments(flags) : [scenario]),
     ...(flags.strict ? ['--strict'] : []),
   );
   return interruptible(async (signal) => {
-    const run = new TestRun({ host, test, signal, progress: progressOf(host), command, isTemporary: false });
-    return publish(host, await run.run(async () => dataDirectory), run, flags);
+    const run = new TestRun({
+      host,
+      test,
+      signal,
+      progress: createProgressPrinter(host),
+      command,
+      isTemporary: false,
+    });
+    return publishReport(host, await run.run(async () => dataDirectory), run, flags);
   });
 }

@@ -2,9 +2,9 @@ import { chaosMethods, type FailoverReport, type FaultRecord } from '@kubelab/ch
 import { dateText } from '@kubelab/history/incident-words';
 import { UsageError } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { withHistory } from '../../cluster/history-client.js';
-import { type EngineOptions, lasts, withEngine } from '../../features/faults/engine.js';
+import { type EngineOptions, lastsUntilHealed, withEngine } from '../../features/faults/engine.js';
 import { type KillReport, latestKillReport } from '../../features/incidents/kill-report.js';
 import { withShortDeadline } from '../../features/incidents/short-deadline.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -25,14 +25,15 @@ export async function chaosReport(
   const print = (report: FailoverReport | KillReport, lines: readonly string[]) => {
     if (options.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else
-      for (const line of reportLines(lines)) host.terminal.print(withOwnCommands(host, dataDirectory, line));
+      for (const line of reportLines(lines))
+        host.terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   };
   await withEngine(host, dataDirectory, options, async (client) => {
     const { head } = await client.request(chaosMethods.list, { head: {}, payload: noBytes });
     const { faults } = head as { readonly faults: readonly FaultRecord[] };
     const latest = faults.findLast(({ state }) => state !== 'failed');
     if (options.id === undefined && options.engine === undefined) {
-      const kill = await killAfter(host, dataDirectory, latest?.injectedAtMs ?? 0);
+      const kill = await findKillReportAfter(host, dataDirectory, latest?.injectedAtMs ?? 0);
       if (kill !== undefined) return print(kill, kill.text);
     }
     const id = options.id ?? latest?.id;
@@ -41,10 +42,10 @@ export async function chaosReport(
     if (!faults.some((fault) => fault.id === id))
       throw new UsageError(`there is no fault ${id}; 'kubelab chaos list' shows all faults`);
     let isWaiting = false;
-    for await (const record of changesOf(client, id)) {
+    for await (const record of watchFault(client, id)) {
       const { report } = record;
       if (report === undefined) {
-        const missing = whatIsMissing(record);
+        const missing = explainMissingReport(record);
         if (!isWaiting) host.terminal.progress(missing);
         isWaiting = true;
         continue;
@@ -59,7 +60,7 @@ export async function chaosReport(
   });
 }
 
-async function killAfter(
+async function findKillReportAfter(
   host: CommandHost,
   dataDirectory: string,
   afterMs: number,
@@ -76,10 +77,10 @@ async function killAfter(
 }
 
 /** Explains why there is no report yet. Throws an error with advice if the report will never appear. */
-function whatIsMissing({ id, state, fault, error }: FaultRecord): string {
+function explainMissingReport({ id, state, fault, error }: FaultRecord): string {
   if (state === 'failed')
     throw new UsageError(`${id} could not be injected: ${error ?? 'the reason is unknown'}`);
-  if (state === 'active' && fault.durationMs === undefined && lasts(fault))
+  if (state === 'active' && fault.durationMs === undefined && lastsUntilHealed(fault))
     throw new UsageError(
       `${id} is still active and has no report yet; heal it with 'kubelab chaos heal ${id}'`,
     );
@@ -87,7 +88,7 @@ function whatIsMissing({ id, state, fault, error }: FaultRecord): string {
 }
 
 /** Yields the fault's record now and after each change. */
-async function* changesOf(client: WireClient, id: string): AsyncGenerator<FaultRecord> {
+async function* watchFault(client: WireClient, id: string): AsyncGenerator<FaultRecord> {
   const stream = client.openStream(
     chaosMethods.follow,
     { head: {}, payload: noBytes },

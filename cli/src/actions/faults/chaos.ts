@@ -9,7 +9,7 @@ import {
   podKey,
 } from '@kubelab/chaos';
 import { columns, styled, UsageError } from '@kubelab/terminal';
-import { callChaos, type EngineOptions, lasts, withEngine } from '../../features/faults/engine.js';
+import { callChaos, type EngineOptions, lastsUntilHealed, withEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export async function chaosInject(
@@ -40,9 +40,10 @@ export async function chaosInject(
     host.terminal.print(`${id}: ${record.text}${targetsSuffix(record)}`);
     if (record.error !== undefined) host.terminal.progress(`only partly injected: ${record.error}`);
     for (const warning of record.warnings ?? []) host.terminal.progress(`warning: ${warning}`);
-    const goesOn = record.state === 'active' && fault.durationMs === undefined && lasts(fault);
+    const staysActive =
+      record.state === 'active' && fault.durationMs === undefined && lastsUntilHealed(fault);
     host.terminal.progress(
-      goesOn
+      staysActive
         ? `the fault stays active until you run 'kubelab chaos heal ${id}'`
         : `'kubelab chaos report ${id}' shows its effects`,
     );
@@ -101,7 +102,7 @@ export async function chaosHeal(
       return response.notHealed.length === 0 ? 0 : 1;
     }
     for (const healed of response.healed) host.terminal.print(`${healed} healed`);
-    for (const left of response.notHealed) host.terminal.print(`${left.id} not healed: ${left.why}`);
+    for (const failure of response.notHealed) host.terminal.print(`${failure.id} not healed: ${failure.why}`);
     if (response.healed.length + response.notHealed.length === 0)
       host.terminal.print(id === undefined ? 'no fault was active' : `${id} has already ended`);
     return response.notHealed.length === 0 ? 0 : 1;

@@ -1,17 +1,17 @@
 import { roleOf } from '@kubelab/chaos';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import {
+  type AffectedComponent,
   type ComponentStatus,
   type ControlAction,
-  type Controlled,
   type ControlRequest,
   connectSupervisor,
-  instancesOf,
   type ProcessState,
+  resolveTargets,
   type SupervisorClient,
 } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { prepareReport } from '../../features/faults/after-kill.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -64,7 +64,7 @@ export async function control(
         ? await withWaitNotice(
             host,
             "the cluster's current state",
-            reportOfKill(host, dataDirectory, known, client, request),
+            prepareKillReport(host, dataDirectory, known, client, request),
           )
         : undefined;
     const subject = request.wholeNode ? `${request.name}, its kube-proxy and its pods` : request.name;
@@ -79,14 +79,14 @@ export async function control(
     const changed = all.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
     if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${pastTense[request.action]}`);
     for (const target of unchanged)
-      host.terminal.print(withOwnCommands(host, dataDirectory, nothingToDo(request.action, target)));
+      host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
     if (changed.length === 0) return;
     const lines =
       report === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', report.lines());
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && report === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
-    const undo = undoOf(request, changed);
+    const undo = undoHint(request, changed);
     if (undo !== undefined) host.terminal.progress(undo);
   } finally {
     await client.close();
@@ -99,10 +99,10 @@ async function controlEach(
   client: SupervisorClient,
   request: ControlRequest,
   targets: readonly string[],
-): Promise<readonly Controlled[]> {
+): Promise<readonly AffectedComponent[]> {
   const names = new Set<string>();
   for (const target of targets) {
-    const found = instancesOf(target, await componentsOnceElected(host, client, target));
+    const found = resolveTargets(target, await componentsOnceElected(host, client, target));
     if (found.length === 0)
       throw new UsageError(`this cluster has no ${target}; 'kubelab status' lists its components`);
     if (request.wholeNode && !found.every((name) => name.startsWith('node-')))
@@ -119,7 +119,7 @@ function isNoOp({ action, wholeNode }: ControlRequest, before: string): boolean 
   return noOpStates[action]?.some((state) => state === before) === true;
 }
 
-export function nothingToDo(action: ControlAction, { name, before }: Controlled): string {
+export function noOpMessage(action: ControlAction, { name, before }: AffectedComponent): string {
   if (action === 'start' && before === 'paused')
     return `${name} is paused, not stopped; use 'kubelab resume ${name}'`;
   if (action === 'resume' && before === 'stopped')
@@ -129,7 +129,10 @@ export function nothingToDo(action: ControlAction, { name, before }: Controlled)
 }
 
 /** Returns how to undo the action, or undefined if nothing has to be undone. */
-export function undoOf({ action, wholeNode }: ControlRequest, names: readonly string[]): string | undefined {
+export function undoHint(
+  { action, wholeNode }: ControlRequest,
+  names: readonly string[],
+): string | undefined {
   const inverses: Partial<Record<ControlAction, ControlAction>> = {
     pause: 'resume',
     stop: 'start',
@@ -143,7 +146,7 @@ export function undoOf({ action, wholeNode }: ControlRequest, names: readonly st
 }
 
 /** A report is made only for the kill of a single component that will be restarted. */
-async function reportOfKill(
+async function prepareKillReport(
   host: CommandHost,
   dataDirectory: string,
   known: KnownCluster,
@@ -152,7 +155,7 @@ async function reportOfKill(
 ): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
   const all = await componentsOnceElected(host, client, request.name);
-  const [name, ...more] = instancesOf(request.name, all);
+  const [name, ...more] = resolveTargets(request.name, all);
   const victim = more.length === 0 ? all.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
@@ -169,7 +172,7 @@ async function componentsOnceElected(
   const untilMs = world.clock.monotonicMs() + roleWaitMs;
   for (; ; await world.timers.sleep(pollMs)) {
     const { components } = await client.status();
-    const isVacant = roleOf(target) !== undefined && instancesOf(target, components).length === 0;
+    const isVacant = roleOf(target) !== undefined && resolveTargets(target, components).length === 0;
     if (!isVacant || world.clock.monotonicMs() > untilMs) return components;
   }
 }

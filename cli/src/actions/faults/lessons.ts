@@ -2,17 +2,17 @@ import type { Lesson, ScenarioEvent } from '@kubelab/chaos';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { withWrapper } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { wrapped } from '../../host/words.js';
+import { wrapText } from '../../host/words.js';
 
 const width = 100;
 
-type Waiting = Extract<ScenarioEvent, { readonly state: 'waiting' }>;
+type WaitingEvent = Extract<ScenarioEvent, { readonly state: 'waiting' }>;
 
 /**
  * Leads a learner through a scenario: explains the next steps, asks what will happen, and shows the learner's
  * guess next to the answer after these steps have shown their results.
  */
-export class Lessons {
+export class LessonPresenter {
   readonly #terminal: Terminal;
   readonly #wrapper: string | undefined;
   /** Resolves with a line of the learner's input, or undefined if there is no input or after Ctrl-C. */
@@ -29,12 +29,12 @@ export class Lessons {
   }
 
   /** Resolves when the learner wants to continue. */
-  async begin({ lesson }: Waiting): Promise<void> {
+  async begin({ lesson }: WaitingEvent): Promise<void> {
     this.answer();
     const { explain, ask } = lesson;
-    this.#print('', ...wrapped(explain, width));
+    this.#print('', ...wrapText(explain, width));
     if (ask !== undefined)
-      this.#print('', ...wrapped(ask, width).map((line) => styled(this.#terminal, 'bold', line)));
+      this.#print('', ...wrapText(ask, width).map((line) => styled(this.#terminal, 'bold', line)));
     const prompt =
       ask === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
     this.#terminal.progress(prompt);
@@ -49,7 +49,7 @@ export class Lessons {
     if (lesson?.answer === undefined) return;
     this.#print('');
     if (expected !== undefined && expected !== '') this.#print(`You expected: ${expected}`);
-    this.#print(...wrapped(`Answer: ${lesson.answer}`, width));
+    this.#print(...wrapText(`Answer: ${lesson.answer}`, width));
     if (lesson.look !== undefined)
       this.#print(
         '',

@@ -11,12 +11,12 @@ import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { withWrapper } from '../../cluster/data-directory.js';
 import { callChaos, type EngineOptions, withEngine } from '../../features/faults/engine.js';
-import { eventOf } from '../../features/faults/scenario-events.js';
+import { parseScenarioEvent } from '../../features/faults/scenario-events.js';
 import { patchAsUser } from '../../features/faults/user-patch.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
-import { wrapped } from '../../host/words.js';
-import { Lessons } from './lessons.js';
+import { wrapText } from '../../host/words.js';
+import { LessonPresenter } from './lessons.js';
 import { reportLines, verdictLines } from './verdict.js';
 
 const introductionWidth = 100;
@@ -44,7 +44,7 @@ export async function runScenario(
   const head = { ...given.head, ...(step ? { step } : {}) };
   return withEngine(host, dataDirectory, options, async (client) => {
     const isLab = options.output === 'text' && given.about === undefined;
-    const lab = isLab ? (await labsOf(client)).find(({ name }) => name === options.scenario) : undefined;
+    const lab = isLab ? (await fetchLabs(client)).find(({ name }) => name === options.scenario) : undefined;
     if (options.output === 'text') {
       for (const line of introduction(host, given.about ?? lab)) host.terminal.print(line);
     }
@@ -62,11 +62,11 @@ export async function runScenario(
         await client.close();
       });
     });
-    const lessons = new Lessons(host, () => Promise.race([host.readLine(), interruption]));
+    const lessons = new LessonPresenter(host, () => Promise.race([host.readLine(), interruption]));
     const live = new LiveLine(host.terminal);
     try {
       for await (const message of stream) {
-        const event = eventOf(message.head);
+        const event = parseScenarioEvent(message.head);
         if ('state' in event && event.state === 'waiting') {
           live.clear();
           await lessons.begin(event);
@@ -85,7 +85,7 @@ export async function runScenario(
         }
         if ('done' in event) lessons.answer();
         if (options.output === 'json') host.terminal.print(JSON.stringify(event));
-        else showEvent(host.terminal, live, step ? forLearners(event, lab) : event);
+        else showEvent(host.terminal, live, step ? withPlainStepText(event, lab) : event);
         if ('done' in event) return event.failed === 0 ? 0 : 1;
       }
     } catch (error) {
@@ -104,7 +104,7 @@ const interruptedNotice =
 const interruptedCode = 130;
 
 /** Replaces the scenario syntax of a lab's step with a sentence. A failed step keeps its details. */
-function forLearners(event: ScenarioEvent, lab: Partial<LabSummary> | undefined): ScenarioEvent {
+function withPlainStepText(event: ScenarioEvent, lab: Partial<LabSummary> | undefined): ScenarioEvent {
   if ('done' in event || event.state === 'failed') return event;
   // A cluster that an earlier release started sends no outline.
   return { ...event, text: lab?.outline?.[event.step - 1]?.sentence ?? event.text };
@@ -125,7 +125,7 @@ export async function listLabs(
   { output, ...engine }: EngineOptions & { readonly output: 'text' | 'json' },
 ): Promise<void> {
   await withEngine(host, dataDirectory, engine, async (client) => {
-    const labs = await labsOf(client);
+    const labs = await fetchLabs(client);
     const summaries = labs.map(({ outline: _forLearners, ...summary }) => summary);
     const lines =
       output === 'json'
@@ -135,15 +135,15 @@ export async function listLabs(
   });
 }
 
-type About = Pick<LabSummary, 'title' | 'goal' | 'look'>;
+type ScenarioIntro = Pick<LabSummary, 'title' | 'goal' | 'look'>;
 
 /** Returns the purpose of the scenario and the commands to try in another terminal. */
-function introduction({ terminal, env }: CommandHost, about: About | undefined): string[] {
+function introduction({ terminal, env }: CommandHost, about: ScenarioIntro | undefined): string[] {
   if (about === undefined) return [];
   const { title, goal, look } = about;
   return [
     styled(terminal, 'bold', title),
-    ...(goal === '' ? [] : wrapped(goal, introductionWidth)),
+    ...(goal === '' ? [] : wrapText(goal, introductionWidth)),
     ...(look.length === 0
       ? []
       : [
@@ -155,11 +155,11 @@ function introduction({ terminal, env }: CommandHost, about: About | undefined):
   ];
 }
 
-interface GivenScenario {
+interface ScenarioInput {
   /** The request for chaos-0. */
   readonly head: object;
   /** Undefined for a lab, which only chaos-0 knows. */
-  readonly about: About | undefined;
+  readonly about: ScenarioIntro | undefined;
 }
 
 /** A single word is the name of a lab. A teacher's lab is named after its folder, which may have any name. */
@@ -168,7 +168,7 @@ export async function isLabName(host: CommandHost, given: string): Promise<boole
   return !/[/\\]|\.(ya?ml|json)$/i.test(given) && !(await host.world.disk.exists(host.resolvePath(given)));
 }
 
-async function readScenario(host: CommandHost, options: ScenarioOptions): Promise<GivenScenario> {
+async function readScenario(host: CommandHost, options: ScenarioOptions): Promise<ScenarioInput> {
   const given = options.scenario;
   if (await isLabName(host, given)) return { head: { lab: given }, about: undefined };
   try {
@@ -203,7 +203,7 @@ function eventLines(terminal: Terminal, event: ScenarioEvent): string[] {
   ];
 }
 
-async function labsOf(client: WireClient): Promise<readonly LabSummary[]> {
+async function fetchLabs(client: WireClient): Promise<readonly LabSummary[]> {
   const { head } = await client.request(liveMethods.labs, { head: {}, payload: noBytes });
   if (isLabs(head)) return head.labs;
   throw new Error('chaos-0 sent a malformed list of labs');

@@ -29,7 +29,7 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
     let report = reportOf((await client.request(method, { head, payload: noBytes }, { deadlineMs })).head);
     if (options.follow && action !== 'stop') report = await follow(host, client, options, report);
     else print(host.terminal, report, options.output);
-    await draw(host, report, options.picture);
+    await writeCounterexampleDiagram(host, report, options.picture);
     if (report.state === 'violated') return 1;
     return report.state === 'undecided' ? 2 : 0;
   });
@@ -58,11 +58,11 @@ async function follow(
   let shownState = '';
   const show = (report: VerdictReport) => {
     if (options.output === 'json') terminal.print(JSON.stringify(report));
-    else if (terminal.colour && report.state === shownState) live.show(oneLine(host, report));
+    else if (terminal.colour && report.state === shownState) live.show(statusLine(host, report));
     else {
       live.clear();
       terminal.print(
-        oneLine(host, report).replace(report.state, styled(terminal, colours[report.state], report.state)),
+        statusLine(host, report).replace(report.state, styled(terminal, colours[report.state], report.state)),
       );
     }
     shownState = report.state;
@@ -92,7 +92,11 @@ function print(terminal: Terminal, report: VerdictReport, output: 'text' | 'json
     terminal.progress("'kubelab verdict start' starts the checks");
 }
 
-async function draw(host: CommandHost, { store }: VerdictReport, path: string): Promise<void> {
+async function writeCounterexampleDiagram(
+  host: CommandHost,
+  { store }: VerdictReport,
+  path: string,
+): Promise<void> {
   const html = store.counterexample?.html;
   if (html === undefined) return;
   await host.world.disk.writeFileAtomic(path, html, { mode: 0o644 });
@@ -108,9 +112,9 @@ const colours = {
 } as const;
 
 /** Formats the report as the timestamped line that `--follow` shows. */
-function oneLine({ world }: CommandHost, report: VerdictReport): string {
+function statusLine({ world }: CommandHost, report: VerdictReport): string {
   const { state, store, watch, controllers, services } = report;
-  const waits = controllers.converged
+  const convergenceText = controllers.converged
     ? 'converged'
     : `waiting for ${controllers.waitingFor[0] ?? 'the first check'}`;
   return [
@@ -120,7 +124,7 @@ function oneLine({ world }: CommandHost, report: VerdictReport): string {
     services.skipped === undefined
       ? `requests ${services.requests}, ${services.failed} failed`
       : 'no requests',
-    waits,
+    convergenceText,
   ].join('   ');
 }
 
@@ -132,10 +136,10 @@ function requestsText({ requests, failed, lastFailure, skipped }: VerdictReport[
 /** Formats a verdict as text. */
 export function verdictLines(terminal: Terminal, report: VerdictReport): string[] {
   const { state, sinceMs, store, watch, controllers, services } = report;
-  const judgement = { true: 'linearizable', false: 'NOT linearizable', null: 'not checked yet' };
+  const linearizabilityTexts = { true: 'linearizable', false: 'NOT linearizable', null: 'not checked yet' };
   const lines = [
     styled(terminal, colours[state], `verdict: ${state}`),
-    `  store        ${store.operations} operations, ${store.unknown} of unknown outcome: ${judgement[`${store.linearizable}`]}`,
+    `  store        ${store.operations} operations, ${store.unknown} of unknown outcome: ${linearizabilityTexts[`${store.linearizable}`]}`,
     `  watches      ${watch.watches} watches, ${watch.events} events: ${watch.gaps} missed, ${watch.duplicates} repeated, ${watch.backwards} out of order`,
     `  controllers  ${controllers.converged ? `all ${controllers.kinds} kinds of objects have reached their desired state` : 'still working'}`,
     ...controllers.waitingFor.map((what) => `    waiting for ${what}`),

@@ -1,5 +1,5 @@
 import { isTarget, roleOf, targetForms } from '@kubelab/chaos';
-import { instancesOf } from '@kubelab/supervisor/control';
+import { resolveTargets } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { clusterStatus } from '../../features/compose/cluster-status.js';
@@ -27,7 +27,7 @@ export async function which(
 async function namesOf(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
   if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetForms}`, 2);
   const { components } = await clusterStatus(host, await clusterOf(host, dataDirectory));
-  const names = instancesOf(target, components);
+  const names = resolveTargets(target, components);
   if (names.length > 0) return names;
   throw new UsageError(
     roleOf(target) === undefined

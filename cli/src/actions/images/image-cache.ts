@@ -8,7 +8,7 @@ const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`
 
 export async function showImageCache(host: CommandHost, output: 'table' | 'json'): Promise<void> {
   const { directory, bytesMax } = requireCache(host);
-  const usage = await cacheUsage(directory).catch(explain);
+  const usage = await cacheUsage(directory).catch(rethrowAsUsageError);
   const sizeBytes = usage.downloadedBytes + usage.unpackedBytes;
   if (output === 'json')
     return host.terminal.print(JSON.stringify({ directory, sizeBytes, bytesMax, ...usage }, null, 2));
@@ -20,8 +20,8 @@ export async function showImageCache(host: CommandHost, output: 'table' | 'json'
 export async function emptyImageCache(host: CommandHost): Promise<void> {
   const { directory } = requireCache(host);
   if (await host.world.disk.exists(directory)) {
-    const cache = await openImageCache(host, { directory, bytesMax: 0 }).catch(explain);
-    await cache.close().catch(explain);
+    const cache = await openImageCache(host, { directory, bytesMax: 0 }).catch(rethrowAsUsageError);
+    await cache.close().catch(rethrowAsUsageError);
   }
   host.terminal.print(`Emptied the image cache in ${directory}`);
 }
@@ -34,6 +34,6 @@ function requireCache(host: CommandHost): CacheSettings {
   throw new UsageError('the image cache is off; to turn it on, set KUBELAB_IMAGE_CACHE to a directory');
 }
 
-function explain(error: unknown): never {
+function rethrowAsUsageError(error: unknown): never {
   throw codeOf(error) === '' ? error : new UsageError(`cannot use the image cache: ${messageOf(error)}`);
 }

@@ -7,7 +7,7 @@ import {
   standardInput,
 } from '@kubelab/registry';
 import { columns, LiveLine, shellQuote, styled, UsageError } from '@kubelab/terminal';
-import { dockerLogin } from '../../features/images/docker-login.js';
+import { readRegistryCredentials } from '../../features/images/docker-login.js';
 import { shadowsPulledImage, withImages } from '../../features/images/image-access.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { commandName } from '../../host/invoked-command.js';
@@ -74,7 +74,7 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
       showing = showProgress(images, line);
     }, progressMs);
     try {
-      return await images.pull(text, await dockerLogin(host, parseReference(text)));
+      return await images.pull(text, await readRegistryCredentials(host, parseReference(text)));
     } finally {
       timer.cancel();
       await showing;

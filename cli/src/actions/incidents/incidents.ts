@@ -4,7 +4,7 @@ import { incidentFile } from '@kubelab/history/incident-file';
 import type { Freshness, Incident, IncidentList } from '@kubelab/history/incidents';
 import { withoutRuleNames } from '@kubelab/history/timeline';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { type HistoryClient, waitWhileBusy, withHistory } from '../../cluster/history-client.js';
 import { followIncident, nextIncident } from '../../features/incidents/follow.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -59,7 +59,7 @@ export async function incidents(
       return;
     }
     if (path !== undefined && !follow) return;
-    const command = (words: string) => withOwnCommands(host, dataDirectory, `'kubelab ${words}`).slice(1);
+    const command = (words: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${words}`).slice(1);
     const summary = ['', ...summaryLines(terminal, incident, command)];
     const report = follow
       ? summary

@@ -14,9 +14,9 @@ import {
 } from '@kubelab/history/incident-words';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import {
-  around,
   isFailure,
   mainRows,
+  paddedPeriod,
   podLogMs,
   podOf,
   recoveryRow,
@@ -29,7 +29,7 @@ import { componentName } from '../component-text.js';
 
 const stateStyles = { ongoing: 'red', recovered: 'yellow', resolved: 'green', unknown: 'yellow' } as const;
 /** Wide enough for `controller-manager-0`, because --follow does not know the later steps. */
-const whoWidthMin = 20;
+const componentWidthMin = 20;
 const headingWidth = 'Next step  '.length;
 const timeWidthMin = '+12:34.567'.length;
 /** With less room than this, the terminal breaks the lines. */
@@ -62,12 +62,12 @@ export function titleLine(terminal: Terminal, { id, title, startMs }: Incident):
 }
 
 /** Prefixes arguments with the user's kubelab command. */
-type Command = (words: string) => string;
+type CommandFormatter = (words: string) => string;
 
 /** Returns the impact, cause, recovery and next step. */
-export function summaryLines(terminal: Terminal, incident: Incident, command: Command): string[] {
-  const room = (terminal.columns ?? 0) - headingWidth - 1;
-  const width = room < textWidthMin ? Number.POSITIVE_INFINITY : room;
+export function summaryLines(terminal: Terminal, incident: Incident, command: CommandFormatter): string[] {
+  const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
+  const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
   const related = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
   // A line break would get in the way of copying the command.
   const advice = (text: string) =>
@@ -76,7 +76,9 @@ export function summaryLines(terminal: Terminal, incident: Incident, command: Co
     ({ heading, paragraphs }) =>
       paragraphs
         .flatMap((text) =>
-          heading === 'Next step' ? styled(terminal, 'yellow', advice(text)) : hanging(width, text),
+          heading === 'Next step'
+            ? styled(terminal, 'yellow', advice(text))
+            : wrapWithHangingIndent(width, text),
         )
         .map(
           (line, index) =>
@@ -100,7 +102,7 @@ export function timelineLines(
 
 function widthsOf({ steps, startMs, lastMs }: Incident) {
   const time = Math.max(timeWidthMin, offsetText(lastMs - startMs).length);
-  const who = Math.max(whoWidthMin, ...steps.map(({ instance }) => instance.length));
+  const who = Math.max(componentWidthMin, ...steps.map(({ instance }) => instance.length));
   return { time, who, indent: '* 123 '.length + time + 2 + who + 2 };
 }
 
@@ -120,35 +122,35 @@ export function stepLines(
 ): string[] {
   const { startMs } = incident;
   const widths = widthsOf(incident);
-  const room = (terminal.columns ?? 0) - widths.indent - 1;
-  const width = room < textWidthMin ? Number.POSITIVE_INFINITY : room;
-  const place = `${step.isMain ? '*' : ' '} ${String(step.number).padStart(3)} ${offsetText(step.timeMs - startMs).padStart(widths.time)}`;
+  const availableWidth = (terminal.columns ?? 0) - widths.indent - 1;
+  const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
+  const prefix = `${step.isMain ? '*' : ' '} ${String(step.number).padStart(3)} ${offsetText(step.timeMs - startMs).padStart(widths.time)}`;
   const causes = step.causes.map((cause) => `${cause.step}${inferenceText(cause)}`);
-  const because = causes.length === 0 ? '' : `<- ${causes.join(', ')}`;
-  const texts = wrapped(width, `${step.text}${step.inferred ? ' (inferred)' : ''}`);
+  const causesText = causes.length === 0 ? '' : `<- ${causes.join(', ')}`;
+  const texts = wrapText(width, `${step.text}${step.inferred ? ' (inferred)' : ''}`);
   const style = isFailure(step) ? 'red' : 'bold';
   const painted = texts.map((text) =>
     step.isMain || isFailure(step) ? styled(terminal, style, text) : text,
   );
-  if (because !== '') {
-    const fits = `${texts.at(-1)}  ${because}`.length <= width;
-    painted.push(`${fits ? `${painted.pop()}  ` : ''}${styled(terminal, 'dim', because)}`);
+  if (causesText !== '') {
+    const fits = `${texts.at(-1)}  ${causesText}`.length <= width;
+    painted.push(`${fits ? `${painted.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
   }
   const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
   const more = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
   const [first, ...rest] = [
     ...painted,
-    ...wrapped(width, waited).map((text) => styled(terminal, 'yellow', text)),
-    ...wrapped(width, more).map((text) => styled(terminal, 'dim', text)),
+    ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
+    ...wrapText(width, more).map((text) => styled(terminal, 'dim', text)),
   ];
   const who = componentName(terminal, step.instance, widths.who);
   return [
-    `${styled(terminal, step.isMain ? 'bold' : 'dim', place)}  ${who}  ${first}`,
+    `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${who}  ${first}`,
     ...rest.map((text) => `${' '.repeat(widths.indent)}${text}`),
   ];
 }
 
-export function closingLines(terminal: Terminal, incident: Incident, command: Command): string[] {
+export function closingLines(terminal: Terminal, incident: Incident, command: CommandFormatter): string[] {
   return [
     styled(terminal, 'dim', 'To see more:'),
     ...furtherCommands(incident).map((words) => `  ${command(words)}`),
@@ -157,9 +159,9 @@ export function closingLines(terminal: Terminal, incident: Incident, command: Co
 
 function furtherCommands(incident: Incident): string[] {
   const { id, steps, subjects, state } = incident;
-  const { sinceMs, untilMs } = around(incident);
-  const moment = (ms: number) => new Date(ms).toISOString().replace('.000', '');
-  const period = `--since ${moment(sinceMs)}${state === 'ongoing' ? '' : ` --until ${moment(untilMs)}`}`;
+  const { sinceMs, untilMs } = paddedPeriod(incident);
+  const timestamp = (ms: number) => new Date(ms).toISOString().replace('.000', '');
+  const period = `--since ${timestamp(sinceMs)}${state === 'ongoing' ? '' : ` --until ${timestamp(untilMs)}`}`;
   const main = steps.filter(({ isMain }) => isMain);
   const [pod] = [...subjects, ...[...main, ...steps].map(({ subject }) => subject)].flatMap(
     (subject) => podOf(subject) ?? [],
@@ -171,19 +173,19 @@ function furtherCommands(incident: Incident): string[] {
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
     `logs ${period}`,
-    ...(target === undefined ? [] : [`logs ${target} --since ${moment(sinceMs - podLogMs)}`]),
+    ...(target === undefined ? [] : [`logs ${target} --since ${timestamp(sinceMs - podLogMs)}`]),
     ...(target === undefined ? [] : [`trace ${target}`]),
     `incidents ${id} --save incident-${id}.html`,
   ];
 }
 
 /** Indents the continuation lines, so that each statement stands out. */
-function hanging(width: number, text: string): string[] {
-  return wrapped(width - 2, text).map((line, index) => (index === 0 ? line : `  ${line}`));
+function wrapWithHangingIndent(width: number, text: string): string[] {
+  return wrapText(width - 2, text).map((line, index) => (index === 0 ? line : `  ${line}`));
 }
 
 /** Breaks a text at spaces, so that it stays in its column. */
-function wrapped(width: number, text: string | undefined): string[] {
+function wrapText(width: number, text: string | undefined): string[] {
   const lines: string[] = [];
   for (const word of text === undefined ? [] : printable(text).split(' ')) {
     const fits = lines.length > 0 && `${lines.at(-1)} ${word}`.length <= width;

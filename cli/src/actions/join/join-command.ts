@@ -6,13 +6,13 @@ import { requireCluster, requireRunning } from '../../cluster/running-cluster.js
 import { type BootstrapToken, tokenSecret } from '../../features/join/objects.js';
 import {
   clientFor,
-  isSignedSoon,
+  joinNetworkOfContainers,
+  joinNetworkOfProcesses,
   newToken,
   prepare,
-  siteOfContainers,
-  siteOfProcesses,
+  waitForSignature,
 } from '../../features/join/prepare.js';
-import { type JoinSite, networkCommands } from '../../features/join/site.js';
+import { type JoinNetwork, networkCommands } from '../../features/join/site.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface JoinOptions {
@@ -37,23 +37,23 @@ export async function joinCommand(
   const { world, terminal } = host;
   const known = await requireCluster(world, dataDirectory);
   const { cluster, tls } = known;
-  const ofProcesses = cluster.containers === true ? undefined : siteOfProcesses(host, cluster);
+  const processNetwork = cluster.containers === true ? undefined : joinNetworkOfProcesses(host, cluster);
   await requireRunning(world, known);
   return withApiClient(host.wireContext('kubelab'), known, async (client) => {
-    const site = ofProcesses ?? (await siteOfContainers(client, cluster));
+    const joinNetwork = processNetwork ?? (await joinNetworkOfContainers(client, cluster));
     const token = newToken(world, options.ttl);
-    await prepare(client, site, tls.caPem, cluster);
+    await prepare(client, joinNetwork, tls.caPem, cluster);
     await clientFor(client, tokenSecret(token)).create(tokenSecret(token));
-    if (!(await isSignedSoon(world, client, token.id)))
+    if (!(await waitForSignature(world, client, token.id)))
       terminal.progress(
         "warning: no controller-manager has signed cluster-info for this token yet, so kubeadm will wait; see 'kubelab status'",
       );
     if (cluster.containers !== true && cluster.runtime !== 'namespace')
       terminal.progress(
-        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${site.joinedRange}`,
+        `warning: with --runtime process, pods and Services have loopback addresses. The new node's pods will run, but cannot reach any Service, including the API and DNS. Unless you started this cluster as root, keep traffic for the new node's pods from leaving this machine: sudo ip route replace unreachable ${joinNetwork.joinedRange}`,
       );
     const { items: nodes } = await client.for<Node>(nodeKind).list();
-    const steps = joinSteps(site, { token, caPem: tls.caPem, nodes });
+    const steps = joinSteps(joinNetwork, { token, caPem: tls.caPem, nodes });
     if (options.output === 'json') terminal.print(JSON.stringify(steps, undefined, 2));
     else printSteps(terminal, steps);
   }).catch((error: unknown) => {
@@ -63,7 +63,7 @@ export async function joinCommand(
 }
 
 function joinSteps(
-  site: JoinSite,
+  joinNetwork: JoinNetwork,
   {
     token,
     caPem,
@@ -73,9 +73,9 @@ function joinSteps(
   const publicKey = new X509Certificate(caPem).publicKey.export({ type: 'spki', format: 'der' });
   const hash = createHash('sha256').update(publicKey).digest('hex');
   return {
-    network: networkCommands(site, nodes),
-    join: `kubeadm join ${site.endpoint} --token ${token.id}.${token.secret} --discovery-token-ca-cert-hash sha256:${hash}`,
-    kubeProxy: `kube-proxy --kubeconfig /etc/kubernetes/kubelet.conf --cluster-cidr ${site.podRange}`,
+    network: networkCommands(joinNetwork, nodes),
+    join: `kubeadm join ${joinNetwork.endpoint} --token ${token.id}.${token.secret} --discovery-token-ca-cert-hash sha256:${hash}`,
+    kubeProxy: `kube-proxy --kubeconfig /etc/kubernetes/kubelet.conf --cluster-cidr ${joinNetwork.podRange}`,
   };
 }
 

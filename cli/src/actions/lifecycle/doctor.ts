@@ -1,7 +1,7 @@
 import { styled } from '@kubelab/terminal';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { examineContainers } from '../../features/lifecycle/doctor-containers.js';
-import { examine } from '../../features/machine/facts.js';
+import { examineMachine } from '../../features/machine/facts.js';
 import { findingsOf } from '../../features/machine/findings.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -20,7 +20,7 @@ export async function doctor(
   const findings =
     dataDirectory === stateDirectory
       ? await examineContainers(host, dataDirectory)
-      : findingsOf(await examine(host, dataDirectory));
+      : findingsOf(await examineMachine(host, dataDirectory));
   const containers = findings[0]?.ok === true;
   if (output === 'json') terminal.print(JSON.stringify({ containers, findings }, null, 2));
   else {

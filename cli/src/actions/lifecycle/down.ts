@@ -2,13 +2,13 @@ import {
   type ClusterOptions,
   clusterPaths,
   DamagedClusterFile,
-  imageStoreOf,
+  imageStorePath,
   placementOf,
   readCluster,
 } from '@kubelab/supervisor/cluster';
-import { onlyDockerEnds, onlyDockerWipes } from '@kubelab/supervisor/control';
+import { stopWithDockerAdvice, wipeWithDockerAdvice } from '@kubelab/supervisor/control';
 import { releaseRanges } from '@kubelab/supervisor/processes';
-import { removeImageFiles, removeLeftGroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
+import { removeImageFiles, removeStaleCgroup, removeWithAllOwners } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
@@ -17,11 +17,11 @@ import { runningInCompose } from '../../cluster/running-cluster.js';
 import { unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
 import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 import {
-  endByHand,
-  endLeftPods,
-  endSupervisor,
   pathsWithoutCompose,
   requireKubelabDirectory,
+  stopByHandCluster,
+  stopOrphanedPods,
+  stopSupervisor,
 } from '../../features/lifecycle/shutdown.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { uninterrupted } from '../../host/signals.adapter.js';
@@ -37,7 +37,7 @@ export async function down(
 ): Promise<void> {
   const { world, terminal } = host;
   /** The error that tells the user to stop the cluster with Docker Compose. */
-  const onlyDocker = new UsageError(options.wipe ? onlyDockerWipes : onlyDockerEnds);
+  const onlyDocker = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
   if (dataDirectory === stateDirectory) throw onlyDocker;
   const composeRuns = (await runningInCompose(world, dataDirectory)) !== undefined;
   const cluster = await readCluster(world, dataDirectory).catch((error: unknown) => {
@@ -47,31 +47,35 @@ export async function down(
   if (cluster === undefined) {
     const hasCompose = await world.disk.exists(clusterPaths(dataDirectory).compose);
     if (composeRuns || (hasCompose && options.wipe)) throw onlyDocker;
-    terminal.print(hasCompose ? onlyDockerEnds : `there is no cluster in ${dataDirectory}`);
+    terminal.print(hasCompose ? stopWithDockerAdvice : `there is no cluster in ${dataDirectory}`);
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
   const shutdown = { dataDirectory, cluster, composeRuns, onlyDocker };
   await withCommandLock(host, { of: dataDirectory, command: 'down' }, () =>
-    uninterrupted(() => end(host, shutdown, options)),
+    uninterrupted(() => stopCluster(host, shutdown, options)),
   );
 }
 
-interface Ending {
+interface ShutdownContext {
   readonly dataDirectory: string;
   readonly cluster: ClusterOptions | 'damaged';
   readonly composeRuns: boolean;
   readonly onlyDocker: UsageError;
 }
 
-async function end(host: CommandHost, shutdown: Ending, options: { wipe: boolean }): Promise<void> {
+async function stopCluster(
+  host: CommandHost,
+  shutdown: ShutdownContext,
+  options: { wipe: boolean },
+): Promise<void> {
   const { world, terminal } = host;
   const { dataDirectory, cluster, composeRuns, onlyDocker } = shutdown;
   const wasStopped =
     cluster !== 'damaged' &&
     (await withOverloadNotice(
       host,
-      cluster.byHand ? endByHand(host, dataDirectory) : endSupervisor(host, cluster),
+      cluster.byHand ? stopByHandCluster(host, dataDirectory) : stopSupervisor(host, cluster),
     ));
   if (composeRuns && !wasStopped) throw onlyDocker;
   // A cluster that does not respond may still run. Then it still holds the lock, so its
@@ -83,11 +87,11 @@ async function end(host: CommandHost, shutdown: Ending, options: { wipe: boolean
   const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
     // The cluster may have been built by hand, and then its components do not exit on their own.
-    if (cluster === 'damaged') await endByHand(host, dataDirectory);
+    if (cluster === 'damaged') await stopByHandCluster(host, dataDirectory);
     // Needed when the supervisor was killed: its components then exit on their own, but pods do not,
     // unless the kernel has killed them together with the cluster's own namespaces.
-    if ((placement ?? 'machine') === 'machine') await endLeftPods(host, dataDirectory);
-    else await removeLeftGroup({ dataDirectory, isRoot: host.uid === 0 });
+    if ((placement ?? 'machine') === 'machine') await stopOrphanedPods(host, dataDirectory);
+    else await removeStaleCgroup({ dataDirectory, isRoot: host.uid === 0 });
     if (cluster !== 'damaged' && placement === 'machine') await releaseRanges(world, cluster);
     await unmergeKubeconfig(host, dataDirectory);
     const stateNote = options.wipe ? '' : '; its state is kept';
@@ -95,7 +99,7 @@ async function end(host: CommandHost, shutdown: Ending, options: { wipe: boolean
     if (composeRuns)
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;
-    await removeImageFiles(host, imageStoreOf(dataDirectory), placement);
+    await removeImageFiles(host, imageStorePath(dataDirectory), placement);
     for (const path of composeRuns ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
       await removeWithAllOwners(host, path, placement);
     terminal.print(`removed ${dataDirectory}${composeRuns ? ', except for the Docker Compose files' : ''}`);

@@ -1,9 +1,9 @@
 import { unfinishedChange } from '@kubelab/supervisor/control';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { emptyServiceLines } from '../../cluster/empty-services.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { clusterStatus } from '../../features/compose/cluster-status.js';
-import { hasNote } from '../../features/compose/docker-note.js';
+import { hasPendingWork } from '../../features/compose/docker-note.js';
 import { healthOf, probeApi } from '../../features/lifecycle/health.js';
 import { remediesOf } from '../../features/lifecycle/remedies.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -25,11 +25,11 @@ export async function status(
   } else {
     for (const line of statusTable(terminal, reported.components)) terminal.print(line);
     terminal.print('');
-    const unfinished = (await hasNote(host.world, known.cluster)) ? [unfinishedChange] : [];
+    const unfinished = (await hasPendingWork(host.world, known.cluster)) ? [unfinishedChange] : [];
     for (const line of new Set([...remediesOf(reported.components), ...unfinished]))
-      terminal.print(withOwnCommands(host, dataDirectory, line));
+      terminal.print(adaptQuotedCommands(host, dataDirectory, line));
     for (const line of [...emptyServiceLines(empty ?? []), `${reported.api} ${text}`])
-      terminal.print(withOwnCommands(host, dataDirectory, line));
+      terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   }
   return reported.ready ? 0 : 1;
 }

@@ -20,7 +20,7 @@ const isBroken = ({ ready, restarts }: ComponentStatus) => !ready && restarts >=
  * Reports whether the cluster should run without this component. The user needs a running cluster to remove
  * a program that fails, or to replace a member whose disk is damaged.
  */
-function isDispensable(component: ComponentStatus, all: readonly ComponentStatus[]): boolean {
+function isOptional(component: ComponentStatus, all: readonly ComponentStatus[]): boolean {
   if (component.change !== undefined || component.program !== undefined) return true;
   if (component.kind !== 'etcd-raft') return false;
   const members = all.filter(({ kind }) => kind === 'etcd-raft');
@@ -45,8 +45,8 @@ async function followStart(
   let lastBlockedAtMs = 0;
   let lastReadyAtMs = Number.POSITIVE_INFINITY;
   for (;;) {
-    const now = await progress(ready);
-    const all = now?.components ?? [];
+    const status = await progress(ready);
+    const all = status?.components ?? [];
     const before = ready;
     ready = all.filter((component) => component.ready).length;
     for (const component of all.filter(({ name, ready }) => ready && !shown.has(name))) {
@@ -57,9 +57,9 @@ async function followStart(
       const role = component.role === '' ? '' : styled(terminal, 'dim', ` (${component.role})`);
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
     }
-    if (now?.ready === true) return;
+    if (status?.ready === true) return;
     const missing = all.filter((component) => !isDone(component));
-    const needed = missing.filter((component) => !isDispensable(component, all));
+    const needed = missing.filter((component) => !isOptional(component, all));
     const broken = needed.find(isBroken);
     if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);
     if (needed.length > 0 || missing.length === 0) lastBlockedAtMs = elapsed();
@@ -71,8 +71,8 @@ async function followStart(
     const isStuck = missing.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
     const faults = isStuck ? await activeFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(missing, faults));
-    if (await deadline.hasPassed()) throw notReady(now, elapsed());
-    if (now === undefined || ready === before) await world.timers.sleep(pollMs);
+    if (await deadline.hasPassed()) throw notReadyError(status, elapsed());
+    if (status === undefined || ready === before) await world.timers.sleep(pollMs);
   }
 }
 
@@ -95,7 +95,7 @@ function faultWarning(missing: readonly ComponentStatus[], faults: readonly stri
   return `warning: the cluster is running without ${names}, and has active faults (${faults.join('; ')}). Run 'kubelab chaos heal' to heal them`;
 }
 
-function notReady(status: ClusterStatus | undefined, elapsedMs: number): UsageError {
+function notReadyError(status: ClusterStatus | undefined, elapsedMs: number): UsageError {
   const waiting = status?.components.filter((component) => !component.ready) ?? [];
   const names = waiting.map((component) => `${component.name} (${component.state})`).join(', ');
   return new UsageError(

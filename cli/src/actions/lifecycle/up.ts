@@ -21,16 +21,16 @@ import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { clusterFlag } from '../../cluster/data-directory.js';
 import { runningInCompose } from '../../cluster/running-cluster.js';
-import { restoreIfWaiting } from '../../features/backup/waiting.js';
+import { restorePendingBackup } from '../../features/backup/waiting.js';
 import { storedFaults } from '../../features/faults/stored-faults.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
-import { endWith, type Lifetime } from '../../features/lifecycle/lifetime.js';
-import { claimAddresses, requireFreePorts, requireOwnPodRange } from '../../features/machine/preflight.js';
+import { type Lifetime, stopOnProcessExit } from '../../features/lifecycle/lifetime.js';
+import { claimAddresses, requireFreePorts, requireUnusedPodRange } from '../../features/machine/preflight.js';
 import { tuningArguments } from '../../features/settings/tuning.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { invokedCommand } from '../../host/invoked-command.js';
 import { untilReady } from './until-ready.js';
-import { type Attempt, hasPage, printWelcome, storeAttempts } from './welcome.js';
+import { commonSuggestions, hasDashboard, printWelcome, type SuggestedCommand } from './welcome.js';
 
 export interface UpOptions extends Lifetime {
   /** Adds a context to the user's own kubeconfig until the cluster stops. */
@@ -70,7 +70,7 @@ export async function up(
   const running =
     placementOf(host, cluster) !== 'machine'
       ? await startInside(host, cluster, tls, onUnavailable)
-      : await startHere(host, started, tls);
+      : await startInThisProcess(host, started, tls);
   host.onInterrupt(async () => {
     terminal.progress('stopping ...');
     await running.shutdown();
@@ -80,7 +80,7 @@ export async function up(
     await world.disk.remove(paths.supervisorPid);
     await release();
   });
-  endWith(world, lifetime, running);
+  stopOnProcessExit(world, lifetime, running);
   try {
     const exited = done.then(() => {
       throw new UsageError('the cluster was stopped during startup');
@@ -95,12 +95,16 @@ export async function up(
     throw error;
   }
   const tookMs = world.clock.monotonicMs() - startedMs;
-  await greet(host, { cluster, tls }, { ...lifetime, unavailable, tookMs, detached: false });
+  await printUpWelcome(host, { cluster, tls }, { ...lifetime, unavailable, tookMs, detached: false });
   return { ...running, done };
 }
 
 /** Starts the components as children of this process. */
-function startHere(host: CommandHost, cluster: ClusterOptions, tls: TlsMaterial): Promise<RunningCluster> {
+function startInThisProcess(
+  host: CommandHost,
+  cluster: ClusterOptions,
+  tls: TlsMaterial,
+): Promise<RunningCluster> {
   const paths = clusterPaths(cluster.dataDirectory);
   const context = host.wireContext('supervisor', paths.supervisorLog);
   const { world, node, root, childEnv: env } = host;
@@ -133,11 +137,11 @@ async function prepare(
   // A restore whose supervisor was killed may still be changing the members' folders.
   if (!prepared)
     await withCommandLock(host, { of: dataDirectory, command: 'up' }, () =>
-      restoreIfWaiting(host, cluster, tls.caPem),
+      restorePendingBackup(host, cluster, tls.caPem),
     );
   const addresses = await claimAddresses(world, cluster, tls);
   if (addresses === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
-    await requireOwnPodRange(world, cluster);
+    await requireUnusedPodRange(world, cluster);
   if (addresses === undefined)
     terminal.progress(
       'warning: another cluster on this machine uses the same addresses for pods and Services, so pods that use the same port ' +
@@ -203,7 +207,7 @@ export async function upDetached(
     detached: true,
   });
   const exited = child.exited.then(async () => {
-    throw new UsageError((await linesOf(world, outputPath)).at(-1) ?? 'the cluster exited during startup');
+    throw new UsageError((await readLines(world, outputPath)).at(-1) ?? 'the cluster exited during startup');
   });
   const context = host.wireContext('kubelab');
   const client = connectSupervisor(context, cluster, tls);
@@ -227,10 +231,10 @@ export async function upDetached(
   }
   const unavailable = [...options.unavailable, ...(await reportedUnavailable(world, outputPath))];
   const tookMs = world.clock.monotonicMs() - startedMs;
-  await greet(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: true });
+  await printUpWelcome(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: true });
 }
 
-async function linesOf(world: World, path: string): Promise<string[]> {
+async function readLines(world: World, path: string): Promise<string[]> {
   return new TextDecoder()
     .decode(await world.disk.readFile(path))
     .trim()
@@ -238,7 +242,7 @@ async function linesOf(world: World, path: string): Promise<string[]> {
 }
 
 async function reportedUnavailable(world: World, outputPath: string): Promise<string[]> {
-  return (await linesOf(world, outputPath))
+  return (await readLines(world, outputPath))
     .filter((line) => line.startsWith(unavailablePrefix))
     .map((line) => line.slice(unavailablePrefix.length));
 }
@@ -254,7 +258,7 @@ async function mergeOrWarn(host: CommandHost, cluster: ClusterOptions) {
   }
 }
 
-async function greet(
+async function printUpWelcome(
   host: CommandHost,
   known: KnownCluster,
   options: UpOptions & { readonly tookMs: number; readonly detached: boolean },
@@ -266,7 +270,7 @@ async function greet(
       ? `export KUBECONFIG=${shellQuote(clusterPaths(cluster.dataDirectory).kubeconfig)}`
       : `kubectl config use-context ${merged.context}   # already selected; stays in ${merged.path} until the cluster stops`;
   const kubelab = `${invokedCommand(host)}${clusterFlag(host.dataDirectory, cluster.dataDirectory)}`;
-  const attempts: Attempt[] = [
+  const attempts: SuggestedCommand[] = [
     [
       `kubectl apply -f ${host.example('echo.yaml')}`,
       `start three pods and a Service (no kubectl? use ${kubelab} kubectl)`,
@@ -276,8 +280,8 @@ async function greet(
     ...(cluster.nodes === 0
       ? []
       : [['curl http://127.0.0.1:30080/', 'send a request; the pods take turns'] as const]),
-    ...storeAttempts(kubelab),
-    ...(hasPage(cluster) ? [[`${kubelab} dashboard --open`, 'open the dashboard'] as const] : []),
+    ...commonSuggestions(kubelab),
+    ...(hasDashboard(cluster) ? [[`${kubelab} dashboard --open`, 'open the dashboard'] as const] : []),
   ];
   const ending = options.detached
     ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`

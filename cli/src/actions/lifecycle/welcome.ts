@@ -3,25 +3,25 @@ import { apiUrl, type ClusterOptions, components, type KnownCluster } from '@kub
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import { dashboardLink } from '../../features/access/dashboard-link.js';
 
-export type Attempt = readonly [command: string, about: string];
+export type SuggestedCommand = readonly [command: string, about: string];
 
 export interface Welcome {
   readonly tookMs: number;
   /** The command that points the user's kubectl at the cluster. */
   readonly access: string;
   /** The commands that are suggested under "Try:". */
-  readonly attempts: readonly Attempt[];
+  readonly attempts: readonly SuggestedCommand[];
   /** Says how to stop the cluster. */
   readonly ending: string;
 }
 
 /** Returns the commands to try with every cluster. `kubelab` is their prefix, such as `./kubelab`. */
-export const storeAttempts = (kubelab: string): Attempt[] => [
+export const commonSuggestions = (kubelab: string): SuggestedCommand[] => [
   [`${kubelab} kill leader`, 'kill the etcd leader; another member takes over'],
   [`${kubelab} trace --follow`, 'watch the messages between components'],
 ];
 
-export const hasPage = (cluster: ClusterOptions): boolean =>
+export const hasDashboard = (cluster: ClusterOptions): boolean =>
   components(cluster).some(({ kind }) => kind === 'dashboard');
 
 /** Prints the version, sign-in link and next commands of a cluster that has become ready. */
@@ -39,7 +39,7 @@ export async function printWelcome(
     `Kubernetes 1.${minor}, with ${isStrict ? 'strict' : 'lenient'} validation`,
     '',
     `  ${bold(access)}`,
-    ...(hasPage(known.cluster) ? [`  ${await linkOrErrorText(known)}`] : []),
+    ...(hasDashboard(known.cluster) ? [`  ${await linkOrErrorText(known)}`] : []),
     '',
     'Try:',
     ...attempts.map(([command, about]) => `  ${command.padEnd(width)}  # ${about}`),

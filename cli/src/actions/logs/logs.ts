@@ -6,7 +6,7 @@ import { UsageError } from '@kubelab/terminal';
 import { waitWhileBusy, withHistory } from '../../cluster/history-client.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { chosenNamespace } from '../../features/kubeconfig/chosen-namespace.js';
-import { filterOf, type Selection } from '../../features/logs/filter.js';
+import { buildLogFilter, type Selection } from '../../features/logs/filter.js';
 import { explainNoLines } from '../../features/logs/no-lines.js';
 import { newPages, type QueryLogs, storedPages } from '../../features/logs/pages.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -24,7 +24,7 @@ const traceIdLength = 32;
 /** Prints the lines that history-0 has stored. Without a handler, Ctrl-C terminates the process quietly. */
 export async function logs(host: CommandHost, dataDirectory: string, options: LogsOptions): Promise<void> {
   const namespace = await chosenNamespace(host, dataDirectory, options.namespace);
-  const filter = filterOf(options, host.world.clock.nowMs(), namespace);
+  const filter = buildLogFilter(options, host.world.clock.nowMs(), namespace);
   const { cluster } = await clusterOf(host, dataDirectory);
   const names = components(cluster).map(({ name }) => name);
   await withHistory(
@@ -53,7 +53,7 @@ export async function printLogs(
   request: Request,
 ): Promise<void> {
   const { follow = false } = request;
-  const filter = { ...request.filter, traceId: await wholeTraceId(queryLogs, request.filter.traceId) };
+  const filter = { ...request.filter, traceId: await expandTraceId(queryLogs, request.filter.traceId) };
   const usesDefaultTail = follow && filter.sinceMs === undefined;
   const count = request.tail ?? (usesDefaultTail ? tailBeforeFollowing : Number.POSITIVE_INFINITY);
   const printer = new LogPrinter(terminal, request.output, world.clock.nowMs());
@@ -90,11 +90,11 @@ export async function printLogs(
 }
 
 /** Expands the prefix of a trace's id, as other commands print it, to the whole id. */
-async function wholeTraceId(queryLogs: QueryLogs, given: string | undefined): Promise<string | undefined> {
-  if (given === undefined || given.length === traceIdLength) return given;
-  const { lines } = await queryLogs({ grep: given });
-  const traceId = lines.findLast((line) => line.traceId?.startsWith(given))?.traceId;
+async function expandTraceId(queryLogs: QueryLogs, prefix: string | undefined): Promise<string | undefined> {
+  if (prefix === undefined || prefix.length === traceIdLength) return prefix;
+  const { lines } = await queryLogs({ grep: prefix });
+  const traceId = lines.findLast((line) => line.traceId?.startsWith(prefix))?.traceId;
   if (traceId === undefined)
-    throw new UsageError(`no stored log line has a trace ID that begins with ${given}`);
+    throw new UsageError(`no stored log line has a trace ID that begins with ${prefix}`);
   return traceId;
 }

@@ -9,16 +9,16 @@ const podColours = ['green', 'yellow', 'blue', 'magenta'] as const;
 const encoder = new TextEncoder();
 
 const dayOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10);
-const clockOf = (timeMs: number) => new Date(timeMs).toISOString().slice(11, 23);
+const timeOfDay = (timeMs: number) => new Date(timeMs).toISOString().slice(11, 23);
 
 /** Prints lines to standard output. Gaps and dates go to standard error, so that pipes get only lines. */
 export class LogPrinter {
   readonly #terminal: Terminal;
   readonly #format: LogFormat;
   #day: string;
-  #waiting = '';
+  #buffer = '';
   /** In the format `raw`, the source of a part that was printed without a line break. */
-  #open: string | undefined;
+  #partialLineSource: string | undefined;
 
   constructor(terminal: Terminal, format: LogFormat, nowMs: number) {
     this.#terminal = terminal;
@@ -28,7 +28,7 @@ export class LogPrinter {
 
   async print(entries: readonly LogEntry[]): Promise<void> {
     for (const entry of entries) {
-      if ('gap' in entry) this.note(`${clockOf(entry.gap.timeMs)} ${gapText(entry.gap)}`);
+      if ('gap' in entry) this.note(`${timeOfDay(entry.gap.timeMs)} ${gapText(entry.gap)}`);
       else this.#add(entry.line);
     }
     this.#flush();
@@ -45,12 +45,12 @@ export class LogPrinter {
     if (day !== this.#day) this.note(`${day} (UTC)`);
     this.#day = day;
     const source = `${line.namespace}/${line.pod}/${line.container} ${line.stream}`;
-    if (this.#open !== undefined && this.#open !== source) {
-      this.#waiting += '\n';
-      this.note(`the last line from ${this.#open} is incomplete and continues later`);
+    if (this.#partialLineSource !== undefined && this.#partialLineSource !== source) {
+      this.#buffer += '\n';
+      this.note(`the last line from ${this.#partialLineSource} is incomplete and continues later`);
     }
-    this.#open = this.#format === 'raw' && line.partial ? source : undefined;
-    this.#waiting += `${this.#textOf(line)}${this.#open === undefined ? '\n' : ''}`;
+    this.#partialLineSource = this.#format === 'raw' && line.partial ? source : undefined;
+    this.#buffer += `${this.#textOf(line)}${this.#partialLineSource === undefined ? '\n' : ''}`;
   }
 
   /**
@@ -66,12 +66,12 @@ export class LogPrinter {
     const { namespace, pod = '', container } = line;
     const sum = [...pod].reduce((total, letter) => total + letter.charCodeAt(0), 0);
     const source = styled(terminal, podColours[sum % podColours.length] ?? 'green', `${namespace}/${pod}`);
-    const prefix = `${styled(terminal, 'dim', clockOf(line.timeMs))} ${source} ${styled(terminal, 'dim', `${container}`)}`;
+    const prefix = `${styled(terminal, 'dim', timeOfDay(line.timeMs))} ${source} ${styled(terminal, 'dim', `${container}`)}`;
     return `${terminalLine(prefix)} ${printable(line.text)}${line.partial ? ' [continues]' : ''}`;
   }
 
   #flush(): void {
-    if (this.#waiting !== '') this.#terminal.write(encoder.encode(this.#waiting));
-    this.#waiting = '';
+    if (this.#buffer !== '') this.#terminal.write(encoder.encode(this.#buffer));
+    this.#buffer = '';
   }
 }

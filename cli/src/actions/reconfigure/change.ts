@@ -1,15 +1,15 @@
 import type { Change } from '@kubelab/supervisor/control';
 import {
+  type ChangeState,
   checkAddition,
   follow,
-  inSession,
-  type Job,
-  jobIn,
+  parseChangeState,
   type Session,
+  withChangeSession,
 } from '../../features/reconfigure/session.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-const results = { add: 'added', remove: 'removed', replace: 'replaced' } as const;
+const pastTense = { add: 'added', remove: 'removed', replace: 'replaced' } as const;
 
 /**
  * Asks the supervisor for a change, and prints its steps until it is done. `words` are the command's own
@@ -21,21 +21,21 @@ export function changeCluster(
   change: Change,
   { wait, words }: { readonly wait: boolean; readonly words: readonly string[] },
 ): Promise<number> {
-  return inSession(host, dataDirectory, words, async (session) => {
+  return withChangeSession(host, dataDirectory, words, async (session) => {
     const { known, client, docker } = session;
     if (change.action === 'add') await checkAddition(known, change);
     const request = () => client.reshape(change);
     const names = await (docker?.noting(request) ?? request());
-    const job: Job = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
-    if (!(await docker?.accepted(jobText(job)))) await complete(session, job);
+    const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
+    if (!(await docker?.accepted(encodeChangeState(state)))) await complete(session, state);
   });
 }
 
 /** Completes the changes whose commands have exited early. Returns the exit code. */
 export function finishChanges(host: CommandHost, dataDirectory: string): Promise<number> {
-  return inSession(host, dataDirectory, ['finish'], async (session) => {
+  return withChangeSession(host, dataDirectory, ['finish'], async (session) => {
     const { known, docker } = session;
-    const resumed = jobIn(host.env.KUBELAB_RESUME);
+    const resumed = parseChangeState(host.env.KUBELAB_RESUME);
     if (docker !== undefined && resumed !== undefined) {
       await docker.resumed();
       return complete(session, resumed);
@@ -43,19 +43,23 @@ export function finishChanges(host: CommandHost, dataDirectory: string): Promise
     const names = Object.entries(known.cluster.own ?? {}).flatMap(([name, { phase }]) =>
       phase ? [name] : [],
     );
-    const job: Job = { action: 'finish', names, stage: 'follow' };
-    if (!(await docker?.interrupted(jobText(job)))) await complete(session, job);
+    const state: ChangeState = { action: 'finish', names, stage: 'follow' };
+    if (!(await docker?.interrupted(encodeChangeState(state)))) await complete(session, state);
   });
 }
 
-async function complete(session: Session, job: Job): Promise<void> {
-  const { action, names, stage } = job;
+async function complete(session: Session, state: ChangeState): Promise<void> {
+  const { action, names, stage } = state;
   if (stage === 'follow') for (const name of names) await follow({ ...session, action }, name);
-  if (await session.docker?.finished(jobText({ ...job, stage: stage === 'leave' ? stage : 'followed' })))
+  if (
+    await session.docker?.finished(
+      encodeChangeState({ ...state, stage: stage === 'leave' ? stage : 'followed' }),
+    )
+  )
     return;
   const { print } = session.host.terminal;
   if (action === 'finish') print('all changes are complete');
-  else print(`${names.join(', ')} ${stage === 'leave' ? 'will be ' : ''}${results[action]}`);
+  else print(`${names.join(', ')} ${stage === 'leave' ? 'will be ' : ''}${pastTense[action]}`);
 }
 
-const jobText = ({ action, stage, names }: Job) => [action, stage, ...names].join('.');
+const encodeChangeState = ({ action, stage, names }: ChangeState) => [action, stage, ...names].join('.');

@@ -39,7 +39,7 @@ function excerptOf(output: readonly string[]): string[] {
 }
 
 function findingLines(finding: Finding, results: readonly PlanResult[]): string[] {
-  const { plan, plans, differences, story, output, command } = finding;
+  const { plan, plans, differences, story: timeline, output, command } = finding;
   const others = results
     .filter((other) => other.plan !== plan && plans.includes(other.plan))
     .map((other) =>
@@ -51,7 +51,7 @@ function findingLines(finding: Finding, results: readonly PlanResult[]): string[
       'Differences',
       differences.map(({ text }) => text),
     ),
-    ...section('Timeline', story, story.length),
+    ...section('Timeline', timeline, timeline.length),
     ...section("Last lines of the operator's output (use --verbose for all)", excerptOf(output)),
     ...section('Other plans with this result', others),
     ...section('To reproduce', [command]),
@@ -60,25 +60,27 @@ function findingLines(finding: Finding, results: readonly PlanResult[]): string[
 
 export function reportLines(report: Report): string[] {
   const { plans, findings } = report;
-  const having = (outcome: Outcome) => plans.filter((result) => result.outcome === outcome);
+  const plansWithOutcome = (outcome: Outcome) => plans.filter((result) => result.outcome === outcome);
   const rows = planKinds
     .filter((kind) => plans.some((result) => result.kind === kind))
     .map((kind) => [
       kind,
-      ...outcomes.map((outcome) => `${having(outcome).filter((result) => result.kind === kind).length}`),
+      ...outcomes.map(
+        (outcome) => `${plansWithOutcome(outcome).filter((result) => result.kind === kind).length}`,
+      ),
     ]);
   const header = ['KIND', ...outcomes.map((outcome) => outcomeWords[outcome].toUpperCase())];
-  const notRun = having('notRun');
+  const notRun = plansWithOutcome('notRun');
   const parts = [
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...findingLines(finding, plans)]),
     section('Not compared, because the values vary even without faults', report.varying),
     section(
       'The fault never fired',
-      having('notFired').map(({ plan }) => plan),
+      plansWithOutcome('notFired').map(({ plan }) => plan),
     ),
     section(
       'Inconclusive',
-      having('inconclusive').map(({ plan, reason }) => `${plan}: ${reason}`),
+      plansWithOutcome('inconclusive').map(({ plan, reason }) => `${plan}: ${reason}`),
     ),
     section(
       `Not run, because ${notRun[0]?.reason}`,
@@ -88,12 +90,12 @@ export function reportLines(report: Report): string[] {
   ];
   return [
     ...parts.flatMap((lines) => (lines.length === 0 ? [] : [...lines, ''])),
-    `${counted(findings.length, 'finding')}; ${having('passed').length} of ${counted(plans.length, 'plan')} passed; ${Math.round(report.seconds)} s`,
+    `${counted(findings.length, 'finding')}; ${plansWithOutcome('passed').length} of ${counted(plans.length, 'plan')} passed; ${Math.round(report.seconds)} s`,
   ];
 }
 
 /** XML 1.0 cannot hold control characters, lone surrogates, U+FFFE and U+FFFF, not even as references. */
-function xml(text: string): string {
+function escapeXml(text: string): string {
   return printable(text)
     .replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd')
     .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
@@ -102,11 +104,13 @@ function xml(text: string): string {
 /** One test case for each plan. A plan that proves nothing is skipped, never passed. */
 export function junitXml({ title, seconds, plans, findings }: Report): string {
   const failure = (finding: Finding) =>
-    `<failure message="${xml(finding.differences[0]?.text ?? '')}">${xml(findingLines(finding, plans).join('\n'))}</failure>`;
+    `<failure message="${escapeXml(finding.differences[0]?.text ?? '')}">${escapeXml(findingLines(finding, plans).join('\n'))}</failure>`;
   const bodyOf = ({ plan, outcome, reason }: PlanResult) => {
     const finding = findings.find((candidate) => candidate.plans.includes(plan));
     if (finding !== undefined) return failure(finding);
-    return outcome === 'passed' ? '' : `<skipped message="${xml(`${outcomeWords[outcome]}: ${reason}`)}"/>`;
+    return outcome === 'passed'
+      ? ''
+      : `<skipped message="${escapeXml(`${outcomeWords[outcome]}: ${reason}`)}"/>`;
   };
   const cases = [
     ...findings
@@ -119,10 +123,10 @@ export function junitXml({ title, seconds, plans, findings }: Report): string {
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     '<testsuites>',
-    `  <testsuite name="${xml(title)}" ${totals} time="${seconds}">`,
+    `  <testsuite name="${escapeXml(title)}" ${totals} time="${seconds}">`,
     ...cases.map(
       (test) =>
-        `    <testcase classname="shake.${test.kind}" name="${xml(test.plan)}" time="${test.seconds}">${test.body}</testcase>`,
+        `    <testcase classname="shake.${test.kind}" name="${escapeXml(test.plan)}" time="${test.seconds}">${test.body}</testcase>`,
     ),
     '  </testsuite>',
     '</testsuites>',

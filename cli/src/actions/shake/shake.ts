@@ -4,17 +4,17 @@ import { shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError, UserFileError } from '@kubelab/world';
 import { startCluster } from 'kubelab';
 import { type Plan, type PlanKind, planKinds } from '../../features/shake/contract.js';
-import { builtInIgnores, type Ignore, parseIgnore } from '../../features/shake/ignores.js';
+import { builtInIgnores, type IgnoreRule, parseIgnore } from '../../features/shake/ignores.js';
 import { planText, stepsOfPlan } from '../../features/shake/plan-text.js';
 import { exitCodeOf } from '../../features/shake/report.js';
 import { type RunSettings, runInNewCluster } from '../../features/shake/run.js';
 import { type SearchOptions, search } from '../../features/shake/search.js';
 import { selectStages, stagesOf } from '../../features/shake/stages.js';
 import {
+  createWebhookClusterStarter,
   defaultPort,
   portPlaceholder,
   readWithWebhooks,
-  sitesWithWebhooks,
 } from '../../features/shake/webhooks.js';
 import {
   type ClusterFlags,
@@ -67,7 +67,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   const { world, terminal } = host;
   const { flags } = invocation;
   const options = await searchOptionsOf(host, invocation);
-  const { startSite, jobs } = await sitesOf(host, invocation).catch(rethrowStartError);
+  const { startSite, jobs } = await createClusterStarter(host, invocation).catch(rethrowStartError);
   const junit = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
   if (junit !== undefined) await world.disk.makeDirectory(dirname(junit));
   const interruption = new AbortController();
@@ -96,7 +96,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
       signal,
       nowMs: () => world.clock.monotonicMs(),
       progress: (line) => terminal.progress(line),
-      commandFor: (plan, steps) => repeatCommand(invocation, plan, steps),
+      commandFor: (plan, steps) => reproduceCommand(invocation, plan, steps),
     },
   );
   if (flags.output === 'json') terminal.print(JSON.stringify(report, undefined, 2));
@@ -106,7 +106,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
 }
 
 /** Returns how clusters are started, and how many of them can run at once. */
-async function sitesOf(
+async function createClusterStarter(
   { world, terminal, env, resolvePath }: CommandHost,
   { flags, operator }: Invocation,
 ): Promise<Pick<RunSettings, 'startSite'> & { readonly jobs: number }> {
@@ -116,8 +116,8 @@ async function sitesOf(
     manifests: flags.manifests?.map(resolvePath) ?? [],
   };
   // kubebuilder's operators serve no webhooks with this variable.
-  const isOff = env.ENABLE_WEBHOOKS === 'false' || operator.includes('ENABLE_WEBHOOKS=false');
-  const objects = isOff
+  const areWebhooksDisabled = env.ENABLE_WEBHOOKS === 'false' || operator.includes('ENABLE_WEBHOOKS=false');
+  const objects = areWebhooksDisabled
     ? undefined
     : await readWithWebhooks(world, paths, (text) => terminal.progress(`warning: ${text}`));
   if (objects === undefined) {
@@ -135,7 +135,7 @@ async function sitesOf(
     );
   return {
     jobs: picksPorts ? flags.jobs : 1,
-    startSite: await sitesWithWebhooks(world, { options, objects, picksPorts }),
+    startSite: await createWebhookClusterStarter(world, { options, objects, picksPorts }),
   };
 }
 
@@ -156,7 +156,7 @@ async function searchOptionsOf(
   return {
     title: scenario.title,
     stages,
-    ignores: [...builtInIgnores, ...(flags.ignore ?? []).map(ignoreOf)],
+    ignores: [...builtInIgnores, ...(flags.ignore ?? []).map(parseIgnoreFlag)],
     kinds: flags.kinds ?? planKinds,
     plans: flags.plan,
     budgetMs: flags.budget ?? 600_000,
@@ -164,7 +164,7 @@ async function searchOptionsOf(
   };
 }
 
-function ignoreOf(text: string): Ignore {
+function parseIgnoreFlag(text: string): IgnoreRule {
   const ignore = parseIgnore(text);
   if (ignore !== undefined) return ignore;
   throw new UsageError(
@@ -181,7 +181,7 @@ function identityOf(serviceAccount: string | undefined): RunSettings['identity']
   };
 }
 
-function repeatCommand(
+function reproduceCommand(
   { scenario, operator, repeatedFlags }: Invocation,
   plan: Plan | undefined,
   steps: readonly number[],

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import {
-  playRepair,
+  type RunInShell,
   readExerciseFile,
   readScenarioFile,
   repairsOf,
-  type TypeLine,
+  verifyRepair,
 } from '@kubelab/chaos-engine';
 import { UsageError } from '@kubelab/terminal';
 import type { Disk } from '@kubelab/world';
@@ -12,27 +12,27 @@ import type { CustomFolders } from '../../features/site/site-files.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { type BuiltSite, withTab } from './tab.adapter.js';
 
-interface Trial {
+interface MaterialTest {
   readonly title: string;
   readonly runsInTab: boolean;
   /** Only files with `right` or `wrong` must pass. Other solutions may need an interactive editor. */
   readonly mustPass: boolean;
   /** Returns the problem, if there is one. */
-  play(type: TypeLine): Promise<string | undefined>;
+  play(runCommand: RunInShell): Promise<string | undefined>;
 }
 
 /** Runs a teacher's labs and exercise solutions as a student would, each in a new cluster. */
-export async function playCustom(
+export async function testCustomMaterial(
   { world: { disk }, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   { exercises, labs }: CustomFolders,
   built: BuiltSite,
 ): Promise<void> {
-  const trials = [
-    ...(exercises === undefined ? [] : await exerciseTrials(disk, exercises)),
-    ...(labs === undefined ? [] : await labTrials(disk, labs)),
+  const tests = [
+    ...(exercises === undefined ? [] : await exerciseTests(disk, exercises)),
+    ...(labs === undefined ? [] : await labTests(disk, labs)),
   ];
   let failed = 0;
-  for (const { title, runsInTab, mustPass, play } of trials) {
+  for (const { title, runsInTab, mustPass, play } of tests) {
     if (!runsInTab) {
       terminal.print(`skipped ${title}: it does not run in a tab`);
       continue;
@@ -45,42 +45,48 @@ export async function playCustom(
   }
   if (failed > 0)
     throw new UsageError(
-      `${failed} of ${trials.length} failed, so nothing was written; use --no-play to publish without testing`,
+      `${failed} of ${tests.length} failed, so nothing was written; use --no-play to publish without testing`,
     );
 }
 
-async function exerciseTrials(disk: Disk, folder: string): Promise<Trial[]> {
-  const trials: Trial[] = [];
+async function exerciseTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
+  const tests: MaterialTest[] = [];
   for (const file of await disk.list(folder)) {
     const name = /^([^.].*)\.ya?ml$/.exec(file)?.[1];
     if (name === undefined) continue;
     const { scenario: exercise } = await readExerciseFile(disk, join(folder, file));
     const repairs = repairsOf(exercise);
     for (const repair of repairs)
-      trials.push({
+      tests.push({
         title: `exercise ${name}, ${repair.title}`,
         runsInTab: exercise.summary.runsInTab,
         mustPass: repairs.length > 1,
-        play: async (type) =>
-          (await failureOf(type, `kubelab exercise start ${name}`)) ?? playRepair(type, repair),
+        play: async (runCommand) =>
+          (await outputIfFailed(runCommand, `kubelab exercise start ${name}`)) ??
+          verifyRepair(runCommand, repair),
       });
   }
-  return trials;
+  return tests;
 }
 
-async function labTrials(disk: Disk, folder: string): Promise<Trial[]> {
-  const trials: Trial[] = [];
+async function labTests(disk: Disk, folder: string): Promise<MaterialTest[]> {
+  const tests: MaterialTest[] = [];
   for (const name of await disk.list(folder)) {
     const path = join(folder, name, 'lab.yaml');
     if (!(await disk.exists(path))) continue;
     const { runsInTab } = (await readScenarioFile(disk, path)).scenario;
     const line = `kubelab scenario run -- '${name.replaceAll("'", "'\\''")}'`;
-    trials.push({ title: `lab ${name}`, runsInTab, mustPass: false, play: (type) => failureOf(type, line) });
+    tests.push({
+      title: `lab ${name}`,
+      runsInTab,
+      mustPass: false,
+      play: (runCommand) => outputIfFailed(runCommand, line),
+    });
   }
-  return trials;
+  return tests;
 }
 
-async function failureOf(type: TypeLine, line: string): Promise<string | undefined> {
-  const { code, output } = await type(line);
+async function outputIfFailed(runCommand: RunInShell, line: string): Promise<string | undefined> {
+  const { code, output } = await runCommand(line);
   return code === 0 ? undefined : output;
 }

@@ -1,6 +1,6 @@
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import type { TypeLine } from '@kubelab/chaos-engine';
+import type { RunInShell } from '@kubelab/chaos-engine';
 import type { FromWorker, Site, ToWorker } from '@kubelab/dashboard/tab';
 import { UsageError } from '@kubelab/terminal';
 
@@ -16,7 +16,7 @@ const outputLengthMax = 8_000;
 const fastestSpeed = 100;
 
 /** Gives a thread the globals of a Web Worker. It loads nothing but the site's assets, from memory. */
-const webWorker = `
+const webWorkerShim = `
 const { parentPort, workerData: { assets, href } } = require('node:worker_threads');
 const { runInThisContext } = require('node:vm');
 const read = (url) => Buffer.from(assets.get(url.split('/').at(-1))).toString();
@@ -38,28 +38,28 @@ parentPort.on('message', (data) => onmessage({ data }));`;
 /** Runs the site's own worker. Its shell is simulated, so commands reach no files and no network. */
 export async function withTab<T>(
   { site, assets }: BuiltSite,
-  work: (type: TypeLine) => Promise<T>,
+  work: (runCommand: RunInShell) => Promise<T>,
 ): Promise<T> {
   const href = `file:///worker-${site.build}.js`;
-  const worker = new Worker(webWorker, { eval: true, workerData: { assets, href } });
+  const worker = new Worker(webWorkerShim, { eval: true, workerData: { assets, href } });
   const messages = on(worker, 'message');
   const post = (message: ToWorker) => worker.postMessage(message);
   let id = 0;
-  const type: TypeLine = (line) => {
+  const runCommand: RunInShell = (line) => {
     id += 1;
     post({ type: 'call', id, name: 'run', args: [line] });
-    return resultOf(async () => (await messages.next()).value[0]);
+    return waitForCommandResult(async () => (await messages.next()).value[0]);
   };
   try {
     post({ type: 'begin', site, beginning: { seed: 1 } });
     post({ type: 'call', id, name: 'setSpeed', args: [fastestSpeed] });
-    return await work(type);
+    return await work(runCommand);
   } finally {
     await worker.terminate();
   }
 }
 
-async function resultOf(next: () => Promise<FromWorker>): ReturnType<TypeLine> {
+async function waitForCommandResult(next: () => Promise<FromWorker>): ReturnType<RunInShell> {
   let output = '';
   let untilMs: number | undefined;
   const failed = (reason: string) => ({ code: 1, output: `${output}${reason}` });

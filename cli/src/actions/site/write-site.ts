@@ -5,9 +5,9 @@ import { UsageError } from '@kubelab/terminal';
 import { type Disk, readUserFile } from '@kubelab/world';
 import { type CustomFolders, readSiteFiles } from '../../features/site/site-files.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { giveToOwnerOf } from '../../host/owner.adapter.js';
+import { copyOwnership } from '../../host/owner.adapter.js';
 import { uninterrupted } from '../../host/signals.adapter.js';
-import { playCustom } from './play.js';
+import { testCustomMaterial } from './play.js';
 
 const workerFolder = 'tab/dist/worker';
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';
@@ -15,7 +15,7 @@ const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 const assetList = 'kubelab-files.txt';
 /** The dashboard runs its cluster in the tab if it finds this element. */
 const marker = '<meta name="kubelab-tab"';
-const policy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
+const contentSecurityPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
 type SiteHost = Pick<CommandHost, 'world' | 'root' | 'version' | 'terminal' | 'env'>;
 
@@ -48,7 +48,7 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
   const assets = new Map<string, string | Uint8Array>([[`site-${build}.json`, JSON.stringify(site)]]);
   for (const [name, bytes] of code) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
   assets.set(material, JSON.stringify(files.filter(isMaterial)));
-  if (options.play !== false) await playCustom(host, options, { site, assets });
+  if (options.play !== false) await testCustomMaterial(host, options, { site, assets });
   await uninterrupted(() => publish(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
 }
 
@@ -68,9 +68,10 @@ interface Content extends Pick<CustomFolders, 'onlyOwn'> {
 
 async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn }: Content): Promise<void> {
   const { disk } = host.world;
-  const page = join(host.root, 'services/dashboard/dist/site');
-  for (const name of await disk.list(join(page, 'assets')))
-    if (!/\.(br|gz)$/.test(name)) assets.set(name, await disk.readFile(join(page, 'assets', name)));
+  const dashboardFolder = join(host.root, 'services/dashboard/dist/site');
+  for (const name of await disk.list(join(dashboardFolder, 'assets')))
+    if (!/\.(br|gz)$/.test(name))
+      assets.set(name, await disk.readFile(join(dashboardFolder, 'assets', name)));
   const written = await missingFolders(disk, join(folder, 'assets'));
   const write = (name: string, data: string | Uint8Array) => {
     written.push(join(folder, name));
@@ -81,11 +82,11 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   await disk.makeDirectory(join(folder, 'assets'));
   await removeEarlierAssets(disk, join(folder, 'assets'));
   const head = [
-    `<meta http-equiv="content-security-policy" content="${policy}" />`,
+    `<meta http-equiv="content-security-policy" content="${contentSecurityPolicy}" />`,
     `${marker} content="${build}" />`,
     ...(onlyOwn ? ['<meta name="kubelab-only-own" />'] : []),
   ].join('\n    ');
-  const html = await readUserFile(disk, join(page, 'index.html'));
+  const html = await readUserFile(disk, join(dashboardFolder, 'index.html'));
   await write(
     'index.html',
     html.replace('<html', '<html class="system-font"').replace('<title>', `${head}\n    <title>`),
@@ -93,12 +94,14 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   await write(`assets/${assetList}`, [...assets.keys()].join('\n'));
   for (const [name, data] of assets) await write(`assets/${name}`, data);
   const licenses = await Promise.all(
-    [page, join(host.root, workerFolder)].map((from) => readUserFile(disk, join(from, licensesFile))),
+    [dashboardFolder, join(host.root, workerFolder)].map((from) =>
+      readUserFile(disk, join(from, licensesFile)),
+    ),
   );
   await write(licensesFile, licenses.join('\n'));
   await write('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
   // In docker compose this process is root, so it gives the files to the owner of the working directory.
-  if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await giveToOwnerOf('.', written);
+  if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await copyOwnership('.', written);
   host.terminal.print(
     `Wrote the site to ${folder} (build ${build}). You can host it on any static web server.`,
   );

@@ -12,7 +12,7 @@ import {
   startOptionsOf,
 } from '../../features/test-run/start-options.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { endingSignals, keyboardSignals } from '../../host/signals.adapter.js';
+import { keyboardSignals, terminationSignals } from '../../host/signals.adapter.js';
 
 export interface TestFlags extends ClusterFlags {
   readonly name?: string | undefined;
@@ -35,7 +35,7 @@ export async function runTest(
   let received: NodeJS.Signals | undefined;
   let tree: ProcessTree | undefined;
   const interrupted = new Promise<void>((done) => {
-    for (const signal of endingSignals)
+    for (const signal of terminationSignals)
       process.on(signal, () => {
         received = signal;
         if (!(sharesTerminal && keyboardSignals.includes(signal))) tree?.signal(signal);

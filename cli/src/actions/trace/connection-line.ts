@@ -4,8 +4,8 @@ import {
   lastHop,
   remarkOn,
   resultOf,
+  routeNamesOf,
   shortKey,
-  stationsOf,
 } from '@kubelab/telemetry/connections';
 import { styled, type Terminal } from '@kubelab/terminal';
 import type { TrafficRecord } from '../../features/trace/pod-traffic.js';
@@ -46,7 +46,7 @@ export function connectionLine(terminal: Terminal, { timeMs, connection }: Conne
   const duration = durationMs < 1_000 ? `${durationMs} ms` : `${(durationMs / 1_000).toFixed(1)} s`;
   return [
     styled(terminal, 'dim', new Date(timeMs).toISOString().slice(11, 23)),
-    stationsOf(connection).join(' > '),
+    routeNamesOf(connection).join(' > '),
     `${protocol.toLowerCase()}${service === '' ? '' : ` service/${shortKey(service)}`}`,
     styled(
       terminal,

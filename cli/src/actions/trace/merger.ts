@@ -1,8 +1,8 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import { ConnectionJoiner } from '@kubelab/telemetry/connections';
-import { connectionMatches, unseenConnections } from '../../features/trace/connection-filter.js';
+import { connectionMatches, unrecordedConnectionsHint } from '../../features/trace/connection-filter.js';
 import { matches, type TraceFilter } from '../../features/trace/message-filter.js';
-import { PassingMessages } from '../../features/trace/passing-messages.js';
+import { SeenMessageKinds } from '../../features/trace/passing-messages.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { RoutineMessages, routineName } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -12,22 +12,22 @@ import { BodyPrinter, formatRecord } from './message-lines.js';
 export const settleMs = 150;
 /** With `--bodies`, a request waits this long for its response. A later response repeats the request. */
 const responseWaitMs = 600;
-const heldMax = 50_000;
+const pendingMax = 50_000;
 const dayMs = 86_400_000;
 
 /**
  * Sorts the records of all components by time and prints those that match the filter. With a limit, prints
  * the first matches when following, otherwise the latest stored ones.
  */
-export class Merger {
+export class TraceMerger {
   readonly #host: Pick<CommandHost, 'world' | 'terminal'>;
   readonly #filter: TraceFilter;
-  readonly #done: () => void;
-  readonly #passing = new PassingMessages();
+  readonly #onLimitReached: () => void;
+  readonly #seenMessages = new SeenMessageKinds();
   readonly #routine = new RoutineMessages();
   readonly #bodies = new BodyPrinter();
   readonly #connections = new ConnectionJoiner();
-  #held: MessageRecord[] = [];
+  #pending: MessageRecord[] = [];
   #printed = 0;
   /** Whether a message matched the filter, but was not printed because it is routine. */
   #hidden = false;
@@ -42,37 +42,38 @@ export class Merger {
   ) {
     this.#host = host;
     this.#filter = filter;
-    this.#done = done;
+    this.#onLimitReached = done;
   }
 
   add(record: MessageRecord): void {
     if (isTraffic(record)) {
-      if (matches(record, { ...this.#filter, about: undefined })) this.#held.push(record);
+      if (matches(record, { ...this.#filter, about: undefined })) this.#pending.push(record);
       return;
     }
-    this.#passing.add(record);
+    this.#seenMessages.add(record);
     this.#routine.observe(record);
     if (this.#connections.add(record, this.#host.world.clock.monotonicMs())) return;
     const retained = this.#filter.bodies ? this.#bodies.keep(record) : record;
-    if (matches(record, this.#filter)) this.#held.push(retained);
+    if (matches(record, this.#filter)) this.#pending.push(retained);
     // Without `follow`, the components' own limits bound the number of records.
-    if (this.#filter.follow && this.#held.length > heldMax) this.flush(true);
+    if (this.#filter.follow && this.#pending.length > pendingMax) this.flush(true);
   }
 
-  explainSilence(): void {
+  explainNoOutput(): void {
     if (this.#filter.limit === 0) return;
-    if (this.#printed > 0 || this.#held.some((record) => this.#shows(record))) return;
-    const hint = this.#whySilent();
+    if (this.#printed > 0 || this.#pending.some((record) => this.#isVisible(record))) return;
+    const hint = this.#noOutputHint();
     if (hint !== this.#hint) this.#host.terminal.progress(hint);
     this.#hint = hint;
   }
 
-  #whySilent(): string {
+  #noOutputHint(): string {
     const { follow, about } = this.#filter;
-    if (about?.kind.kind === 'Service') return `no connection${follow ? ' yet' : ''}. ${unseenConnections}`;
-    if (this.#hidden || this.#held.length > 0)
+    if (about?.kind.kind === 'Service')
+      return `no connection${follow ? ' yet' : ''}. ${unrecordedConnectionsHint}`;
+    if (this.#hidden || this.#pending.length > 0)
       return follow ? 'no other messages yet' : `there were only ${routineName}; --all shows them`;
-    return `no message matches${follow ? ' yet' : ''}; ${this.#passing.hint(this.#filter)}`;
+    return `no message matches${follow ? ' yet' : ''}; ${this.#seenMessages.hint(this.#filter)}`;
   }
 
   /** Stored messages can be days old. */
@@ -81,7 +82,7 @@ export class Merger {
     return isToday || this.#filter.follow ? '' : `${new Date(timeMs).toISOString().slice(0, 10)} `;
   }
 
-  #shows(record: MessageRecord): boolean {
+  #isVisible(record: MessageRecord): boolean {
     return isTraffic(record) || !this.#routine.hides(record, this.#filter);
   }
 
@@ -93,20 +94,20 @@ export class Merger {
   flush(all: boolean): void {
     const nowMs = all ? Number.POSITIVE_INFINITY : this.#host.world.clock.monotonicMs();
     for (const record of this.#connections.take(nowMs))
-      if (connectionMatches(record, this.#filter)) this.#held.push(record);
+      if (connectionMatches(record, this.#filter)) this.#pending.push(record);
     if (this.#wantsLatest) {
       if (!all) return;
-      this.#held = inOrder(this.#held.filter((record) => this.#shows(record))).slice(
+      this.#pending = sortByTime(this.#pending.filter((record) => this.#isVisible(record))).slice(
         -(this.#filter.limit ?? 0),
       );
-      if (this.#held.length === this.#filter.limit) this.shownSinceMs = this.#held[0]?.timeMs ?? 0;
+      if (this.#pending.length === this.#filter.limit) this.shownSinceMs = this.#pending[0]?.timeMs ?? 0;
     }
     const settled = all
       ? Number.POSITIVE_INFINITY
       : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : settleMs);
-    const ready = inOrder(this.#held.filter((record) => record.timeMs <= settled));
-    this.#held = this.#held.filter((record) => record.timeMs > settled);
-    const shown = ready.filter((record) => this.#shows(record));
+    const ready = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));
+    this.#pending = this.#pending.filter((record) => record.timeMs > settled);
+    const shown = ready.filter((record) => this.#isVisible(record));
     this.#hidden ||= shown.length < ready.length;
     for (const record of shown) {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
@@ -118,11 +119,11 @@ export class Merger {
       if (lines.length === 0) continue;
       for (const line of lines) terminal.print(line);
       this.#printed += 1;
-      if (this.#printed === this.#filter.limit) this.#done();
+      if (this.#printed === this.#filter.limit) this.#onLimitReached();
     }
   }
 }
 
-function inOrder(records: readonly MessageRecord[]): MessageRecord[] {
+function sortByTime(records: readonly MessageRecord[]): MessageRecord[] {
   return [...records].sort((a, b) => a.timeMs - b.timeMs);
 }

@@ -59,11 +59,11 @@ export class BodyPrinter {
     // Within one millisecond, a response can be sorted before its request.
     if (opened.answer !== undefined)
       this.#printedResponses.add(opened.id === listed.id ? opened.answer.id : opened.id);
-    return output === 'json' ? [JSON.stringify(opened)] : openedLines(terminal, opened);
+    return output === 'json' ? [JSON.stringify(opened)] : messageDetailLines(terminal, opened);
   }
 }
 
-function openedLines(terminal: Terminal, message: OpenedMessage): string[] {
+function messageDetailLines(terminal: Terminal, message: OpenedMessage): string[] {
   const { purpose, answer, expectsAnswer, writes } = message;
   const section = (title: string, lines: readonly string[]) => [
     `  ${styled(terminal, 'bold', title)}`,

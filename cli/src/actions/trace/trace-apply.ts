@@ -4,18 +4,18 @@ import { rootTraceparent } from '@kubelab/telemetry';
 import type { Terminal } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import {
-  type Applying,
+  type ApplyContext,
   applyOne,
   type Target,
   targetOf,
-  untilServed,
+  waitUntilServing,
 } from '../../features/trace/apply-objects.js';
-import { type Collected, collectSpans } from '../../features/trace/collect-spans.js';
-import { lastEffect, wayTo } from '../../features/trace/trace-way.js';
+import { type CollectedSpans, collectSpans } from '../../features/trace/collect-spans.js';
+import { causalPathTo, lastEffect } from '../../features/trace/trace-way.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { treeLines } from './trace-spans.js';
-import { wayLines } from './way-lines.js';
+import { causalPathLines } from './way-lines.js';
 
 /**
  * The time for spans that end after all objects are ready: the last watch events, status updates and Events.
@@ -49,7 +49,7 @@ export async function traceApply(
   const root = rootTraceparent(host.world.random, 1);
   const span = tracer.adopt('kubelab trace apply', 'internal', root, undefined);
   const untilMs = host.world.clock.monotonicMs() + options.timeoutMs;
-  const applying: Applying = {
+  const applyContext: ApplyContext = {
     host,
     cluster: cluster.cluster,
     client: new Client(transport),
@@ -57,16 +57,16 @@ export async function traceApply(
     root,
     untilMs,
   };
-  let waiting: readonly string[] = [];
+  let notReady: readonly string[] = [];
   try {
     const targets: Target[] = [];
     for (const object of objects) {
-      const target = await targetOf(applying.client, object, options.namespace);
-      await applyOne(applying, target);
+      const target = await targetOf(applyContext.client, object, options.namespace);
+      await applyOne(applyContext, target);
       targets.push(target);
     }
-    waiting = await untilServed(applying, targets);
-    span?.end(waiting.length === 0 ? undefined : `not ready: ${waiting.join(', ')}`);
+    notReady = await waitUntilServing(applyContext, targets);
+    span?.end(notReady.length === 0 ? undefined : `not ready: ${notReady.join(', ')}`);
   } finally {
     span?.end('failed');
     await transport.close();
@@ -75,23 +75,25 @@ export async function traceApply(
   const traceId = root.slice(3, 35);
   const collected = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
   printTrace(host, collected, options);
-  for (const what of waiting) host.terminal.progress(`${what} was not ready within ${options.timeoutMs} ms`);
-  return waiting.length === 0 ? 0 : 1;
+  for (const what of notReady) host.terminal.progress(`${what} was not ready within ${options.timeoutMs} ms`);
+  return notReady.length === 0 ? 0 : 1;
 }
 
-function printTrace(host: CommandHost, collected: Collected, { output, all }: TraceApplyOptions): void {
+function printTrace(host: CommandHost, collected: CollectedSpans, { output, all }: TraceApplyOptions): void {
   if (output === 'json' && collected.silent.length > 0)
     host.terminal.progress(`the trace may be incomplete: no response from ${collected.silent.join(', ')}`);
   if (output === 'json') host.terminal.print(JSON.stringify(collected.spans, null, 2));
-  else for (const line of textOf(host.terminal, collected, all)) host.terminal.print(line);
+  else for (const line of formatTrace(host.terminal, collected, all)) host.terminal.print(line);
 }
 
 /** Formats a summary of what the user waited for, then the tree of spans. */
-function textOf(terminal: Terminal, collected: Collected, all: boolean): string[] {
+function formatTrace(terminal: Terminal, collected: CollectedSpans, all: boolean): string[] {
   const { spans } = collected;
   const effect = lastEffect(spans);
   const what = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
-  const way =
-    effect === undefined ? [] : wayLines(terminal, `From the apply to ${what}`, wayTo(spans, effect));
-  return [...way, ...(way.length === 0 ? [] : ['']), ...treeLines(terminal, collected, all)];
+  const pathLines =
+    effect === undefined
+      ? []
+      : causalPathLines(terminal, `From the apply to ${what}`, causalPathTo(spans, effect));
+  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...treeLines(terminal, collected, all)];
 }

@@ -4,10 +4,10 @@ import { dialWire, type QueryTarget, type WireContext } from '@kubelab/wire';
 import { readFeed } from '../../features/trace/component-feed.js';
 import { LiveMessages } from '../../features/trace/live-messages.js';
 import { hidesRoutine, type TraceFilter } from '../../features/trace/message-filter.js';
-import { records } from '../../features/trace/message-records.js';
+import { parseMessageRecords } from '../../features/trace/message-records.js';
 import { routineName } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { type Merger, settleMs } from './merger.js';
+import { settleMs, type TraceMerger } from './merger.js';
 
 /**
  * If nothing matches the filter for this time, prints which messages there are, and
@@ -15,13 +15,13 @@ import { type Merger, settleMs } from './merger.js';
  */
 const noticeDelayMs = 3_000;
 /** If no component is connected for this time, the cluster has stopped. A killed component is back sooner. */
-const goneMs = 5_000;
+const clusterStoppedAfterMs = 5_000;
 
 interface FollowOptions {
   readonly context: WireContext;
   readonly known: KnownCluster;
   readonly filter: TraceFilter;
-  readonly merger: Merger;
+  readonly merger: TraceMerger;
   readonly stop: AbortController;
 }
 
@@ -50,7 +50,7 @@ export async function followMessages(
   };
   const readers = targets.map(({ name, client }) => {
     const take = (head: unknown) => {
-      const batch = records(head);
+      const batch = parseMessageRecords(head);
       // Messages between the start of this command and that of its stream were not captured.
       for (const record of live.select(name, batch))
         if (!filter.bodies || 'content' in record) merger.add(record);
@@ -58,7 +58,7 @@ export async function followMessages(
     };
     return readFeed(timers, client, { take, ...feed });
   });
-  const checkConnections = connectionChanges(targets, {
+  const checkConnections = createConnectionMonitor(targets, {
     lost: (name) => {
       for (const record of live.lost(name)) merger.add(record);
       terminal.progress(`${name} is not responding; any messages that it still sends are missing`);
@@ -70,11 +70,11 @@ export async function followMessages(
     checkConnections();
     merger.flush(false);
     if (targets.some(({ client }) => client.connected)) connectedAtMs = clock.monotonicMs();
-    if (stop.signal.aborted || clock.monotonicMs() - connectedAtMs < goneMs) return;
+    if (stop.signal.aborted || clock.monotonicMs() - connectedAtMs < clusterStoppedAfterMs) return;
     terminal.progress('no component is responding: the cluster has stopped');
     stop.abort();
   }, settleMs / 2);
-  const hint = timers.setInterval(() => merger.explainSilence(), noticeDelayMs);
+  const hint = timers.setInterval(() => merger.explainNoOutput(), noticeDelayMs);
   await Promise.all(readers);
   hint.cancel();
   tick.cancel();
@@ -86,7 +86,7 @@ export async function followMessages(
  * Returns a function to call periodically. It reports a lost connection one call later, so that records from
  * the component's peers arrive first.
  */
-function connectionChanges(
+function createConnectionMonitor(
   targets: readonly QueryTarget[],
   on: Record<'lost' | 'back', (name: string) => void>,
 ): () => void {

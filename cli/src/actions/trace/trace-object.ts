@@ -1,22 +1,22 @@
 import { isSampled, type SpanRecord } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { NoHistoryError, withHistory } from '../../cluster/history-client.js';
 import { parseObjectName } from '../../cluster/named-object.js';
 import { clusterOf, isListening } from '../../cluster/running-cluster.js';
-import { historyOf, writeOf } from '../../features/trace/object-history.js';
+import { historyOf, writeSpanOf } from '../../features/trace/object-history.js';
 import type { StoredState } from '../../features/trace/object-states.js';
 import {
+  readTimeline,
   type TraceObjectOptions,
-  timelineOf,
   traceIdsOf,
   tracesMax,
 } from '../../features/trace/object-timeline.js';
-import { wayTo } from '../../features/trace/trace-way.js';
+import { causalPathTo } from '../../features/trace/trace-way.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { historyLines } from './history-lines.js';
 import { treeLines } from './trace-spans.js';
-import { wayLines } from './way-lines.js';
+import { causalPathLines } from './way-lines.js';
 
 /**
  * Prints an object's history: each known revision with its changes, its writer and the reason. Then prints
@@ -30,16 +30,16 @@ export async function traceObject(
   const { terminal } = host;
   parseObjectName(options.object);
   const cluster = await clusterOf(host, dataDirectory);
-  const withCommands = (line: string) => withOwnCommands(host, dataDirectory, line);
+  const withCommands = (line: string) => adaptQuotedCommands(host, dataDirectory, line);
   const { place, states, before, after, spans } = await withHistory(host, dataDirectory, (history) =>
-    timelineOf({ host, cluster, options, history }),
+    readTimeline({ host, cluster, options, history }),
   ).catch(async (error: unknown) => {
     if (!(error instanceof NoHistoryError) || !(await isListening(host.world, cluster))) throw error;
     terminal.progress(withCommands(error.message));
     terminal.progress(
       'Without history-0, only the last few minutes of revisions are available, some without a timestamp.',
     );
-    return timelineOf({ host, cluster, options, history: undefined });
+    return readTimeline({ host, cluster, options, history: undefined });
   });
   const revisions = historyOf(states, spans, place.group === '' && place.resource === 'secrets');
   const traces = traceIdsOf(states)
@@ -54,7 +54,7 @@ export async function traceObject(
     ...historyLines(terminal, revisions, host.world.clock.nowMs()),
     ...(after === undefined ? [] : [`(${after})`]),
     '',
-    ...wayToRevision(terminal, states, spans).map(withCommands),
+    ...revisionCauseLines(terminal, states, spans).map(withCommands),
     ...(options.all ? traces : []).flatMap((spans) => [
       '',
       ...treeLines(terminal, { spans, silent: [] }, true),
@@ -65,20 +65,20 @@ export async function traceObject(
 }
 
 /** Explains the latest revision whose trace is known. */
-export function wayToRevision(
+export function revisionCauseLines(
   terminal: Terminal,
   states: readonly StoredState[],
   spans: readonly SpanRecord[],
 ): string[] {
-  const traced = states.findLast((state) => writeOf(state, spans) !== undefined);
-  const write = traced && writeOf(traced, spans);
+  const traced = states.findLast((state) => writeSpanOf(state, spans) !== undefined);
+  const write = traced && writeSpanOf(traced, spans);
   const { revision, trace } = states.at(-1) ?? { revision: 0, trace: undefined };
   const later = isSampled(trace)
     ? `The spans of revision ${revision} are missing, or have not arrived yet.`
     : 'Later revisions were not traced.';
   if (traced !== undefined && write !== undefined)
     return [
-      ...wayLines(terminal, `What led to revision ${traced.revision}`, wayTo(spans, write)),
+      ...causalPathLines(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, write)),
       ...(traced.revision === revision ? [] : [later]),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];

@@ -42,7 +42,7 @@ export async function traceRecord(
   );
   const supervisor = connectSupervisor(context, cluster, tls);
   const recorder = new Recorder({ host, specs, clients, supervisor, startedAtMs, writer, stop });
-  terminal.progress(`recording to ${options.path}; ${howItEnds(options)}`);
+  terminal.progress(`recording to ${options.path}; ${stopHint(options)}`);
   if (options.durationMs !== undefined) world.timers.setTimeout(() => stop.abort(), options.durationMs);
   let seconds = 0;
   try {
@@ -61,7 +61,7 @@ export async function traceRecord(
   return 0;
 }
 
-function howItEnds({ durationMs }: RecordOptions): string {
+function stopHint({ durationMs }: RecordOptions): string {
   return durationMs === undefined
     ? 'press Ctrl-C to stop'
     : `stops after ${durationMs / 1_000} s, or on Ctrl-C`;

@@ -8,7 +8,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { formatRecord } from './message-lines.js';
 
 /** Entries within this time are printed together. The difference is not visible. */
-const togetherMs = 5;
+const batchWindowMs = 5;
 
 export interface ReplayOptions extends Omit<TraceFilter, 'follow'> {
   readonly path: string;
@@ -35,7 +35,7 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
     if (lines.length === 0) continue;
     const dueMs = beganMs + (entry.t - (first?.t ?? 0)) / options.speed;
     const waitMs = dueMs - clock.monotonicMs();
-    if (waitMs > togetherMs) await pause(timers, waitMs, stop.signal);
+    if (waitMs > batchWindowMs) await pause(timers, waitMs, stop.signal);
     if (stop.signal.aborted) return 0;
     for (const line of lines) host.terminal.print(line);
     if (player.done) return 0;
@@ -102,9 +102,9 @@ class Player {
     );
   }
 
-  #ifChanged(about: string, text: string): string[] {
-    if (this.#lastText.get(about) === text) return [];
-    this.#lastText.set(about, text);
+  #ifChanged(key: string, text: string): string[] {
+    if (this.#lastText.get(key) === text) return [];
+    this.#lastText.set(key, text);
     return [text];
   }
 

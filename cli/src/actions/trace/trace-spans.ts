@@ -1,7 +1,7 @@
 import { joinTrace, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
-import type { Collected } from '../../features/trace/collect-spans.js';
-import { aboutOf } from '../../features/trace/trace-way.js';
+import type { CollectedSpans } from '../../features/trace/collect-spans.js';
+import { spanSubject } from '../../features/trace/trace-way.js';
 import { componentName } from '../component-text.js';
 
 /** Limit of printed lines of a tree. `-o json` has no limit. */
@@ -12,7 +12,7 @@ const linesMax = 2_000;
  * further effects. The Raft spans of a transaction become a short note with the leader and the number of
  * disks, which is printed only when it changes.
  */
-class Shortener {
+class TraceCondenser {
   #lastNote = '';
 
   shorten(nodes: readonly TraceNode[]): TraceNode[] {
@@ -40,14 +40,14 @@ class Shortener {
 }
 
 /** Formats the tree of causes, sorted by time: start, duration, component and action. */
-export function treeLines(terminal: Terminal, { spans, silent }: Collected, all: boolean): string[] {
+export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans, all: boolean): string[] {
   const joined = joinTrace(spans);
-  const short = new Shortener();
+  const short = new TraceCondenser();
   const shown = (nodes: readonly TraceNode[]) => (all ? nodes : short.shorten(nodes));
   const roots = shown(joined.roots);
   // A user's request has a parent span in the client, which does not report its spans.
   // So this is not a missing span.
-  const [userRequests, lost] = splitBy(shown(joined.orphans), ({ span }) => isFromOutside(span));
+  const [userRequests, lost] = splitBy(shown(joined.orphans), ({ span }) => isUserRequest(span));
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
@@ -65,14 +65,17 @@ export function treeLines(terminal: Terminal, { spans, silent }: Collected, all:
   const instances = new Set(spans.map(({ instance }) => instance));
   const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
   const printed = lines.slice(0, linesMax);
-  const left = all ? '' : ' (--all prints every span)';
+  const allHint = all ? '' : ' (--all prints every span)';
   if (lines.length > linesMax) printed.push(`... ${lines.length - linesMax} more; use -o json for all`);
-  printed.push('', `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${left}`);
+  printed.push(
+    '',
+    `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${allHint}`,
+  );
   if (silent.length > 0) printed.push(`no response from ${silent.join(', ')}`);
   return printed;
 }
 
-function isFromOutside({ kind, attributes }: SpanRecord): boolean {
+function isUserRequest({ kind, attributes }: SpanRecord): boolean {
   return kind === 'server' && !String(attributes['enduser.id'] ?? 'system:').startsWith('system:');
 }
 
@@ -92,7 +95,7 @@ function spanLine(
 ): string {
   const at = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
   const took = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);
-  const about = all ? rawAbout(span) : aboutOf(span);
+  const subject = all ? fullSubject(span) : spanSubject(span);
   const links =
     span.links.length === 0
       ? ''
@@ -100,7 +103,7 @@ function spanLine(
   const error = errorText(terminal, span.error, all);
   const times = styled(terminal, 'dim', `${at} +${took} ms`);
   const name = styled(terminal, 'bold', span.name);
-  return `${times}  ${componentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', about)}${links}${error}`.trimEnd();
+  return `${times}  ${componentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
 }
 
 /** Another writer was faster. This is normal: the writer reads the object again and retries. */
@@ -112,7 +115,7 @@ function errorText(terminal: Terminal, error: string, all: boolean): string {
   return ` ${isConflict ? styled(terminal, 'yellow', 'conflict: retried') : styled(terminal, 'red', error)}`;
 }
 
-const aboutNames = [
+const subjectAttributes = [
   'k8s.object',
   'k8s.pod.name',
   'kubelab.service',
@@ -122,7 +125,7 @@ const aboutNames = [
 ];
 
 /** Returns the unshortened path or key of a span. */
-function rawAbout({ attributes }: SpanRecord): string {
-  const name = aboutNames.find((known) => attributes[known] !== undefined);
+function fullSubject({ attributes }: SpanRecord): string {
+  const name = subjectAttributes.find((known) => attributes[known] !== undefined);
   return name === undefined ? '' : String(attributes[name]);
 }

@@ -1,12 +1,12 @@
 import { components } from '@kubelab/supervisor/cluster';
 import { withQueries } from '../../cluster/component-queries.js';
-import { namedObject, parseObjectName } from '../../cluster/named-object.js';
+import { parseObjectName, resolveNamedObject } from '../../cluster/named-object.js';
 import { clusterOf, requireRunning } from '../../cluster/running-cluster.js';
 import { requireKnown, type TraceFilter } from '../../features/trace/message-filter.js';
 import { describeGaps, pastMessages } from '../../features/trace/past-messages.js';
 import { readPodTraffic } from '../../features/trace/read-pod-traffic.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { Merger } from './merger.js';
+import { TraceMerger } from './merger.js';
 import { followMessages } from './trace-follow.js';
 
 export interface TraceCommand extends Omit<TraceFilter, 'about'> {
@@ -29,11 +29,11 @@ export async function trace(
   if (follow || object !== undefined) await requireRunning(host.world, known);
   const context = host.wireContext('kubelab-trace');
   const about =
-    object === undefined ? undefined : await namedObject(context, known, { text: object, namespace });
+    object === undefined ? undefined : await resolveNamedObject(context, known, { text: object, namespace });
   const filter: TraceFilter = { ...given, about, follow };
   const stop = new AbortController();
   const { signal } = stop;
-  const merger = new Merger(host, filter, () => stop.abort());
+  const merger = new TraceMerger(host, filter, () => stop.abort());
   const warn = (text: string) => host.terminal.progress(text);
   await withQueries(context, known, async (queries) => {
     const pod = about?.kind.kind === 'Pod' && !filter.bodies ? `${about.namespace}/${about.name}` : undefined;
@@ -48,7 +48,7 @@ export async function trace(
     if (past.logs.size === 0) await requireRunning(host.world, known);
     for (const record of past.records) merger.add(record);
     merger.flush(true);
-    merger.explainSilence();
+    merger.explainNoOutput();
     for (const note of describeGaps(past, filter, merger.shownSinceMs)) warn(note);
   });
 }

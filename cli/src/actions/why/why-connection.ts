@@ -2,8 +2,8 @@ import type { Decision } from '@kubelab/network-policy';
 import { printable } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import {
-  type ConnectionAnswer,
   type ConnectionReport,
+  type DestinationResult,
   explainConnection,
   type WhyConnectionOptions,
 } from '../../features/why/explain-connection.js';
@@ -20,7 +20,7 @@ export async function whyConnection(
   options: WhyConnectionOptions,
   service: string | undefined,
 ): Promise<ConnectionReport> {
-  const world = {
+  const objects = {
     pods: await evidence.list('Pod'),
     namespaces: await evidence.list('Namespace'),
     policies: await evidence.list('NetworkPolicy'),
@@ -30,7 +30,7 @@ export async function whyConnection(
     ingresses: await evidence.list('Ingress'),
     ingressClasses: await evidence.list('IngressClass'),
   };
-  return observeConnection(evidence, explainConnection(world, options), service);
+  return observeConnection(evidence, explainConnection(objects, options), service);
 }
 
 /** Endpoints beyond this number are only counted. */
@@ -38,9 +38,9 @@ const resultsMax = 10;
 
 export function connectionLines(terminal: Terminal, report: ConnectionReport): string[] {
   const { from, to, open, problem, answers, unfiltered, lastKnown } = report;
-  const isPartly = open && answers.some((result) => !result.open);
+  const isPartlyOpen = open && answers.some((result) => !result.open);
   const [style, word] = open
-    ? isPartly
+    ? isPartlyOpen
       ? (['yellow', 'can connect to some endpoints of'] as const)
       : (['green', 'can connect to'] as const)
     : (['red', 'cannot connect to'] as const);
@@ -59,7 +59,7 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
   return [...lines, ...noteLines(report.notes ?? [])];
 }
 
-function resultLines(terminal: Terminal, from: string, result: ConnectionAnswer): string[] {
+function resultLines(terminal: Terminal, from: string, result: DestinationResult): string[] {
   const { name, port, protocol, open, problem, verdict } = result;
   const state = open ? styled(terminal, 'green', 'open') : styled(terminal, 'red', 'closed');
   const { always, egress, ingress } = verdict;

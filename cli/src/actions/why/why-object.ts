@@ -47,8 +47,8 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
 
 export function outageLines({ reason, source, asOfMs, ageMs = 0 }: LastKnown): string[] {
   const age = asOfMs === undefined ? 'of unknown age' : `as of ${timeText(asOfMs)} (${ago(ageMs)})`;
-  const ofSource = source === undefined ? [] : [`Using the last known objects from ${source}, ${age}.`];
-  return [`The API is unavailable: ${reason}.`, ...ofSource].map(printable);
+  const sourceLines = source === undefined ? [] : [`Using the last known objects from ${source}, ${age}.`];
+  return [`The API is unavailable: ${reason}.`, ...sourceLines].map(printable);
 }
 
 export function noteLines(notes: readonly string[]): string[] {
@@ -58,8 +58,8 @@ export function noteLines(notes: readonly string[]): string[] {
 function findingLines(finding: Finding, isCurrent: boolean): string[] {
   const { state, links, changes, lastLogLine } = finding;
   const lines = links.map((link, at) => {
-    const lead = at === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
-    return `${lead}${nameOf(link)} ${link.text}`;
+    const prefix = at === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
+    return `${prefix}${nameOf(link)} ${link.text}`;
   });
   if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);
   if (state !== 'works' && !isProblem(finding))

@@ -13,7 +13,7 @@ import { type WhyOptions, whatIf, whyScheduled } from './why.js';
 import { connectionLines, whyConnection } from './why-connection.js';
 import { diagnosisLines, noteLines, outageLines } from './why-object.js';
 
-export interface WhyQuestion extends WhyOptions {
+export interface WhyQuery extends WhyOptions {
   /** KIND/NAME, or a pod as NAME or NAMESPACE/NAME. */
   readonly object: string | undefined;
   /** The path of a manifest, which is not applied. `-` is standard input. */
@@ -28,11 +28,7 @@ export interface WhyQuestion extends WhyOptions {
 type Explainer = (terminal: Terminal, session: WhySession) => Promise<number>;
 
 /** Handles all forms of `kubelab why`. Returns the exit code. */
-export async function answerWhy(
-  host: CommandHost,
-  dataDirectory: string,
-  query: WhyQuestion,
-): Promise<number> {
+export async function answerWhy(host: CommandHost, dataDirectory: string, query: WhyQuery): Promise<number> {
   const { terminal } = host;
   const explain = await parseQuery(host, query);
   const attempt = () =>
@@ -56,7 +52,7 @@ export async function answerWhy(
 }
 
 /** Checks the arguments before any connection is opened. */
-async function parseQuery(host: CommandHost, query: WhyQuestion): Promise<Explainer> {
+async function parseQuery(host: CommandHost, query: WhyQuery): Promise<Explainer> {
   const { object, to, file, namespace } = query;
   if (object === undefined && to !== undefined)
     throw new UsageError('specify the source pod: kubelab why POD --to TARGET', 2);
@@ -75,7 +71,7 @@ async function parseQuery(host: CommandHost, query: WhyQuestion): Promise<Explai
 async function explainObject(
   terminal: Terminal,
   session: WhySession,
-  query: WhyQuestion & { readonly object: string },
+  query: WhyQuery & { readonly object: string },
 ): Promise<number> {
   const { object, namespace, to, output } = query;
   const { evidence } = session;
@@ -150,11 +146,11 @@ async function targetOf(
   evidence: Evidence,
   { object, namespace }: { readonly object: string; readonly namespace: string },
 ): Promise<Target | undefined> {
-  const [word = '', name] = object.split('/');
-  const info = findResourceByName(word === 'claim' ? 'pvc' : word.toLowerCase());
+  const [kindName = '', name] = object.split('/');
+  const info = findResourceByName(kindName === 'claim' ? 'pvc' : kindName.toLowerCase());
   if (info === undefined || name === undefined) return undefined;
   // A namespace can have the name of a kind, such as `ingress` or `jobs`.
-  if ((await get(evidence, 'Pod', { namespace: word, name })) !== undefined) return undefined;
+  if ((await get(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
   const kind = diagnosedKinds.find((known) => known === info.kind);
   if (kind !== undefined) return { kind, namespace: info.namespaced ? namespace : '', name };
   throw new UsageError(

@@ -2,13 +2,13 @@ import type { KubeObject } from '@kubelab/api';
 import type { DecisionRecord } from '@kubelab/scheduler';
 import { columns, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import {
-  noDecision,
+  noDecisionMessage,
   recordedDecision,
   schedulerDecisions,
   whatIfDecision,
 } from '../../features/why/decisions.js';
 import type { WhySession } from '../../features/why/read-evidence.js';
-import { binderText, readBindingEvidence } from '../../features/why/why-binder.js';
+import { describeBinding, readBindingEvidence } from '../../features/why/why-binder.js';
 import { volumeLines } from './why-volumes.js';
 
 export interface WhyOptions {
@@ -82,11 +82,11 @@ async function recordedDecisions(
     const recorded = await recordedDecision(terminal, session, pod.uid);
     if (recorded !== undefined) return options.all ? [recorded, ...decisions] : [recorded];
     const evidence = await readBindingEvidence(session, name);
-    const text = evidence === undefined ? noDecision(name, null) : binderText(evidence);
+    const text = evidence === undefined ? noDecisionMessage(name, null) : describeBinding(evidence);
     if (!options.all || decisions.length === 0) throw new UsageError(text);
     terminal.progress(text);
   }
-  if (decisions.length === 0) throw new UsageError(noDecision(name, pod));
+  if (decisions.length === 0) throw new UsageError(noDecisionMessage(name, pod));
   return options.all ? [...decisions] : decisions.slice(0, 1);
 }
 

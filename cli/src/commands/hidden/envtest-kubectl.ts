@@ -1,6 +1,6 @@
 import type { AddCommand } from '../../flags/add-command.js';
 
-export const addEnvtestKubectl: AddCommand = (program, host, _data, withCode) => {
+export const addEnvtestKubectl: AddCommand = (program, host, _data, withExitCode) => {
   program
     .command('envtest-kubectl', { hidden: true })
     .description("run the built-in kubectl with a test suite's kubeconfig")
@@ -10,6 +10,6 @@ export const addEnvtestKubectl: AddCommand = (program, host, _data, withCode) =>
     .allowUnknownOption()
     .action(async (args: string[]) => {
       const { suiteKubectl } = await import('../../actions/envtest/kubectl.js');
-      await withCode(suiteKubectl(host, args));
+      await withExitCode(suiteKubectl(host, args));
     });
 };

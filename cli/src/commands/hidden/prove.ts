@@ -2,7 +2,7 @@ import { type OciRuntimeName, ociRuntimeNames } from '@kubelab/supervisor/cluste
 import type { AddCommand } from '../../flags/add-command.js';
 import { choice } from '../../host/option-values.js';
 
-export const addSelfTest: AddCommand = (program, host, data) => {
+export const addSelfTest: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('prove', { hidden: true })
     .description('start a container, and run a command in it')
@@ -10,6 +10,6 @@ export const addSelfTest: AddCommand = (program, host, data) => {
     .option('--terminal', 'also run a command with a terminal', false)
     .action(async (ociRuntime: OciRuntimeName, { terminal }: { terminal: boolean }) => {
       const { selfTestInside } = await import('../../features/machine/self-test.adapter.js');
-      await selfTestInside(host, data(), { ociRuntime, terminal });
+      await selfTestInside(host, getDataDirectory(), { ociRuntime, terminal });
     });
 };

@@ -1,6 +1,6 @@
 import type { AddCommand } from '../../flags/add-command.js';
 
-export const addRestoreVolumes: AddCommand = (program, _host, data) => {
+export const addRestoreVolumes: AddCommand = (program, _host, getDataDirectory) => {
   program
     .command('restore-volumes', { hidden: true })
     .description('run a restore step inside the user namespace of a stopped cluster')
@@ -8,6 +8,6 @@ export const addRestoreVolumes: AddCommand = (program, _host, data) => {
     .argument('<volume>')
     .action(async (step: string, volume: string) => {
       const { stepInside } = await import('../../features/backup/volumes-inside.adapter.js');
-      await stepInside(data(), step, volume);
+      await stepInside(getDataDirectory(), step, volume);
     });
 };

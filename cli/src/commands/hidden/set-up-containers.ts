@@ -5,11 +5,11 @@ import type { AddCommand } from '../../flags/add-command.js';
 import { wholeNumber } from '../../host/option-values.js';
 
 function addPort(text: string, known: Readonly<Record<string, number>>): Record<string, number> {
-  const [usual = '', port = ''] = text.split('=');
-  return { ...known, [wholeNumber(usual)]: wholeNumber(port) };
+  const [defaultPort = '', port = ''] = text.split('=');
+  return { ...known, [wholeNumber(defaultPort)]: wholeNumber(port) };
 }
 
-export const addSetUpContainers: AddCommand = (program, host, data) => {
+export const addSetUpContainers: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('set-up-containers', { hidden: true })
     .description('write certificates and kubeconfig for docker compose')
@@ -39,6 +39,6 @@ export const addSetUpContainers: AddCommand = (program, host, data) => {
     .addOption(new Option('--proxy-mode <mode>', 'proxy mode of kube-proxy').choices(proxyModes))
     .action(async (options: Omit<ContainerOptions, 'kubeconfigPath'> & { kubeconfig: string }) => {
       const { setUpContainers } = await import('../../actions/compose/set-up-containers.js');
-      await setUpContainers(host, data(), { ...options, kubeconfigPath: options.kubeconfig });
+      await setUpContainers(host, getDataDirectory(), { ...options, kubeconfigPath: options.kubeconfig });
     });
 };

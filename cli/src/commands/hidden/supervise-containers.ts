@@ -1,7 +1,7 @@
 import type { SuperviseOptions } from '../../actions/compose/supervise-containers.js';
 import type { AddCommand } from '../../flags/add-command.js';
 
-export const addSuperviseContainers: AddCommand = (program, host, data) => {
+export const addSuperviseContainers: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('supervise-containers', { hidden: true })
     .description('serve commands such as status and kill for Docker Compose, and print the welcome message')
@@ -10,6 +10,6 @@ export const addSuperviseContainers: AddCommand = (program, host, data) => {
     .option('--reshapes', 'components reload their peer files, so they can be added and removed', false)
     .action(async (options: SuperviseOptions) => {
       const { superviseContainers } = await import('../../actions/compose/supervise-containers.js');
-      await superviseContainers(host, data(), options);
+      await superviseContainers(host, getDataDirectory(), options);
     });
 };

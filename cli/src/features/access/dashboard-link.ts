@@ -10,7 +10,7 @@ import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
 import type { CommandHost } from '../../host/command-host.js';
 import { readKubeconfig } from '../kubeconfig/read.js';
-import { dashboardToken, hasPlainPage } from './dashboard-token.adapter.js';
+import { dashboardToken, hasHttpDashboard } from './dashboard-token.adapter.js';
 
 /** Returns a link to the dashboard that signs the user in once. */
 export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<string> {
@@ -31,7 +31,9 @@ export async function linkFromKubeconfig(
   const { server, tls } = await readKubeconfig(host, path);
   const securePort = port ?? ports(Number(server.port)).dashboardSecure.port;
   const token = await dashboardToken(tls, server.hostname, securePort);
-  const plain = `http://${server.hostname}:${securePort + 1}`;
-  const origin = (await hasPlainPage(plain)) ? plain : `https://${server.hostname}:${securePort}`;
+  const httpOrigin = `http://${server.hostname}:${securePort + 1}`;
+  const origin = (await hasHttpDashboard(httpOrigin))
+    ? httpOrigin
+    : `https://${server.hostname}:${securePort}`;
   return `${origin}/login?token=${token}`;
 }

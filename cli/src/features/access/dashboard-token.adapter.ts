@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { TlsMaterial } from '@kubelab/world';
 
 const timeoutMs = 15_000;
-const plainTimeoutMs = 2_000;
+const httpTimeoutMs = 2_000;
 const responseBytesMax = 64 * 1024;
 
 /** Requests a one-time token for the dashboard. Its user is the one that the certificate names. */
@@ -14,8 +14,8 @@ export function dashboardToken(
 ): Promise<string> {
   const { caPem: ca, certPem: cert, keyPem: key } = tls;
   return new Promise((resolve, reject) => {
-    const failed = (why: string) =>
-      reject(new UsageError(`dashboard-0 is not responding at https://${host}:${port}: ${why}`));
+    const fail = (reason: string) =>
+      reject(new UsageError(`dashboard-0 is not responding at https://${host}:${port}: ${reason}`));
     const post = request({
       host,
       port,
@@ -27,15 +27,15 @@ export function dashboardToken(
       agent: false,
     });
     post.setTimeout(timeoutMs, () => post.destroy(new Error(`no response within ${timeoutMs} ms`)));
-    post.on('error', (error) => failed(error.message));
+    post.on('error', (error) => fail(error.message));
     post.on('response', (response) => {
       let text = '';
       response.on('data', (chunk: Buffer) => {
         text = (text + chunk.toString()).slice(0, responseBytesMax);
       });
       response.on('end', () => {
-        const token = tokenOf(text);
-        if (token === undefined) failed(`${response.statusCode} ${text}`);
+        const token = parseToken(text);
+        if (token === undefined) fail(`${response.statusCode} ${text}`);
         else resolve(token);
       });
     });
@@ -47,16 +47,16 @@ export function dashboardToken(
  * Reports whether the dashboard is also available over HTTP. Browsers on this machine
  * then show no certificate warning.
  */
-export async function hasPlainPage(origin: string): Promise<boolean> {
+export async function hasHttpDashboard(origin: string): Promise<boolean> {
   try {
-    const response = await fetch(origin, { signal: AbortSignal.timeout(plainTimeoutMs) });
+    const response = await fetch(origin, { signal: AbortSignal.timeout(httpTimeoutMs) });
     return (await response.text()).includes('<title>kubelab</title>');
   } catch {
     return false; // The port is not published, or belongs to another program.
   }
 }
 
-function tokenOf(text: string): string | undefined {
+function parseToken(text: string): string | undefined {
   try {
     const { token }: { token?: unknown } = JSON.parse(text);
     return typeof token === 'string' ? token : undefined;

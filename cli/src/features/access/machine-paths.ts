@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { type ClusterOptions, clusterPaths, isAmongContainers } from '@kubelab/supervisor/cluster';
+import { type ClusterOptions, clusterPaths, runsInContainerNetwork } from '@kubelab/supervisor/cluster';
 import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
 
-interface Place {
+interface HostLocation {
   /** The folder to which the path is relative. Absent: the path is absolute. */
   readonly below?: 'home' | 'checkout';
   readonly path: string;
@@ -13,19 +13,32 @@ interface Place {
  * Returns the host's path of one of the cluster's files. In a container, the path may stay relative to the
  * checkout, unless the wrapper ./kubelab has set KUBELAB_HOST_DIRECTORY.
  */
-export function placeOnMachine(host: Pick<CommandHost, 'env'>, cluster: ClusterOptions, file: string): Place {
-  if (!isAmongContainers(cluster)) return { path: `${cluster.dataDirectory}/${file}` };
-  const slashed = (path: string) =>
+export function locationOnHost(
+  host: Pick<CommandHost, 'env'>,
+  cluster: ClusterOptions,
+  file: string,
+): HostLocation {
+  if (!runsInContainerNetwork(cluster)) return { path: `${cluster.dataDirectory}/${file}` };
+  const withForwardSlashes = (path: string) =>
     path.replace(/^([a-z]:|\.+)\\.*/is, (windows) => windows.replaceAll('\\', '/'));
-  const path = posix.join(clusterPaths(slashed(cluster.published?.folder ?? '.kubelab')).compose, file);
+  const path = posix.join(
+    clusterPaths(withForwardSlashes(cluster.published?.folder ?? '.kubelab')).compose,
+    file,
+  );
   if (/^([a-z]:)?\//i.test(path)) return { path };
   if (path.startsWith('~/')) return { below: 'home', path: path.slice(2) };
   const checkout = host.env.KUBELAB_HOST_DIRECTORY;
-  return checkout === undefined ? { below: 'checkout', path } : { path: posix.join(slashed(checkout), path) };
+  return checkout === undefined
+    ? { below: 'checkout', path }
+    : { path: posix.join(withForwardSlashes(checkout), path) };
 }
 
 /** Returns the file's host path as a shell word. Without the wrapper, the shell must be in the checkout. */
-export function pathOnMachine(host: Pick<CommandHost, 'env'>, cluster: ClusterOptions, file: string): string {
-  const { below, path } = placeOnMachine(host, cluster, file);
+export function shellPathOnHost(
+  host: Pick<CommandHost, 'env'>,
+  cluster: ClusterOptions,
+  file: string,
+): string {
+  const { below, path } = locationOnHost(host, cluster, file);
   return `${below === undefined ? '' : { home: '"$HOME"/', checkout: '"$PWD"/' }[below]}${shellQuote(path)}`;
 }

@@ -27,12 +27,12 @@ export interface UrlsInput {
 /** Returns the URLs of Services and of the Ingresses that the built-in controller serves. Pure. */
 export function serviceUrls(input: UrlsInput): ServiceUrl[] {
   return [
-    ...input.services.flatMap((service) => ofService(service, input.inContainers)),
-    ...input.ingresses.flatMap((ingress) => ofIngress(ingress, input)),
+    ...input.services.flatMap((service) => urlsOfService(service, input.inContainers)),
+    ...input.ingresses.flatMap((ingress) => urlsOfIngress(ingress, input)),
   ];
 }
 
-function ofService(service: Service, inContainers: boolean): ServiceUrl[] {
+function urlsOfService(service: Service, inContainers: boolean): ServiceUrl[] {
   const { namespace = '', name } = service.metadata;
   const { type, ports = [] } = service.spec ?? {};
   if (type !== 'NodePort' && type !== 'LoadBalancer') return [];
@@ -46,7 +46,7 @@ function ofService(service: Service, inContainers: boolean): ServiceUrl[] {
   });
 }
 
-function ofIngress(
+function urlsOfIngress(
   { metadata, spec, status }: Ingress,
   { ingressService, inContainers }: UrlsInput,
 ): ServiceUrl[] {
@@ -64,9 +64,13 @@ function ofIngress(
     const portName = inContainers ? scheme : `${scheme}-alt`;
     const port = ingressService.spec?.ports?.find((candidate) => candidate.name === portName);
     if (port === undefined) return [];
-    const [at] = addressesOf(ingressService, port, inContainers);
+    const [hostPort] = addressesOf(ingressService, port, inContainers);
     const row = { namespace, name, type: 'Ingress', port: `${port.port}/TCP` };
-    return targets.map(({ host, path }) => ({ ...row, url: at && `${scheme}://${at}${path}`, host }));
+    return targets.map(({ host, path }) => ({
+      ...row,
+      url: hostPort && `${scheme}://${hostPort}${path}`,
+      host,
+    }));
   });
 }
 
@@ -78,7 +82,7 @@ function addressesOf(service: Service, port: ServicePort, inContainers: boolean)
 }
 
 /** Well-known servers that do not speak HTTP, with their ports. */
-const otherServers = {
+const nonHttpServers = {
   ssh: 22,
   smtp: 25,
   dns: 53,
@@ -114,12 +118,12 @@ function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }
   if (protocol !== 'TCP') return protocol.toLowerCase();
   if (appProtocol !== undefined)
     return appProtocol === 'http' || appProtocol === 'https' ? appProtocol : 'tcp';
-  const isOther = Object.entries(otherServers).some(
+  const isNonHttp = Object.entries(nonHttpServers).some(
     ([server, number]) =>
       port === number ||
       targetPort === number ||
       [name, String(targetPort)].some((text) => namesProtocol(text, server, port)),
   );
-  if (isOther && !name.startsWith('http')) return 'tcp';
+  if (isNonHttp && !name.startsWith('http')) return 'tcp';
   return name.startsWith('https') || port === 443 || port === 8443 ? 'https' : 'http';
 }

@@ -1,6 +1,6 @@
 import { ApiError, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import { ifNotFound, withApiClient } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound, withApiClient } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { ManifestError } from 'kubelab';
 import { kindOf } from 'kubelab/for-commands';
@@ -32,7 +32,7 @@ export async function withApi(
 }
 
 /** Runs `work` with the command lock held. Do not wait for pods in it, because that can take minutes. */
-export async function changing(
+export async function withAddonLock(
   host: CommandHost,
   dataDirectory: string,
   work: () => Promise<void>,
@@ -45,12 +45,12 @@ export async function changing(
 }
 
 /** Returns the cluster's objects that have the kinds and names of these, in the same order. */
-export async function existing(client: Client, objects: readonly KubeObject[]): Promise<KubeObject[]> {
+export async function fetchExisting(client: Client, objects: readonly KubeObject[]): Promise<KubeObject[]> {
   const read = async (object: KubeObject) => {
     const { namespace, name } = object.metadata;
     return client.for(await kindOf(client, object)).get(namespace, name);
   };
-  const found = await Promise.all(objects.map((object) => read(object).catch(ifNotFound)));
+  const found = await Promise.all(objects.map((object) => read(object).catch(ignoreNotFound)));
   return found.filter((object) => object !== undefined);
 }
 
@@ -63,16 +63,16 @@ export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {
  * Polls until the condition holds, and returns false on timeout. Retries after 5xx errors, to survive the
  * loss of an apiserver. Rejects on other errors, and if the last attempt fails.
  */
-export async function holdsWithin(
+export async function pollUntil(
   { world: { clock, timers } }: Pick<CommandHost, 'world'>,
   timeoutMs: number,
-  holds: () => Promise<boolean>,
+  condition: () => Promise<boolean>,
 ): Promise<boolean> {
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   for (;;) {
     const isLast = clock.monotonicMs() >= deadlineMs;
     try {
-      if (await holds()) return true;
+      if (await condition()) return true;
     } catch (error) {
       if (isLast || !(error instanceof ApiError) || error.code < 500) throw error;
     }

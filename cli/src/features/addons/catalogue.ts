@@ -49,7 +49,7 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
 };
 
 /** Returns an add-on's objects in the order in which they are applied. `root` is the package's folder. */
-export async function objectsOf(disk: Disk, root: string, name: AddonName): Promise<KubeObject[]> {
+export async function readAddonObjects(disk: Disk, root: string, name: AddonName): Promise<KubeObject[]> {
   const read = async <T>(path: string, parse: (text: string) => T) =>
     parseUserFile(`deploy/${path}`, await disk.readFile(`${root}/deploy/${path}`), parse);
   const configMaps: ConfigMap[] = [];

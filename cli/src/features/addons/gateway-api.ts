@@ -3,7 +3,7 @@ import { type KubeObject, parseManifests } from '@kubelab/api';
 import type { Http } from '@kubelab/registry';
 import { UsageError } from '@kubelab/terminal';
 import { parseUserFile } from '@kubelab/world';
-import { isDefinition } from 'kubelab/for-commands';
+import { isCrd } from 'kubelab/for-commands';
 
 /*
  * The Gateway API CRDs belong to another project, so kubelab ships only their checksums. The
@@ -27,20 +27,22 @@ const checksums: Readonly<Record<string, string>> = {
   [`backendtlspolicies.${group}`]: '9b8818172153d72f9c84032db0be0a4a657277d13f5bbc22226ad9481ff57971',
 };
 
-export const definitionNames = Object.keys(checksums);
+export const gatewayCrdNames = Object.keys(checksums);
 
-/** Downloads one of `definitionNames`. Rejects with UsageError unless the file has its pinned checksum. */
-export async function downloadDefinition(http: Http, name: string): Promise<KubeObject[]> {
+/** Downloads one of `gatewayCrdNames`. Rejects with UsageError unless the file has its pinned checksum. */
+export async function downloadCrd(http: Http, name: string): Promise<KubeObject[]> {
   const url = new URL(`${folderUrl}/${group}_${name.split('.')[0]}.yaml`);
-  const refusal = (cause: string) =>
+  const downloadError = (cause: string) =>
     new UsageError(`cannot download the Gateway API CRDs from ${url.host}: ${cause}. ${remedy}`);
-  const bytes = await bodyOf(http, url).catch((error: Error) => Promise.reject(refusal(error.message)));
+  const bytes = await fetchBody(http, url).catch((error: Error) =>
+    Promise.reject(downloadError(error.message)),
+  );
   if (createHash('sha256').update(bytes).digest('hex') !== checksums[name])
-    throw refusal(`${name} does not have the checksum of ${release}`);
+    throw downloadError(`${name} does not have the checksum of ${release}`);
   return parseUserFile(url.href, bytes, parseManifests);
 }
 
-async function bodyOf(http: Http, url: URL): Promise<Uint8Array> {
+async function fetchBody(http: Http, url: URL): Promise<Uint8Array> {
   const { status, body, discard } = await http.send({ method: 'GET', url, headers: {} });
   try {
     if (status !== 200) throw new Error(`HTTP status ${status}`);
@@ -56,9 +58,9 @@ async function bodyOf(http: Http, url: URL): Promise<Uint8Array> {
 }
 
 /** Returns the named CRDs among the objects of a user's file. Throws UsageError if one is absent. */
-export function definitionsIn(objects: readonly KubeObject[], names: readonly string[]): KubeObject[] {
+export function selectCrds(objects: readonly KubeObject[], names: readonly string[]): KubeObject[] {
   return names.map((name) => {
-    const found = objects.find((object) => isDefinition(object) && object.metadata.name === name);
+    const found = objects.find((object) => isCrd(object) && object.metadata.name === name);
     if (found === undefined) throw new UsageError(`the file does not contain the CRD ${name}. ${remedy}`);
     return found;
   });

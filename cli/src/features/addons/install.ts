@@ -1,4 +1,4 @@
-import { definitionKind, type KubeObject } from '@kubelab/api';
+import { crdKind, type KubeObject } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { createHttp, proxySettings } from '@kubelab/registry';
 import { UsageError } from '@kubelab/terminal';
@@ -6,38 +6,38 @@ import { applyAll } from 'kubelab/for-commands';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
-import { existing, holdsWithin, podsOf } from './api.js';
+import { fetchExisting, podsOf, pollUntil } from './api.js';
 import { type AddonName, addonLabel, addonNamespace } from './contract.js';
-import { definitionNames, definitionsIn, downloadDefinition } from './gateway-api.js';
+import { downloadCrd, gatewayCrdNames, selectCrds } from './gateway-api.js';
 import { stateOf } from './state.js';
 
 /** Time for controllers to establish a CRD, or to assign a Service's address. */
-export const controllerMs = 15_000;
+export const controllerTimeoutMs = 15_000;
 /** A reason for waiting is printed only if it lasts this long. */
 const reportAfterMs = 2_000;
 
 /** Existing CRDs are never replaced: another controller may need that version. */
-export async function missingDefinitions(host: CommandHost, client: Client, file: string | undefined) {
-  const { items } = await client.for(definitionKind).list();
-  const names = definitionNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));
-  if (file !== undefined) return definitionsIn(await readManifestFile(host, file), names);
+export async function loadMissingCrds(host: CommandHost, client: Client, file: string | undefined) {
+  const { items } = await client.for(crdKind).list();
+  const names = gatewayCrdNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));
+  if (file !== undefined) return selectCrds(await readManifestFile(host, file), names);
   const http = createHttp({ proxies: proxySettings(host.env) });
   try {
-    const downloads = Promise.all(names.map((name) => downloadDefinition(http, name)));
+    const downloads = Promise.all(names.map((name) => downloadCrd(http, name)));
     return (await withWaitNotice(host, 'the Gateway API CRDs', downloads)).flat();
   } finally {
     http.close();
   }
 }
 
-export function labelled(object: KubeObject, name: AddonName): KubeObject {
+export function withAddonLabel(object: KubeObject, name: AddonName): KubeObject {
   const labels = { ...object.metadata.labels, [addonLabel]: name };
   return { ...object, metadata: { ...object.metadata, labels } };
 }
 
 export function apply(host: CommandHost, client: Client, objects: readonly KubeObject[]): Promise<void> {
   const until = async (what: string, holds: () => Promise<boolean>) => {
-    if (!(await holdsWithin(host, controllerMs, holds)))
+    if (!(await pollUntil(host, controllerTimeoutMs, holds)))
       throw new UsageError(`timed out waiting until ${what}; see 'kubelab status'`);
   };
   const sourced = objects.map((object) => ({ object, file: undefined }));
@@ -56,10 +56,10 @@ export async function untilReady(
   const reportFromMs = clock.monotonicMs() + reportAfterMs;
   const reported = new Set<string>();
   let reasons: readonly string[] = [];
-  const isReady = await holdsWithin(host, timeoutMs, async () => {
+  const isReady = await pollUntil(host, timeoutMs, async () => {
     const state = stateOf({
       wanted,
-      present: await existing(client, wanted),
+      present: await fetchExisting(client, wanted),
       pods: await podsOf(client, name),
     });
     if (state.state === 'disabled') throw new UsageError(`${name} was disabled while it was starting`);

@@ -1,11 +1,11 @@
 import type { KubeObject } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { findCustomKind } from '@kubelab/client';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { kindOf } from 'kubelab/for-commands';
 import type { CommandHost } from '../../host/command-host.js';
-import { changing, existing, holdsWithin, podsOf } from './api.js';
+import { fetchExisting, podsOf, pollUntil, withAddonLock } from './api.js';
 import type { AddonName } from './contract.js';
 import { titleOf } from './state.js';
 
@@ -24,34 +24,34 @@ export async function removeAll(
 ): Promise<void> {
   const { dataDirectory, name, objects, timeoutMs } = removal;
   if (objects.length === 0) return;
-  await changing(host, dataDirectory, async () => {
+  await withAddonLock(host, dataDirectory, async () => {
     for (const object of objects) {
       const options = { propagationPolicy: 'Background', preconditions: { uid: object.metadata.uid } };
       const resource = client.for(await kindOf(client, object));
       // The precondition makes it safe to repeat a deletion whose response was lost.
-      await holdsWithin(host, timeoutMs, async () => {
-        await resource.delete(object.metadata, options).catch(ifNotFound);
+      await pollUntil(host, timeoutMs, async () => {
+        await resource.delete(object.metadata, options).catch(ignoreNotFound);
         return true;
       });
     }
   });
-  let left: KubeObject[] = [];
-  const areGone = await holdsWithin(host, timeoutMs, async () => {
-    left = [...(await existing(client, objects)), ...(await podsOf(client, name))];
-    return left.length === 0;
+  let remaining: KubeObject[] = [];
+  const areGone = await pollUntil(host, timeoutMs, async () => {
+    remaining = [...(await fetchExisting(client, objects)), ...(await podsOf(client, name))];
+    return remaining.length === 0;
   });
   if (!areGone)
     throw new UsageError(
-      `${summaryOf(left)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
+      `${summaryOf(remaining)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
     );
 }
 
-export async function objectsDefinedBy(
+export async function listCustomResources(
   client: Client,
-  definitions: readonly KubeObject[],
+  crds: readonly KubeObject[],
 ): Promise<KubeObject[]> {
   const objects: KubeObject[][] = [];
-  for (const { metadata } of definitions) {
+  for (const { metadata } of crds) {
     const kind = await findCustomKind(
       client,
       ({ resource, group }) => `${resource}.${group}` === metadata.name,

@@ -11,20 +11,20 @@ import {
 } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { counted } from '../../host/words.js';
-import { editObjects, type Keys, objectsIn } from './stored-objects.js';
-import type { Target } from './target.js';
+import { type BackupKeys, editObjects, listStoredObjects } from './stored-objects.js';
+import type { RestoreTarget } from './target.js';
 
 const allocationPrefix = '/kubelab/clusterips/';
 
-const cidrsIn = (text: string): Cidr[] => text.split(',').flatMap((cidr) => parseCidr(cidr) ?? []);
+const parseCidrs = (text: string): Cidr[] => text.split(',').flatMap((cidr) => parseCidr(cidr) ?? []);
 
-function isIn(ranges: readonly Cidr[], text: string): boolean {
+function isInRanges(ranges: readonly Cidr[], text: string): boolean {
   const address = parseIp(text);
   return address !== undefined && ranges.some((range) => containsIp(range, address));
 }
 
 /** Returns the address with the same host bits in the range of its family, or undefined if there is none. */
-function addressIn(ranges: readonly Cidr[], text: string): string | undefined {
+function remapAddress(ranges: readonly Cidr[], text: string): string | undefined {
   const address = parseIp(text);
   const range = ranges.find((known) => known.address.version === address?.version);
   return address && range && addressInCidr(range, Number(address.bits % BigInt(sizeOfCidr(range))));
@@ -34,18 +34,18 @@ function addressIn(ranges: readonly Cidr[], text: string): string | undefined {
  * Moves the addresses of Services into the target's ranges. They keep their host bits, so `kubernetes` and
  * `kube-dns` stay at the addresses where pods expect them.
  */
-export function adaptServices(keys: Keys, { network }: Target): string[] {
-  const ranges = cidrsIn(network.serviceCidr);
-  const balancers = cidrsIn(network.loadBalancerCidr);
-  const added = objectsIn<ServiceCIDR>(keys, 'networking.k8s.io/servicecidrs/')
+export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): string[] {
+  const ranges = parseCidrs(network.serviceCidr);
+  const balancers = parseCidrs(network.loadBalancerCidr);
+  const added = listStoredObjects<ServiceCIDR>(keys, 'networking.k8s.io/servicecidrs/')
     .filter(({ metadata }) => metadata.name !== 'kubernetes')
-    .flatMap(({ spec }) => (spec?.cidrs ?? []).flatMap(cidrsIn));
-  const stays = (address: string) => isIn([...ranges, ...added], address);
+    .flatMap(({ spec }) => (spec?.cidrs ?? []).flatMap(parseCidrs));
+  const isStillValid = (address: string) => isInRanges([...ranges, ...added], address);
   const taken = new Set<string>();
   let count = 0;
   // The apiserver recreates the IPAddress objects for the new addresses.
   editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
-    spec?.parentRef?.resource === 'services' && !stays(metadata.name) ? 'delete' : undefined,
+    spec?.parentRef?.resource === 'services' && !isStillValid(metadata.name) ? 'delete' : undefined,
   );
   editObjects<Service>(keys, 'core/services/', (service) => {
     const { metadata, spec } = service;
@@ -53,7 +53,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
     const name = `${metadata.namespace}/${metadata.name}`;
     const before = spec.clusterIPs ?? [spec.clusterIP ?? ''];
     const after = before.map((address) => {
-      const next = stays(address) ? address : addressIn(ranges, address);
+      const next = isStillValid(address) ? address : remapAddress(ranges, address);
       if (next === undefined)
         throw new UsageError(
           `the Service ${name} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster started with 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
@@ -63,7 +63,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
       taken.add(next);
       return next;
     });
-    if (before.every(stays)) return undefined;
+    if (before.every(isStillValid)) return undefined;
     count += 1;
     for (const address of before) keys.delete(`${allocationPrefix}${address}`);
     for (const address of after) keys.put(`${allocationPrefix}${address}`, name);
@@ -80,7 +80,7 @@ export function adaptServices(keys: Keys, { network }: Target): string[] {
 
 function moveLoadBalancer({ spec, status }: Service, ranges: readonly Cidr[]): void {
   for (const ingress of status?.loadBalancer?.ingress ?? []) {
-    const next = addressIn(ranges, ingress.ip ?? '');
+    const next = remapAddress(ranges, ingress.ip ?? '');
     if (next === undefined) continue;
     if (spec !== undefined && spec.loadBalancerIP === ingress.ip) spec.loadBalancerIP = next;
     ingress.ip = next;

@@ -1,14 +1,14 @@
 import { mergePatch, type Node, type PersistentVolume, type Pod } from '@kubelab/api';
-import { givenLabelsPatch } from '@kubelab/supervisor/reconfigure';
+import { labelsAndTaintsPatch } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
 import { counted } from '../../host/words.js';
 import { archivePathOf, nodeRequirements } from './claims.js';
-import { editObjects, type Keys } from './stored-objects.js';
-import type { Target } from './target.js';
+import { type BackupKeys, editObjects } from './stored-objects.js';
+import type { RestoreTarget } from './target.js';
 
 /** Returns the number of one of kubelab's nodes. Hollow nodes and nodes joined with kubeadm have none. */
-function numberOf(name: string): number | undefined {
+function nodeNumberOf(name: string): number | undefined {
   const instance = instanceNamed(name);
   return instance?.description.kind === 'kubelet' ? instance.index : undefined;
 }
@@ -17,13 +17,13 @@ function numberOf(name: string): number | undefined {
  * Adapts Nodes, their pods and their volumes to the target's nodes. `hasOtherCa` means that the backup comes
  * from another cluster. Returns the differences that the user should know.
  */
-export function adaptNodes(keys: Keys, target: Target, hasOtherCa: boolean): string[] {
-  const isMissing = (name: string) => numberOf(name) !== undefined && !target.nodes.includes(name);
+export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: boolean): string[] {
+  const isMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
   const missing = new Set<string>();
   const changed = new Set<string>();
   editObjects<Node>(keys, 'core/nodes/', (node) => {
     const { name } = node.metadata;
-    const number = numberOf(name);
+    const number = nodeNumberOf(name);
     if (number === undefined) return undefined;
     if (isMissing(name)) {
       missing.add(name);
@@ -33,7 +33,7 @@ export function adaptNodes(keys: Keys, target: Target, hasOtherCa: boolean): str
     // Applies the target's labels and taints here, because a kubelet sets them only when it creates its Node.
     const settings = target.own?.[name];
     if (settings?.labels !== undefined || settings?.taints !== undefined)
-      Object.assign(node, mergePatch(node, givenLabelsPatch(node, settings) ?? {}));
+      Object.assign(node, mergePatch(node, labelsAndTaintsPatch(node, settings) ?? {}));
     const podCIDRs = target.network.podCidr(number).split(',');
     if (!hasOtherCa && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
     changed.add(name);
@@ -72,13 +72,17 @@ function resetStatus(pod: Pod): void {
 }
 
 /** The volumes of one missing node go to one other node, because a pod may use several of them. */
-function adaptVolumes(keys: Keys, target: Target, isMissing: (name: string) => boolean): string[] {
+function adaptVolumes(
+  keys: BackupKeys,
+  target: RestoreTarget,
+  isMissing: (name: string) => boolean,
+): string[] {
   const moves = new Map<string, number>();
   // Prefers untainted nodes, because the volume's pod would stay Pending on a tainted one.
   const untainted = target.nodes.filter((name) => target.own?.[name]?.taints === undefined);
   const candidates = untainted.length > 0 ? untainted : target.nodes;
-  const successor = (name: string) => {
-    const next = candidates[((numberOf(name) ?? 1) - 1) % candidates.length];
+  const replacementNode = (name: string) => {
+    const next = candidates[((nodeNumberOf(name) ?? 1) - 1) % candidates.length];
     if (next === undefined)
       throw new UsageError(
         `the backup has a volume on ${name}, but this cluster has no node; add one with 'kubelab add node'`,
@@ -94,7 +98,7 @@ function adaptVolumes(keys: Keys, target: Target, isMissing: (name: string) => b
     spec.hostPath.path = `${target.volumeDirectory}/${metadata.name}`;
     for (const requirement of nodeRequirements(volume))
       requirement.values = (requirement.values ?? []).map((name) =>
-        isMissing(name) ? successor(name) : name,
+        isMissing(name) ? replacementNode(name) : name,
       );
     return undefined;
   });

@@ -3,30 +3,30 @@ import { UsageError } from '@kubelab/terminal';
 import { NewerFormatError } from '@kubelab/world';
 import { adaptServices } from './adapt-addresses.js';
 import { adaptNodes } from './adapt-nodes.js';
-import { deleteKeys, editObjects, type Keys, objectsIn } from './stored-objects.js';
-import type { Target } from './target.js';
+import { type BackupKeys, deleteKeys, editObjects, listStoredObjects } from './stored-objects.js';
+import type { RestoreTarget } from './target.js';
 
 const rootCaName = 'kube-root-ca.crt';
 const leaderLeases = ['kube-scheduler', 'kube-controller-manager', 'cloud-controller-manager'];
 
-export const minorOfKeys = (keys: Keys, name = 'the backup'): number =>
+export const storedMinorVersion = (keys: BackupKeys, name = 'the backup'): number =>
   minorInRecord(name, keys.list('/kubelab/format')[0]?.value);
 
-export const isOfOtherCluster = (keys: Keys, caPem: string): boolean =>
-  objectsIn<ConfigMap>(keys, 'core/configmaps/').some((map) => namesOtherCa(map, caPem));
+export const isFromOtherCluster = (keys: BackupKeys, caPem: string): boolean =>
+  listStoredObjects<ConfigMap>(keys, 'core/configmaps/').some((configMap) => namesOtherCa(configMap, caPem));
 
 const namesOtherCa = ({ metadata, data }: ConfigMap, caPem: string) =>
   metadata.name === rootCaName && data?.['ca.crt'] !== caPem;
 
 /** Throws UsageError unless the keys are those of a cluster that this version can run. */
-export function requireOwnKeys(keys: Keys, path: string): void {
+export function requireKubelabKeys(keys: BackupKeys, path: string): void {
   try {
-    minorOfKeys(keys, `the store in ${path}`);
+    storedMinorVersion(keys, `the store in ${path}`);
   } catch (error) {
     if (error instanceof NewerFormatError) throw new UsageError(error.message);
     throw error;
   }
-  if (objectsIn(keys, 'core/namespaces/').length === 0)
+  if (listStoredObjects(keys, 'core/namespaces/').length === 0)
     throw new UsageError(
       `${path} is an etcd snapshot, but not from a kubelab cluster: it has no Namespaces under /registry/core/. Kubernetes uses a different storage layout`,
     );
@@ -36,11 +36,11 @@ export function requireOwnKeys(keys: Keys, path: string): void {
  * Rewrites the parts of a backup's objects that are specific to the source cluster. Returns the differences
  * that the user should know. Throws UsageError if the objects cannot work in the target.
  */
-export function adapt(keys: Keys, target: Target): string[] {
+export function adaptToTarget(keys: BackupKeys, target: RestoreTarget): string[] {
   deleteKeys(keys, '/kubelab/apiservers/');
   // Deletes the leader Leases, so that restarted components need not wait for them to expire.
   for (const name of leaderLeases) keys.delete(`/registry/coordination.k8s.io/leases/kube-system/${name}`);
-  const hasOtherCa = adaptAuthority(keys, target);
+  const hasOtherCa = adaptCa(keys, target);
   return [
     ...(hasOtherCa ? ['a different CA, so the original certificates and tokens are not valid here'] : []),
     ...adaptServices(keys, target),
@@ -52,12 +52,12 @@ export function adapt(keys: Keys, target: Target): string[] {
  * Returns whether the backup is from a cluster with another CA. If so, puts the target's CA into the
  * ConfigMaps, and deletes the service account tokens, which another key has signed.
  */
-function adaptAuthority(keys: Keys, { caPem }: Target): boolean {
+function adaptCa(keys: BackupKeys, { caPem }: RestoreTarget): boolean {
   let hasOtherCa = false;
-  editObjects<ConfigMap>(keys, 'core/configmaps/', (map) => {
-    if (!namesOtherCa(map, caPem)) return undefined;
+  editObjects<ConfigMap>(keys, 'core/configmaps/', (configMap) => {
+    if (!namesOtherCa(configMap, caPem)) return undefined;
     hasOtherCa = true;
-    map.data = { 'ca.crt': caPem };
+    configMap.data = { 'ca.crt': caPem };
     return undefined;
   });
   if (!hasOtherCa) return false;

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { SnapshotSource } from '@kubelab/etcd-raft/backup';
 import { blockBytes, EntryOrder, isVolumePath, padding, tarHeader } from '@kubelab/kubelet/backup';
-import { readTar, shown, TarError } from '@kubelab/registry';
+import { quoteTarName, readTar, TarError } from '@kubelab/registry';
 import { UsageError } from '@kubelab/terminal';
 import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from '@kubelab/world';
 import type { OpenFile } from './files.adapter.js';
@@ -19,13 +19,13 @@ const manifestBytesMax = 64 * 1024;
 const snapshotBytesMax = 4 * 2 ** 30;
 const gapsBytesMax = 2 * 2 ** 20;
 const volumesMax = 100_000;
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 /** The entry with the checksum, and the two empty blocks that end a tar archive. */
 const trailerBytes = 4 * blockBytes;
 /** A bbolt database has this number after the head of its first page. */
 const boltMagic = { at: 16, value: 0xed0cdaed };
 
-export interface Manifest {
+export interface BackupManifest {
   /** The version of kubelab that made the backup. */
   readonly version: string;
   /** RFC 3339. */
@@ -33,8 +33,8 @@ export interface Manifest {
   readonly withVolumes: boolean;
 }
 
-export interface Content {
-  readonly manifest: Manifest;
+export interface ArchiveContent {
+  readonly manifest: BackupManifest;
   readonly snapshot: { readonly bytes: number; readonly chunks: AsyncIterable<Uint8Array> };
   /** The entries of all volumes. */
   readonly volumes: AsyncIterable<Uint8Array>;
@@ -44,7 +44,7 @@ export interface Content {
 
 export interface Archive {
   /** Undefined for a file of `etcdctl snapshot save`. */
-  readonly manifest: Manifest | undefined;
+  readonly manifest: BackupManifest | undefined;
   readonly snapshot: SnapshotSource;
   /** Returns the entries of each volume, by its path. */
   readonly volumes: ReadonlyMap<string, () => AsyncIterable<Uint8Array>>;
@@ -60,7 +60,7 @@ function trailerOf(digest: string): Buffer {
   return Buffer.concat([headerOf(names.checksum, text.length, 0), text], trailerBytes);
 }
 
-export async function* writeArchive(content: Content): AsyncGenerator<Uint8Array> {
+export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
   for await (const chunk of entriesOf(content)) {
     hash.update(chunk);
@@ -69,7 +69,7 @@ export async function* writeArchive(content: Content): AsyncGenerator<Uint8Array
   yield trailerOf(hash.digest('hex'));
 }
 
-async function* entriesOf({ manifest, snapshot, volumes, gaps }: Content): AsyncGenerator<Uint8Array> {
+async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
   const text = Buffer.from(encodeDocument(format, manifest, 2));
   const seconds = Date.parse(manifest.created) / 1_000;
   yield Buffer.concat([headerOf(names.manifest, text.length, seconds), text, padding(text.length)]);
@@ -111,14 +111,14 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
   }
 }
 
-interface Span {
+interface ByteRange {
   readonly from: number;
   to: number;
 }
 
-export async function* chunksOf(file: OpenFile, { from, to }: Span): AsyncGenerator<Uint8Array> {
+export async function* readChunks(file: OpenFile, { from, to }: ByteRange): AsyncGenerator<Uint8Array> {
   for (let at = from; at < to; ) {
-    const chunk = await file.read(at, Math.min(pieceBytes, to - at));
+    const chunk = await file.read(at, Math.min(chunkBytes, to - at));
     if (chunk.byteLength === 0) throw new UsageError(`${file.path} was truncated while it was being read`);
     at += chunk.byteLength;
     yield chunk;
@@ -126,10 +126,10 @@ export async function* chunksOf(file: OpenFile, { from, to }: Span): AsyncGenera
 }
 
 /** The manifest is read before verifying the checksum, which a newer format may compute in another way. */
-async function readManifest(file: OpenFile): Promise<Manifest> {
+async function readManifest(file: OpenFile): Promise<BackupManifest> {
   const parts: Buffer[] = [];
   let sizeBytes: number | undefined;
-  for await (const part of readTar(chunksOf(file, { from: 0, to: file.bytes }))) {
+  for await (const part of readTar(readChunks(file, { from: 0, to: file.bytes }))) {
     if (Buffer.isBuffer(part)) parts.push(part);
     else if (sizeBytes !== undefined) break;
     else if (part.sizeBytes > manifestBytesMax) throw new TarError(`${names.manifest} is too large`);
@@ -151,17 +151,17 @@ async function verifyChecksum(file: OpenFile): Promise<void> {
   if (!trailer.toString('latin1').startsWith(`${names.checksum}\0`))
     throw new TarError('it does not end with its checksum, so it may be truncated');
   const hash = createHash('sha256');
-  for await (const chunk of chunksOf(file, { from: 0, to })) hash.update(chunk);
+  for await (const chunk of readChunks(file, { from: 0, to })) hash.update(chunk);
   if (!trailer.equals(trailerOf(hash.digest('hex')))) throw new TarError('its checksum is wrong');
 }
 
 async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
-  const spans = new Map<string, Span>();
-  let snapshot: Span | undefined;
-  let current: { readonly volume: string; readonly span: Span; readonly order: EntryOrder } | undefined;
+  const spans = new Map<string, ByteRange>();
+  let snapshot: ByteRange | undefined;
+  let current: { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder } | undefined;
   let gaps: string[] = [];
   let position = 0;
-  for await (const part of readTar(chunksOf(file, { from: 0, to: file.bytes - trailerBytes }), {
+  for await (const part of readTar(readChunks(file, { from: 0, to: file.bytes - trailerBytes }), {
     sparse: true,
   })) {
     const from = position;
@@ -183,7 +183,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     const volume = part.path.split('/', 2).join('/');
     if (current?.volume !== volume) {
       if (!isVolumePath(volume) || spans.has(volume))
-        throw new TarError(`${shown(part.path)} is at an unexpected position in the archive`);
+        throw new TarError(`${quoteTarName(part.path)} is at an unexpected position in the archive`);
       if (spans.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
       current = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
       spans.set(volume, current.span);
@@ -193,11 +193,11 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${names.snapshot}`);
   if (position !== file.bytes - trailerBytes) throw new TarError('it has extra data after its entries');
-  const volumes = new Map([...spans].map(([volume, span]) => [volume, () => chunksOf(file, span)]));
+  const volumes = new Map([...spans].map(([volume, span]) => [volume, () => readChunks(file, span)]));
   return { snapshot: snapshotAt(file, snapshot), volumes, gaps };
 }
 
-function snapshotAt(file: OpenFile, { from, to }: Span): SnapshotSource {
+function snapshotAt(file: OpenFile, { from, to }: ByteRange): SnapshotSource {
   if (to - from > snapshotBytesMax)
     throw new UsageError(`the snapshot in ${file.path} is larger than ${snapshotBytesMax / 2 ** 30} GiB`);
   return {

@@ -3,15 +3,15 @@ import { UsageError } from '@kubelab/terminal';
 import { type Message, noBytes, type WireClient, type WireContext, WireError } from '@kubelab/wire';
 import { dialComponent } from '../../cluster/dial-component.js';
 
-const connectMs = 10_000;
+const connectTimeoutMs = 10_000;
 /** A member needs about a minute to load and write the largest store. */
-const callMs = 600_000;
+const callTimeoutMs = 600_000;
 
 /** A component has refused a call, or cannot be reached. */
 export class CallFailed extends UsageError {}
 
 /** Calls components by their names. Each call rejects with CallFailed. */
-export class Calls {
+export class ComponentCaller {
   readonly #context: WireContext;
   readonly #known: KnownCluster;
   readonly #clients = new Map<string, WireClient>();
@@ -35,9 +35,9 @@ export class Calls {
   async request(name: string, method: string, head: object): Promise<void> {
     try {
       const client = await this.#connected(name);
-      await client.request(method, { head, payload: noBytes }, { deadlineMs: callMs });
+      await client.request(method, { head, payload: noBytes }, { deadlineMs: callTimeoutMs });
     } catch (error) {
-      throw failure(name, error);
+      throw toCallError(name, error);
     }
   }
 
@@ -45,7 +45,7 @@ export class Calls {
     try {
       yield* await this.#open(name, method, head);
     } catch (error) {
-      throw failure(name, error);
+      throw toCallError(name, error);
     }
   }
 
@@ -67,7 +67,7 @@ export class Calls {
       for await (const message of stream) response = message.head;
       return response;
     } catch (error) {
-      throw failure(name, error);
+      throw toCallError(name, error);
     }
   }
 
@@ -86,7 +86,7 @@ export class Calls {
     const client = this.#client(name);
     const probe = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';
     if (!client.connected)
-      await client.request(probe, { head: {}, payload: noBytes }, { deadlineMs: connectMs });
+      await client.request(probe, { head: {}, payload: noBytes }, { deadlineMs: connectTimeoutMs });
     return client;
   }
 
@@ -103,7 +103,7 @@ export class Calls {
   }
 }
 
-function failure(name: string, error: unknown): unknown {
+function toCallError(name: string, error: unknown): unknown {
   if (!(error instanceof WireError)) return error;
   const advice =
     error.code === 'unimplemented'
@@ -113,7 +113,10 @@ function failure(name: string, error: unknown): unknown {
 }
 
 /** Like Promise.all, but waits for all work to settle before it rejects. */
-export async function onEach<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
+export async function runAllToCompletion<T>(
+  items: readonly T[],
+  work: (item: T) => Promise<unknown>,
+): Promise<void> {
   for (const result of await Promise.allSettled(items.map(work)))
     if (result.status === 'rejected') throw result.reason;
 }

@@ -31,7 +31,7 @@ export const nodeOf = (volume: PersistentVolume): string | undefined =>
   nodeRequirements(volume)[0]?.values?.[0];
 
 /** Decodes a value of the store. Returns undefined if it is not an object, which apiservers skip too. */
-export function objectIn<T>(value: Uint8Array): T | undefined {
+export function parseStoredObject<T>(value: Uint8Array): T | undefined {
   try {
     const object = JSON.parse(new TextDecoder().decode(value));
     return typeof object?.metadata?.name === 'string' ? object : undefined;

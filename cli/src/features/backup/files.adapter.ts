@@ -28,7 +28,7 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** Turns an error of the system into one for the user. */
-function failing(action: string): (error: unknown) => never {
+function rethrowAsUsageError(action: string): (error: unknown) => never {
   return (error) => {
     const { syscall, message } = propertiesOf(error);
     if (syscall === undefined) throw error;
@@ -38,15 +38,17 @@ function failing(action: string): (error: unknown) => never {
 
 /** The first bytes of compressed files that Node.js cannot read, in hex, by the program that can. */
 const otherCompressions = { unxz: 'fd377a585a', unzstd: '28b52ffd', bunzip2: '425a68', unzip: '504b0304' };
-const gzipStart = '1f8b';
+const gzipMagic = '1f8b';
 
 /** Opens a file. If it is gzipped, the result has its unpacked content. */
 export async function openFile(path: string): Promise<OpenFile> {
-  const handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(failing(`read ${path}`));
+  const handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(
+    rethrowAsUsageError(`read ${path}`),
+  );
   const file = await fileOf(path, handle);
   const start = Buffer.from(await file.read(0, 8)).toString('hex');
-  if (start.startsWith(gzipStart))
-    return fileOf(path, await withHandle(handle, () => gunzipped(path, handle)));
+  if (start.startsWith(gzipMagic))
+    return fileOf(path, await withHandle(handle, () => gunzipToTempFile(path, handle)));
   const [program] = Object.entries(otherCompressions).find(([, bytes]) => start.startsWith(bytes)) ?? [];
   if (program === undefined) return file;
   await file.close();
@@ -54,12 +56,12 @@ export async function openFile(path: string): Promise<OpenFile> {
 }
 
 /** Unpacks into a file without a name, which the system deletes however the process exits. */
-async function gunzipped(path: string, packed: FileHandle): Promise<FileHandle> {
+async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileHandle> {
   const create = async (folder: string) => {
-    const name = partOf(join(folder, 'kubelab'));
+    const name = partialPathOf(join(folder, 'kubelab'));
     return open(name, 'wx+', 0o600).then((handle) => rm(name).then(() => handle));
   };
-  const failed = failing(`unpack ${path}`);
+  const failed = rethrowAsUsageError(`unpack ${path}`);
   // The folder for temporary files is the second choice, because it is often in memory.
   const plain = await create(dirname(path))
     .catch(() => create(tmpdir()))
@@ -81,7 +83,7 @@ async function gunzipped(path: string, packed: FileHandle): Promise<FileHandle> 
 }
 
 async function fileOf(path: string, handle: FileHandle): Promise<OpenFile> {
-  const failed = failing(`read ${path}`);
+  const failed = rethrowAsUsageError(`read ${path}`);
   const stats = await handle.stat();
   if (!stats.isFile()) {
     await handle.close();
@@ -99,13 +101,16 @@ async function fileOf(path: string, handle: FileHandle): Promise<OpenFile> {
  * Writes a file that only its owner can read. The file is renamed into place once it is complete and synced.
  * Returns its size.
  */
-export async function writeWhole(given: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
-  const path = await realpath(given).catch(() => given);
+export async function writeAtomically(
+  requestedPath: string,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<number> {
+  const path = await realpath(requestedPath).catch(() => requestedPath);
   if ((await stat(path).catch(() => undefined))?.isFile() === false)
-    throw new UsageError(`${given} exists, and is not a file; choose another name`);
-  const part = partOf(path);
+    throw new UsageError(`${requestedPath} exists, and is not a file; choose another name`);
+  const part = partialPathOf(path);
   const write = async () => {
-    await removeLeftParts(path);
+    await removeStalePartials(path);
     const bytes = await withHandle(await open(part, 'wx', 0o600), async (handle) => {
       for await (const chunk of chunks) await handle.writeFile(chunk);
       await handle.sync();
@@ -120,7 +125,7 @@ export async function writeWhole(given: string, chunks: AsyncIterable<Uint8Array
   const failed = async (error: unknown) => {
     // Ignores a failure to remove the partial file, so that the original error is reported.
     await rm(part, { force: true }).catch(() => undefined);
-    return failing(`write ${given}`)(error);
+    return rethrowAsUsageError(`write ${requestedPath}`)(error);
   };
   return withCleanUp(
     () => rmSync(part, { force: true }),
@@ -128,10 +133,10 @@ export async function writeWhole(given: string, chunks: AsyncIterable<Uint8Array
   );
 }
 
-const partOf = (path: string) => `${path}.${randomBytes(4).toString('hex')}.part`;
+const partialPathOf = (path: string) => `${path}.${randomBytes(4).toString('hex')}.part`;
 
 /** Removes the partial files that `kill -9` has left of this file. Those of other users may stay. */
-async function removeLeftParts(path: string): Promise<void> {
+async function removeStalePartials(path: string): Promise<void> {
   const isPart = (name: string) => /^(.*)\.[0-9a-f]{8}\.part$/.exec(name)?.[1] === basename(path);
   const parts = (await readdir(dirname(path))).filter(isPart);
   await Promise.allSettled(parts.map((name) => rm(join(dirname(path), name))));

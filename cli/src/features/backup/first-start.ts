@@ -2,11 +2,11 @@ import type { Versioned } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { interruptible, uninterrupted } from '../../host/signals.adapter.js';
-import { minorOfKeys } from './adapt.js';
+import { storedMinorVersion } from './adapt.js';
 import { openFile } from './files.adapter.js';
 import { backupName, loadBackup, type PlanOptions, planRestore } from './plan.js';
-import { carryOut } from './steps.js';
-import { stoppedSite } from './stopped-site.js';
+import { runRestore } from './steps.js';
+import { stoppedClusterDriver } from './stopped-site.js';
 
 /** Restores a backup that waits in the folder of a new cluster, and then deletes that copy. */
 export async function restoreAtStart(host: CommandHost, path: string, options: PlanOptions): Promise<void> {
@@ -16,11 +16,11 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
     const backup = await loadBackup(world, file);
     const plan = planRestore(backup, options);
     for (const note of plan.notes) terminal.progress(`note: ${note}`);
-    const site = stoppedSite(host, options.cluster);
+    const driver = stoppedClusterDriver(host, options.cluster);
     // After a signal the restore is undone or finished, and then `up` exits.
     await uninterrupted(() =>
       interruptible((interrupted) =>
-        carryOut(world, site, plan, { progress: terminal.progress, interrupted }),
+        runRestore(world, driver, plan, { progress: terminal.progress, interrupted }),
       ),
     );
     terminal.progress(`restored ${backupName(backup)}`);
@@ -36,7 +36,7 @@ export async function versionOfBackup(world: World, path: string): Promise<Versi
   const file = await openFile(path);
   try {
     const { keys } = await loadBackup(world, file);
-    return { kubernetesVersion: { minor: minorOfKeys(keys), isStrict: false } };
+    return { kubernetesVersion: { minor: storedMinorVersion(keys), isStrict: false } };
   } finally {
     await file.close();
   }

@@ -4,14 +4,14 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { counted } from '../../host/words.js';
-import { adapt, requireOwnKeys } from './adapt.js';
+import { adaptToTarget, requireKubelabKeys } from './adapt.js';
 import { type Archive, readArchive } from './archive.js';
 import { archivePathOf, nodeOf } from './claims.js';
 import type { OpenFile } from './files.adapter.js';
-import type { Plan } from './steps.js';
-import { objectsIn } from './stored-objects.js';
+import type { RestorePlan } from './steps.js';
+import { listStoredObjects } from './stored-objects.js';
 import { storeMembers, targetOf } from './target.js';
-import { type Minors, restoredMinors, versionNotes } from './version.js';
+import { type MinorVersions, restoredMinorVersions, versionNotes } from './version.js';
 
 export interface Backup {
   readonly archive: Archive;
@@ -23,12 +23,12 @@ export async function loadBackup(world: World, file: OpenFile): Promise<Backup> 
   const archive = await readArchive(file);
   const keys = await SavedKeys.load(world, archive.snapshot).catch((error: unknown) => {
     if (!(error instanceof BoltError)) throw error;
-    const isCut = error.message.includes('no hash at its end');
+    const isTruncated = error.message.includes('no hash at its end');
     throw new UsageError(
-      isCut ? `${file.path} is damaged: it is truncated (the final hash is missing)` : error.message,
+      isTruncated ? `${file.path} is damaged: it is truncated (the final hash is missing)` : error.message,
     );
   });
-  requireOwnKeys(keys, file.path);
+  requireKubelabKeys(keys, file.path);
   return { archive, keys };
 }
 
@@ -51,12 +51,12 @@ export interface PlanOptions {
 export function planRestore(
   { archive, keys }: Backup,
   { cluster, caPem, withVolumes }: PlanOptions,
-): Plan & { readonly notes: readonly string[]; readonly minors: Minors } {
-  const minors = restoredMinors(keys, cluster, caPem);
+): RestorePlan & { readonly notes: readonly string[]; readonly minors: MinorVersions } {
+  const minors = restoredMinorVersions(keys, cluster, caPem);
   const target = targetOf(cluster, caPem);
-  const notes = adapt(keys, target).map((difference) => `this cluster has ${difference}`);
+  const notes = adaptToTarget(keys, target).map((difference) => `this cluster has ${difference}`);
   notes.push(...versionNotes(minors));
-  const all = objectsIn<PersistentVolume>(keys, 'core/persistentvolumes/');
+  const all = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
   // Deduplicates by path, because two PersistentVolumes may name one disk.
   const byPath = new Map(all.map((volume) => [archivePathOf(volume) ?? '', volume]));
   const volumes = [...byPath].flatMap(([path, volume]) => {

@@ -10,11 +10,11 @@ import { UsageError } from '@kubelab/terminal';
 import { descriptionOf } from '@kubelab/topology';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
-import { Calls, onEach } from './calls.js';
-import type { Site } from './steps.js';
+import { ComponentCaller, runAllToCompletion } from './calls.js';
+import type { RestoreDriver } from './steps.js';
 import { localMember } from './stopped-site.js';
 import { storeMembers } from './target.js';
-import { type Minors, noteVersionOnMachine } from './version.js';
+import { type MinorVersions, recordVersionOnHost } from './version.js';
 
 const waitMs = 120_000;
 /**
@@ -27,34 +27,34 @@ const pollMs = 150;
 
 const isDown = ({ state }: ComponentStatus) => state === 'stopped' || state === 'restarting';
 
-interface BackupFacts {
+interface BackupInfo {
   /** For the incident's title. */
   readonly name: string;
   readonly isOfThisVersion: boolean;
-  readonly minors: Minors;
+  readonly minors: MinorVersions;
 }
 
 /**
  * Restores into a cluster whose supervisor is running. Members in containers change their folders themselves.
  */
-export class RunningSite implements Site {
+export class RunningClusterDriver implements RestoreDriver {
   readonly #host: CommandHost;
   readonly #known: KnownCluster;
-  readonly #calls: Calls;
+  readonly #calls: ComponentCaller;
   readonly #supervisor: SupervisorClient;
   readonly #id: string;
-  readonly #backup: BackupFacts;
+  readonly #backup: BackupInfo;
   readonly #hasContainers: boolean;
   readonly #nodes: readonly string[];
   #members: readonly string[] = [];
   /** The components that halt() has restarted or relies on. */
   #awaited: readonly string[] = [];
 
-  constructor(host: CommandHost, known: KnownCluster, backup: BackupFacts) {
+  constructor(host: CommandHost, known: KnownCluster, backup: BackupInfo) {
     const context = host.wireContext('kubelab');
     this.#host = host;
     this.#known = known;
-    this.#calls = new Calls(context, known);
+    this.#calls = new ComponentCaller(context, known);
     this.#supervisor = connectSupervisor(context, known.cluster, known.tls);
     this.#id = host.world.random.id();
     this.#backup = backup;
@@ -84,7 +84,7 @@ export class RunningSite implements Site {
       const names = statuses.filter((status) => status.state === state).map(({ name }) => name);
       await this.#control(action, names, { text: `${action}s ${names.join(', ')} for a restore` });
     }
-    await onEach(needed, (name) => this.#untilStatus(name, 'answer', () => true));
+    await runAllToCompletion(needed, (name) => this.#untilStatus(name, 'answer', () => true));
     return this.#members;
   }
 
@@ -99,7 +99,7 @@ export class RunningSite implements Site {
     };
   }
 
-  volumes(wanted: string | undefined): ReturnType<Site['volumes']> {
+  volumes(wanted: string | undefined): ReturnType<RestoreDriver['volumes']> {
     const calls = this.#calls;
     const node = wanted ?? this.#nodes[0] ?? '';
     return {
@@ -137,9 +137,9 @@ export class RunningSite implements Site {
       this.#control('restart', restarted, {
         text: 'restarts the components that have cached the old state',
       }),
-      endsPods && this.#endPods(),
+      endsPods && this.#killPods(),
       this.#hasContainers &&
-        onEach(members, (name) =>
+        runAllToCompletion(members, (name) =>
           this.#untilStatus(name, 'leave the old store', ({ role }) => role === fencedRole),
         ),
     ]);
@@ -152,7 +152,7 @@ export class RunningSite implements Site {
     await this.#control(this.#hasContainers ? 'restart' : 'start', members, {
       text: 'starts the restored etcd members',
     });
-    await onEach(members, (name) =>
+    await runAllToCompletion(members, (name) =>
       this.#untilStatus(
         name,
         'join the restored store',
@@ -160,8 +160,8 @@ export class RunningSite implements Site {
       ),
     );
     const isReady = async (name: string) => (await this.#calls.query(name, 'debug.ready')) === true;
-    await onEach(this.#awaited, async (name) => {
-      if (!(await this.#holdsWithin(readyMs, () => isReady(name))))
+    await runAllToCompletion(this.#awaited, async (name) => {
+      if (!(await this.#pollUntil(readyMs, () => isReady(name))))
         this.#host.terminal.progress(`warning: ${name} is not ready yet; see 'kubelab status'`);
     });
   }
@@ -176,7 +176,7 @@ export class RunningSite implements Site {
     await this.#control('admit', names, { text: `admits ${names.join(', ')} for a restore` });
     const responds = async (name: string) => (await this.#calls.query(name, 'debug.ready')) !== undefined;
     // A timeout is ignored here: the member's status will show the remedy.
-    await onEach(names, (name) => this.#holdsWithin(admitMs, () => responds(name)));
+    await runAllToCompletion(names, (name) => this.#pollUntil(admitMs, () => responds(name)));
   }
 
   /** The store must still be down, because an apiserver of the higher version would upgrade it. */
@@ -185,28 +185,30 @@ export class RunningSite implements Site {
     const version = { minor, isStrict: false };
     const apiservers = namesIn(cluster, 'apiserver').filter((name) => this.#awaited.includes(name));
     const startTimes = new Map<string, string | undefined>();
-    await onEach(apiservers, (name) =>
+    await runAllToCompletion(apiservers, (name) =>
       this.#untilStatus(name, 'answer', ({ startTime }) => {
         startTimes.set(name, startTime);
         return true;
       }),
     );
     await this.#calls.request('supervisor', restoreVersionMethod, { version: versionText(version) });
-    await noteVersionOnMachine(this.#host.world, cluster, version);
-    await onEach(apiservers, (name) =>
+    await recordVersionOnHost(this.#host.world, cluster, version);
+    await runAllToCompletion(apiservers, (name) =>
       this.#untilStatus(name, `start as 1.${minor}`, ({ startTime }) => startTime !== startTimes.get(name)),
     );
   }
 
   /** Kills all pods. The kubelets then run again, but cannot start any pod while the store is down. */
-  async #endPods(): Promise<void> {
+  async #killPods(): Promise<void> {
     const nodes = this.#nodes;
     await this.#control('stop', nodes, {
       text: 'stops all pods to replace the data of volumes',
       wholeNode: true,
     });
     await this.#control('start', nodes, { text: 'starts the kubelets again' });
-    await onEach(nodes, (name) => this.#untilStatus(name, 'start again', ({ ready }) => ready === false));
+    await runAllToCompletion(nodes, (name) =>
+      this.#untilStatus(name, 'start again', ({ ready }) => ready === false),
+    );
   }
 
   async #control(
@@ -230,30 +232,30 @@ export class RunningSite implements Site {
   async #untilStatus(
     name: string,
     goal: string,
-    fits: (status: {
+    matches: (status: {
       readonly role?: string;
       readonly ready?: boolean;
       readonly startTime?: string;
     }) => boolean | Promise<boolean>,
   ): Promise<void> {
-    const holds = async () => {
+    const condition = async () => {
       const status = await this.#calls.query(name, 'debug.status');
-      return status !== undefined && fits(propertiesOf(status));
+      return status !== undefined && matches(propertiesOf(status));
     };
-    if (!(await this.#holdsWithin(waitMs, holds)))
+    if (!(await this.#pollUntil(waitMs, condition)))
       throw new UsageError(
         `${name} did not ${goal} within ${waitMs / 1_000} s; see 'kubelab status' and its log`,
       );
   }
 
-  async #holdsWithin(limitMs: number, holds: () => Promise<boolean>): Promise<boolean> {
+  async #pollUntil(limitMs: number, condition: () => Promise<boolean>): Promise<boolean> {
     const { clock, timers } = this.#host.world;
     for (
       const untilMs = clock.monotonicMs() + limitMs;
       clock.monotonicMs() < untilMs;
       await timers.sleep(pollMs)
     )
-      if (await holds()) return true;
+      if (await condition()) return true;
     return false;
   }
 }

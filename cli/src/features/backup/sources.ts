@@ -6,18 +6,18 @@ import { namesIn } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
-import { CallFailed, type Calls } from './calls.js';
-import { objectIn, volumesPrefix } from './claims.js';
+import { CallFailed, type ComponentCaller } from './calls.js';
+import { parseStoredObject, volumesPrefix } from './claims.js';
 
 /** Long enough for an election. */
-const leaderMs = 8_000;
+const leaderTimeoutMs = 8_000;
 const retryMs = 200;
 const volumesPerPage = 500;
 
-export interface Source {
+export interface BackupSource {
   readonly host: CommandHost;
   readonly known: KnownCluster;
-  readonly calls: Calls;
+  readonly calls: ComponentCaller;
 }
 
 /** Returns the path of the file that the user has named. */
@@ -27,24 +27,26 @@ export function backupPath(host: CommandHost, file: string): string {
 }
 
 /** Begins to read a snapshot from the leader, or from the member that the user has named. */
-export async function openSnapshot(source: Source, named: string | undefined) {
+export async function openSnapshot(source: BackupSource, requestedMember: string | undefined) {
   const members = namesIn(source.known.cluster, 'etcd-raft');
-  if (named !== undefined && !members.includes(named))
-    throw new UsageError(`unknown etcd member '${named}'; choose from: ${members.join(', ')}`, 2);
+  if (requestedMember !== undefined && !members.includes(requestedMember))
+    throw new UsageError(`unknown etcd member '${requestedMember}'; choose from: ${members.join(', ')}`, 2);
   const { clock, timers } = source.host.world;
-  const untilMs = clock.monotonicMs() + leaderMs;
+  const untilMs = clock.monotonicMs() + leaderTimeoutMs;
   for (;;) {
-    const isLast = named !== undefined || clock.monotonicMs() > untilMs;
+    const isLast = requestedMember !== undefined || clock.monotonicMs() > untilMs;
     const statuses = await Promise.all(
       members.map(async (name) => ({
         name,
         role: propertiesOf(await source.calls.query(name, 'store.status', 1_500)).role,
       })),
     );
-    const member = named ?? statuses.find(({ role }) => role === 'leader')?.name;
-    if (member === undefined && isLast) throw noQuorum(statuses.find(({ role }) => role !== undefined)?.name);
+    const member = requestedMember ?? statuses.find(({ role }) => role === 'leader')?.name;
+    if (member === undefined && isLast)
+      throw noQuorumError(statuses.find(({ role }) => role !== undefined)?.name);
     try {
-      if (member !== undefined) return await snapshotOf(source.calls, member, named !== undefined);
+      if (member !== undefined)
+        return await downloadSnapshot(source.calls, member, requestedMember !== undefined);
     } catch (error) {
       // Retries, because the member may just have lost its leadership.
       if (isLast || !(error instanceof CallFailed)) throw error;
@@ -53,7 +55,7 @@ export async function openSnapshot(source: Source, named: string | undefined) {
   }
 }
 
-function noQuorum(survivor: string | undefined): UsageError {
+function noQuorumError(survivor: string | undefined): UsageError {
   return new UsageError(
     survivor === undefined
       ? "no etcd member is responding; see 'kubelab status'"
@@ -61,7 +63,7 @@ function noQuorum(survivor: string | undefined): UsageError {
   );
 }
 
-async function snapshotOf(calls: Calls, member: string, serializable: boolean) {
+async function downloadSnapshot(calls: ComponentCaller, member: string, serializable: boolean) {
   const messages = calls.download(member, backupMethods.snapshot, { serializable });
   const head = propertiesOf((await messages.next()).value?.head);
   const [revision, bytes] = [Number(head.revision), Number(head.bytes)];
@@ -82,7 +84,7 @@ async function snapshotOf(calls: Calls, member: string, serializable: boolean) {
  * read.
  */
 export async function listVolumes(
-  { host, known }: Source,
+  { host, known }: BackupSource,
   { member, revision }: { readonly member: string | undefined; readonly revision: number },
 ): Promise<PersistentVolume[]> {
   const addresses = components(known.cluster).flatMap(({ name, kind, listen }) =>
@@ -95,7 +97,7 @@ export async function listVolumes(
   try {
     for (let key = first; ; ) {
       const { kvs, more } = await store.range({ key, ...range });
-      volumes.push(...kvs.flatMap(({ value }) => objectIn<PersistentVolume>(value) ?? []));
+      volumes.push(...kvs.flatMap(({ value }) => parseStoredObject<PersistentVolume>(value) ?? []));
       const last = kvs.at(-1);
       if (!more || last === undefined) return volumes;
       key = Buffer.concat([last.key, Buffer.of(0)]);
@@ -109,7 +111,7 @@ export async function listVolumes(
   }
 }
 
-export async function respondingNodes({ known, calls }: Source): Promise<string[]> {
+export async function respondingNodes({ known, calls }: BackupSource): Promise<string[]> {
   const nodes = namesIn(known.cluster, 'kubelet');
   const responses = await Promise.all(nodes.map((node) => calls.query(node, 'debug.ready')));
   return nodes.filter((_, at) => responses[at] !== undefined);

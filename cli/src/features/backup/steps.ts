@@ -3,10 +3,10 @@ import type { VolumeFolders } from '@kubelab/kubelet/backup';
 import { UsageError } from '@kubelab/terminal';
 import type { Address, World } from '@kubelab/world';
 import { counted } from '../../host/words.js';
-import { onEach } from './calls.js';
+import { runAllToCompletion } from './calls.js';
 
 /** The parts of a restore that differ between a stopped cluster, running processes and containers. */
-export interface Site {
+export interface RestoreDriver {
   /**
    * Makes the members reachable, and the kubelets too if `needsNodes` is set. Returns all members that may
    * have data.
@@ -33,7 +33,7 @@ export interface PlannedVolume {
   entries(): AsyncIterable<Uint8Array>;
 }
 
-export interface Plan {
+export interface RestorePlan {
   readonly keys: Pick<SavedKeys, 'revision' | 'snapshot'>;
   readonly volumes: readonly PlannedVolume[];
   /** Disks whose data is not restored. Unlike a local volume, a disk cannot be used without its folder. */
@@ -56,7 +56,7 @@ export function nextRevision(highestKnown: number, nowMs: number): number {
   return Math.max(highestKnown + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
 }
 
-export interface Caller {
+export interface RestoreContext {
   progress(line: string): void;
   readonly interrupted: AbortSignal;
   /** Aborts if this command loses the command lock. */
@@ -68,11 +68,11 @@ export interface Caller {
  * interrupted during staging, it rolls back. After staging it finishes, because a rollback is no longer
  * possible.
  */
-export async function carryOut(
+export async function runRestore(
   { clock, random }: Pick<World, 'clock' | 'random'>,
-  site: Site,
-  plan: Plan,
-  caller: Caller,
+  site: RestoreDriver,
+  plan: RestorePlan,
+  caller: RestoreContext,
 ): Promise<void> {
   const { progress, interrupted } = caller;
   const id = random.uuid();
@@ -85,7 +85,7 @@ export async function carryOut(
   const highest = Math.max(keys.revision, await site.revision());
   try {
     progress('stop the old etcd cluster');
-    await onEach(members, (name) => site.member(name).fence(id));
+    await runAllToCompletion(members, (name) => site.member(name).fence(id));
     await site.halt({ endsPods: volumes.length > 0 });
     if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
     for (const { path, node } of volumes) await site.volumes(node).install(path);
@@ -93,7 +93,7 @@ export async function carryOut(
     progress(
       `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
     );
-    await onEach(members, (name) => site.member(name).install(id, store));
+    await runAllToCompletion(members, (name) => site.member(name).install(id, store));
     for (const disk of plan.otherDisks)
       await site
         .volumes(undefined)
@@ -109,8 +109,8 @@ export async function carryOut(
 }
 
 async function stage(
-  { id, site, plan }: { readonly id: string; readonly site: Site; readonly plan: Plan },
-  { progress, interrupted, lost }: Caller,
+  { id, site, plan }: { readonly id: string; readonly site: RestoreDriver; readonly plan: RestorePlan },
+  { progress, interrupted, lost }: RestoreContext,
 ): Promise<void> {
   // Ends the data early instead of failing the call, so that the receiver has stopped before the clean-up.
   async function* untilInterrupted(chunks: AsyncIterable<Uint8Array>) {
@@ -119,20 +119,20 @@ async function stage(
       yield chunk;
     }
   }
-  const requireGoingOn = () => {
+  const throwIfAborted = () => {
     lost?.throwIfAborted();
     interrupted.throwIfAborted();
   };
   const members = Object.keys(plan.members).map((name) => site.member(name));
   try {
     progress(`copy the backup to the etcd members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
-    await onEach(members, (member) => member.stage(id, untilInterrupted(plan.keys.snapshot())));
+    await runAllToCompletion(members, (member) => member.stage(id, untilInterrupted(plan.keys.snapshot())));
     let notOwned = 0;
     for (const { path, node, entries } of plan.volumes) {
-      requireGoingOn();
+      throwIfAborted();
       notOwned += await site.volumes(node).stage(path, untilInterrupted(entries()));
     }
-    requireGoingOn();
+    throwIfAborted();
     if (notOwned > 0)
       progress(
         `warning: this cluster cannot restore file ownership, so the node's user owns ${counted(notOwned, 'file')}`,

@@ -4,11 +4,11 @@ import { type ClusterOptions, placementOf, writeCluster } from '@kubelab/supervi
 import { namesIn } from '@kubelab/supervisor/reconfigure';
 import { withSettledMembers } from '@kubelab/supervisor/service';
 import type { CommandHost } from '../../host/command-host.js';
-import type { Site } from './steps.js';
-import { localVolumes, volumesInside } from './volumes-inside.adapter.js';
+import type { RestoreDriver } from './steps.js';
+import { localVolumes, volumesInUserNamespace } from './volumes-inside.adapter.js';
 
 /** A member whose supervisor was killed exits within this time. */
-const memberEndsMs = 10_000;
+const memberExitMs = 10_000;
 
 /** Returns a member of a cluster of processes, whose folder this process can change itself. */
 export function localMember(
@@ -24,19 +24,21 @@ export function localMember(
     unstage: (id) => folder.unstage(id),
     fence: (id) => folder.fence(id),
     install: async (id, store) => {
-      const lock = await world.disk.lock(directory, { holder: "'kubelab restore'", waitMs: memberEndsMs });
+      const lock = await world.disk.lock(directory, { holder: "'kubelab restore'", waitMs: memberExitMs });
       await folder.install(id, store).finally(() => lock.release());
     },
   };
 }
 
 /** Restores into a stopped cluster of processes. The caller holds the lock of its folder. */
-export function stoppedSite(host: CommandHost, cluster: ClusterOptions): Site {
+export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions): RestoreDriver {
   const { world } = host;
   const { dataDirectory } = cluster;
   const placement = placementOf(host, cluster);
   const volumes =
-    placement === 'user-namespace' ? volumesInside(host, dataDirectory) : localVolumes(dataDirectory);
+    placement === 'user-namespace'
+      ? volumesInUserNamespace(host, dataDirectory)
+      : localVolumes(dataDirectory);
   return {
     prepare: async () => namesIn(cluster, 'etcd-raft'),
     member: (name) => localMember(host, cluster, name),

@@ -1,8 +1,8 @@
 import type { KubeObject } from '@kubelab/api';
-import { objectIn } from './claims.js';
+import { parseStoredObject } from './claims.js';
 
 /** The keys of a backup. services/apiserver/README.md describes them. */
-export interface Keys {
+export interface BackupKeys {
   list(prefix: string): readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   put(key: string, value: string): void;
   delete(key: string): void;
@@ -11,18 +11,18 @@ export interface Keys {
 const decoder = new TextDecoder();
 
 /** Returns the objects below a prefix such as `core/pods/`. */
-export function objectsIn<T extends KubeObject>(keys: Keys, prefix: string): T[] {
-  return keys.list(`/registry/${prefix}`).flatMap(({ value }) => objectIn<T>(value) ?? []);
+export function listStoredObjects<T extends KubeObject>(keys: BackupKeys, prefix: string): T[] {
+  return keys.list(`/registry/${prefix}`).flatMap(({ value }) => parseStoredObject<T>(value) ?? []);
 }
 
 /** Calls `edit` for each object below a prefix. It changes the object in place, or returns `delete`. */
 export function editObjects<T extends KubeObject>(
-  keys: Keys,
+  keys: BackupKeys,
   prefix: string,
   edit: (object: T) => 'delete' | undefined,
 ): void {
   for (const { key, value } of keys.list(`/registry/${prefix}`)) {
-    const object = objectIn<T>(value);
+    const object = parseStoredObject<T>(value);
     if (object === undefined) continue;
     // Keeps the trailing line feed, which marks values that the apiserver need not upgrade.
     const end = value.at(-1) === 0x0a ? '\n' : '';
@@ -33,6 +33,6 @@ export function editObjects<T extends KubeObject>(
   }
 }
 
-export function deleteKeys(keys: Keys, prefix: string): void {
+export function deleteKeys(keys: BackupKeys, prefix: string): void {
   for (const { key } of keys.list(prefix)) keys.delete(decoder.decode(key));
 }

@@ -7,21 +7,21 @@ import {
   topologyOf,
 } from '@kubelab/supervisor/cluster';
 import { namesIn } from '@kubelab/supervisor/reconfigure';
-import { type Deployment, instancesOf, type Network } from '@kubelab/topology';
+import { type ClusterLayout, instancesOf, type Network } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
 
 /** The properties of a cluster that the restored objects must agree with. */
-export interface Target {
+export interface RestoreTarget {
   /** Each has one CIDR for each IP family, with commas between them. */
   readonly network: Pick<Network, 'serviceCidr' | 'loadBalancerCidr' | 'podCidr'>;
   readonly nodes: readonly string[];
   /** Per-instance settings, such as a node's labels and taints. */
   readonly own: ClusterOptions['own'];
   readonly caPem: string;
-  readonly volumeDirectory: Deployment['settings']['volumeDirectory'];
+  readonly volumeDirectory: ClusterLayout['settings']['volumeDirectory'];
 }
 
-export function targetOf(cluster: ClusterOptions, caPem: string): Target {
+export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget {
   const nodes = namesIn(cluster, 'kubelet');
   const { own } = cluster;
   if (cluster.containers === true)

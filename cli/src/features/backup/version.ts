@@ -2,14 +2,14 @@ import { minorOf } from '@kubelab/api';
 import { type ClusterOptions, clusterPaths, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import type { KubernetesVersion, World } from '@kubelab/world';
-import { giveToOwnerOf } from '../../host/owner.adapter.js';
+import { copyOwnership } from '../../host/owner.adapter.js';
 import { machineCopyInContainer } from '../compose/docker-note.js';
 import { versionVariable } from '../settings/version-choice.js';
-import { isOfOtherCluster, minorOfKeys } from './adapt.js';
-import type { Keys } from './stored-objects.js';
+import { isFromOtherCluster, storedMinorVersion } from './adapt.js';
+import type { BackupKeys } from './stored-objects.js';
 
 /** The minor versions of Kubernetes of a backup, and of the cluster before and after its restore. */
-export interface Minors {
+export interface MinorVersions {
   readonly saved: number;
   readonly before: number;
   readonly after: number;
@@ -20,19 +20,23 @@ export interface Minors {
  * cluster adopts the backup's version, unless the user has chosen a version. Throws UsageError for a backup
  * of a higher version.
  */
-export function restoredMinors(keys: Keys, cluster: ClusterOptions, caPem: string): Minors {
-  const [saved, before] = [minorOfKeys(keys), minorOf(cluster)];
+export function restoredMinorVersions(
+  keys: BackupKeys,
+  cluster: ClusterOptions,
+  caPem: string,
+): MinorVersions {
+  const [saved, before] = [storedMinorVersion(keys), minorOf(cluster)];
   if (saved > before) {
     const setting = cluster.containers === true ? versionVariable : '--kubernetes-version';
     throw new UsageError(
       `the backup is from Kubernetes 1.${saved}, but this cluster runs 1.${before}; start it with ${setting}=1.${saved} first`,
     );
   }
-  const mayFollow = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
-  return { saved, before, after: mayFollow && isOfOtherCluster(keys, caPem) ? saved : before };
+  const mayAdoptVersion = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
+  return { saved, before, after: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : before };
 }
 
-export function versionNotes({ saved, before, after }: Minors): string[] {
+export function versionNotes({ saved, before, after }: MinorVersions): string[] {
   if (saved < after) return [`the objects are upgraded from Kubernetes 1.${saved} to 1.${after}`];
   if (after === before) return [];
   return [
@@ -42,7 +46,7 @@ export function versionNotes({ saved, before, after }: Minors): string[] {
 }
 
 /** Updates the copy of cluster.json that the command line on the machine reads. */
-export async function noteVersionOnMachine(
+export async function recordVersionOnHost(
   world: World,
   { fromMachine, dataDirectory }: ClusterOptions,
   kubernetesVersion: KubernetesVersion,
@@ -50,5 +54,5 @@ export async function noteVersionOnMachine(
   const copy = await readCluster(world, fromMachine ? dataDirectory : machineCopyInContainer);
   if (copy === undefined) return;
   await writeCluster(world, { ...copy, kubernetesVersion });
-  await giveToOwnerOf(copy.dataDirectory, [clusterPaths(copy.dataDirectory).clusterFile]);
+  await copyOwnership(copy.dataDirectory, [clusterPaths(copy.dataDirectory).clusterFile]);
 }

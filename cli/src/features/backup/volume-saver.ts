@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import { archivePathOf, nodeOf } from './claims.js';
-import { Lines } from './lines.js';
+import { BoundedLines } from './lines.js';
 
 export interface VolumeSource {
   readonly nodes: readonly string[];
@@ -29,9 +29,9 @@ export class VolumeSaver {
   /** Paths in the archive. */
   readonly saved = new Set<string>();
   /** Data that the backup lacks. */
-  readonly gaps = new Lines();
+  readonly gaps = new BoundedLines();
   /** Notes about omissions that lose no data. */
-  readonly notes = new Lines();
+  readonly notes = new BoundedLines();
   readonly #source: VolumeSource;
 
   constructor(source: VolumeSource) {
@@ -51,20 +51,20 @@ export class VolumeSaver {
 
   async *#entriesOf(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
     const { nodes, respondingNodes, isFolderShared, read } = this.#source;
-    const [path, home, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
+    const [path, volumeNode, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
     // A static volume without a PVC has no data of the cluster.
-    const isSpare = volume.spec?.claimRef === undefined && !isLocallyProvisioned(volume);
+    const isUnclaimedStatic = volume.spec?.claimRef === undefined && !isLocallyProvisioned(volume);
     if (path === undefined)
-      return (isSpare ? this.notes : gaps).add(
+      return (isUnclaimedStatic ? this.notes : gaps).add(
         `${title}: its data is outside the cluster's directories; copy it yourself`,
       );
     // Two PersistentVolumes may name one disk.
     if (this.saved.has(path)) return;
-    const isElsewhere = home !== undefined && !nodes.includes(home);
-    const elsewhere = `${title}: its data is on ${home}, which is not a kubelab node`;
-    if (isElsewhere && !isFolderShared) return gaps.add(elsewhere);
-    const node = (isFolderShared ? undefined : home) ?? respondingNodes[0];
+    const isOnExternalNode = volumeNode !== undefined && !nodes.includes(volumeNode);
+    const externalNodeMessage = `${title}: its data is on ${volumeNode}, which is not a kubelab node`;
+    if (isOnExternalNode && !isFolderShared) return gaps.add(externalNodeMessage);
+    const node = (isFolderShared ? undefined : volumeNode) ?? respondingNodes[0];
     if (node === undefined || !respondingNodes.includes(node))
       throw new UsageError(
         `the data of ${title} cannot be read, because ${node ?? 'every node'} is down. Start it, or omit --volumes`,
@@ -84,7 +84,7 @@ export class VolumeSaver {
     if (hasFolder) return;
     // A disk has its folder from the start, and a local volume gets it with its first pod.
     if (path.startsWith('disks/')) gaps.add(`${title}: its disk directory is missing`);
-    else if (isElsewhere) gaps.add(elsewhere);
+    else if (isOnExternalNode) gaps.add(externalNodeMessage);
     else this.notes.add(`${title}: it has no directory, so there is no data to save`);
   }
 }

@@ -1,5 +1,5 @@
 import { type VolumeFolders, volumeFolders } from '@kubelab/kubelet/backup';
-import { availableIds, enter } from '@kubelab/supervisor/rootless';
+import { availableIds, spawnInNamespaces } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
@@ -15,9 +15,12 @@ export function localVolumes(dataDirectory: string): VolumeFolders {
 }
 
 /** Like localVolumes(), with the ids that the cluster's pods see. */
-export function volumesInside(host: CommandHost, dataDirectory: string): Omit<VolumeFolders, 'read'> {
+export function volumesInUserNamespace(
+  host: CommandHost,
+  dataDirectory: string,
+): Omit<VolumeFolders, 'read'> {
   const run = async (step: string, volume: string, entries?: AsyncIterable<Uint8Array>) => {
-    const child = await enter({
+    const child = await spawnInNamespaces({
       ids: await availableIds(),
       command: [host.node, host.cliEntry, '--data', dataDirectory, 'restore-volumes', step, volume],
       env: host.childEnv,

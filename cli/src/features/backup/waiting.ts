@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Returns the possible paths of a backup that is to be restored at the cluster's first start. */
-export function waitingPaths(dataDirectory: string) {
+export function pendingBackupPaths(dataDirectory: string) {
   return {
     whole: `${dataDirectory}/to-restore`,
     withoutVolumes: `${dataDirectory}/to-restore-without-volumes`,
@@ -12,12 +12,12 @@ export function waitingPaths(dataDirectory: string) {
 }
 
 /** Called by `kubelab up`, which holds the folder's lock and has not started any component. */
-export async function restoreIfWaiting(
+export async function restorePendingBackup(
   host: CommandHost,
   cluster: ClusterOptions,
   caPem: string,
 ): Promise<void> {
-  const paths = waitingPaths(cluster.dataDirectory);
+  const paths = pendingBackupPaths(cluster.dataDirectory);
   for (const path of Object.values(paths)) {
     if (!(await host.world.disk.exists(path))) continue;
     const { restoreAtStart } = await import('./first-start.js');
@@ -26,8 +26,11 @@ export async function restoreIfWaiting(
 }
 
 /** Returns the version of the backup with which a new cluster begins, if there is one. */
-export async function waitingVersion(world: World, dataDirectory: string): Promise<Versioned | undefined> {
-  for (const path of Object.values(waitingPaths(dataDirectory)))
+export async function pendingBackupVersion(
+  world: World,
+  dataDirectory: string,
+): Promise<Versioned | undefined> {
+  for (const path of Object.values(pendingBackupPaths(dataDirectory)))
     if (await world.disk.exists(path)) return (await import('./first-start.js')).versionOfBackup(world, path);
   return undefined;
 }

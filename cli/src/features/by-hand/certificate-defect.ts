@@ -14,9 +14,9 @@ export function certificateDefect(
   const { name, commonName, sharedKeys = [] } = wanted;
   const missing = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
   if (missing !== undefined) return `pki/${missing} is missing`;
-  const authority = parsed(() => new X509Certificate(files.get('ca.crt') ?? ''));
+  const authority = tryParse(() => new X509Certificate(files.get('ca.crt') ?? ''));
   if (authority === undefined) return 'pki/ca.crt is not a certificate';
-  const certificate = parsed(() => new X509Certificate(files.get(`${name}.crt`) ?? ''));
+  const certificate = tryParse(() => new X509Certificate(files.get(`${name}.crt`) ?? ''));
   if (certificate === undefined) return `pki/${name}.crt is not a certificate`;
   if (!certificate.verify(authority.publicKey)) return `pki/${name}.crt is not signed by the cluster's CA`;
   const expiry = new Date(certificate.validTo);
@@ -27,13 +27,13 @@ export function certificateDefect(
   const group = wanted.organizations.find((needed) => !identity.organizations.includes(needed));
   if (group !== undefined) return `pki/${name}.crt lacks the group ${group}`;
   if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;
-  const key = parsed(() => createPrivateKey(files.get(`${name}.key`) ?? ''));
+  const key = tryParse(() => createPrivateKey(files.get(`${name}.key`) ?? ''));
   if (key === undefined || !certificate.checkPrivateKey(key))
     return `pki/${name}.key is not the key of pki/${name}.crt`;
   return undefined;
 }
 
-function parsed<T>(parse: () => T): T | undefined {
+function tryParse<T>(parse: () => T): T | undefined {
   try {
     return parse();
   } catch {

@@ -10,10 +10,10 @@ import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { deploymentOf } from './plan.js';
+import { layoutOf } from './plan.js';
 
 /** Returns the folder's by-hand cluster, if any. Throws UsageError if it has another type of cluster. */
-export async function clusterByHand(
+export async function readByHandCluster(
   host: CommandHost,
   directory: string,
 ): Promise<ClusterOptions | undefined> {
@@ -30,7 +30,7 @@ export async function clusterByHand(
 }
 
 export async function requireByHand(host: CommandHost, directory: string): Promise<ClusterOptions> {
-  const cluster = await clusterByHand(host, directory);
+  const cluster = await readByHandCluster(host, directory);
   if (cluster !== undefined) return cluster;
   throw new UsageError("there are no certificates yet; step 1 creates them: 'kubelab by-hand certificates'");
 }
@@ -46,7 +46,7 @@ export async function changeCluster(
   try {
     const cluster = change(await requireByHand(host, directory));
     await writeCluster(world, cluster);
-    await writePeerFiles(world, deploymentOf(cluster), () => clusterPaths(directory).pki);
+    await writePeerFiles(world, layoutOf(cluster), () => clusterPaths(directory).pki);
     await writeKubeconfig(world, cluster);
     return cluster;
   } finally {

@@ -21,14 +21,16 @@ import type { ComponentFacts, Facts, Reply } from './contract.js';
 import { linesOf, logPaths, requireByHand } from './folder.js';
 import { isListening } from './listening.adapter.js';
 import { completeCluster, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
-import { missingKind, problemsOf } from './problems.js';
+import { dependencyProblem, problemsOf } from './problems.js';
 import { componentProcesses } from './processes.adapter.js';
 
 /** The timeout for a component's response. A process that has just started must open its port within it. */
 const responseTimeoutMs = 5_000;
 
-export const tlsOf = ({ world }: CommandHost, { dataDirectory }: ClusterOptions): Promise<TlsMaterial> =>
-  operatorTls(world, clusterPaths(dataDirectory).pki);
+export const loadAdminTls = (
+  { world }: CommandHost,
+  { dataDirectory }: ClusterOptions,
+): Promise<TlsMaterial> => operatorTls(world, clusterPaths(dataDirectory).pki);
 
 /**
  * Inspects files, processes and ports. It queries no component, so the facts have no responses and no
@@ -50,7 +52,7 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
       isStatic,
       pid,
       certificateDefect: defects.get(name),
-      takenPort: pid === undefined ? await takenPort(cluster, instance) : undefined,
+      takenPort: pid === undefined ? await findTakenPort(cluster, instance) : undefined,
       lastError: errors.find((line) => line.includes(name)) ?? errors.at(-1),
     };
   });
@@ -68,7 +70,7 @@ export async function observe(host: CommandHost, cluster: ClusterOptions): Promi
     }),
   );
   const hasApi = components.some(({ kind, answer }) => kind === 'apiserver' && answer?.ready === true);
-  return { components, objects: hasApi ? await objectsOf(host, cluster) : undefined };
+  return { components, objects: hasApi ? await observeObjects(host, cluster) : undefined };
 }
 
 /**
@@ -81,12 +83,17 @@ export async function requireKind(
 ): Promise<ClusterOptions> {
   const cluster = await requireByHand(host, directory);
   const facts = await observeMachine(host, cluster);
-  const problem = facts.operatorDefect ? problemsOf(facts)[0] : missingKind(facts, 'this command', [kind]);
+  const problem = facts.operatorDefect
+    ? problemsOf(facts)[0]
+    : dependencyProblem(facts, 'this command', [kind]);
   if (problem !== undefined) throw new UsageError(problem);
   return cluster;
 }
 
-export async function takenPort({ port }: ClusterOptions, instance: Instance): Promise<number | undefined> {
+export async function findTakenPort(
+  { port }: ClusterOptions,
+  instance: Instance,
+): Promise<number | undefined> {
   for (const name of Object.keys(instance.description.ports)) {
     const number = localPort(instance, name, port);
     if (await isListening(local(number))) return number;
@@ -117,7 +124,7 @@ export async function queryInstance(
   deadlineMs = responseTimeoutMs,
 ): Promise<Reply | undefined> {
   const addresses = [reachableAddress(cluster, instance, 'wire')];
-  const tls = await tlsOf(host, cluster);
+  const tls = await loadAdminTls(host, cluster);
   const client = dialWire(host.wireContext('kubelab'), { addresses, tls, to: instance.name });
   try {
     const { head } = await client.request('debug.status', { head: {}, payload: noBytes }, { deadlineMs });
@@ -136,10 +143,14 @@ export async function withApi<T>(
   cluster: ClusterOptions,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  return withApiClient(host.wireContext('kubelab'), { cluster, tls: await tlsOf(host, cluster) }, work);
+  return withApiClient(
+    host.wireContext('kubelab'),
+    { cluster, tls: await loadAdminTls(host, cluster) },
+    work,
+  );
 }
 
-function objectsOf(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {
+function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {
   // From the apiserver's cache, which also responds while the store has no quorum.
   const cached = { resourceVersion: '0' };
   const call = { deadlineMs: responseTimeoutMs };

@@ -6,9 +6,9 @@ import {
   processDeployment,
   topologyOf,
 } from '@kubelab/supervisor/cluster';
-import { numbersIn, withNumbers } from '@kubelab/supervisor/reconfigure';
+import { instanceNumbers, withNumbers } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
-import { componentKinds, type Deployment, flagsOf, type Instance, instancesOf } from '@kubelab/topology';
+import { type ClusterLayout, componentKinds, flagsOf, type Instance, instancesOf } from '@kubelab/topology';
 
 /** The node that runs the control plane as static pods. */
 export const firstNode = 'node-1';
@@ -52,17 +52,17 @@ export function withInstance(
   cluster: ClusterOptions,
   { description: { kind }, index }: Instance,
 ): ClusterOptions {
-  return withNumbers(cluster, kind, [...new Set([...numbersIn(cluster, kind), index])]);
+  return withNumbers(cluster, kind, [...new Set([...instanceNumbers(cluster, kind), index])]);
 }
 
-export function deploymentOf(cluster: ClusterOptions): Deployment {
+export function layoutOf(cluster: ClusterOptions): ClusterLayout {
   const defaults = processDeployment(cluster);
   return { ...defaults, peersIn: 'flagsAndFile', settings: { ...defaults.settings, supervisor: undefined } };
 }
 
 export type Flag = readonly [name: string, value: string | true];
 
-export interface Surroundings {
+export interface LaunchOptions {
   /** The working directory of components. Paths below it are written relative to it, which is shorter. */
   readonly root: string;
   /** Replaces 127.0.0.1 for the dashboard, so that a container can publish it. */
@@ -74,23 +74,23 @@ export function shortPath(root: string, path: string): string {
 }
 
 /** Returns the flags for a process that is started in `root`. */
-export function flagsByHand(cluster: ClusterOptions, instance: Instance, around: Surroundings): Flag[] {
-  const defaults = deploymentOf(cluster);
-  const deployment: Deployment = {
+export function flagsByHand(cluster: ClusterOptions, instance: Instance, options: LaunchOptions): Flag[] {
+  const defaults = layoutOf(cluster);
+  const layout: ClusterLayout = {
     ...defaults,
-    pki: shortPath(around.root, defaults.pki),
-    dataDirectory: (owner) => shortPath(around.root, defaults.dataDirectory(owner)),
-    listen: (owner, port) => {
-      const address = defaults.listen(owner, port);
-      const isPage = owner.description.kind === 'dashboard' && port === 'plain';
-      return isPage && around.pageHost ? address.replace('127.0.0.1', around.pageHost) : address;
+    pki: shortPath(options.root, defaults.pki),
+    dataDirectory: (component) => shortPath(options.root, defaults.dataDirectory(component)),
+    listen: (component, port) => {
+      const address = defaults.listen(component, port);
+      const isDashboardHttp = component.description.kind === 'dashboard' && port === 'plain';
+      return isDashboardHttp && options.pageHost ? address.replace('127.0.0.1', options.pageHost) : address;
     },
   };
-  return flagsOf(deployment, instance);
+  return flagsOf(layout, instance);
 }
 
 /** `--flag=value` also keeps an empty value in one word. */
-export const flagWord = ([name, value]: Flag): string =>
+export const formatFlag = ([name, value]: Flag): string =>
   value === true ? `--${name}` : `--${name}=${value}`;
 
 export const manifestFolder = ({ dataDirectory }: ClusterOptions): string =>

@@ -1,9 +1,9 @@
-import { descriptionOf, kindsBefore } from '@kubelab/topology';
+import { dependenciesOf, descriptionOf } from '@kubelab/topology';
 import type { ComponentFacts, Facts } from './contract.js';
 import { controlPlaneKinds, firstMember, firstNode } from './plan.js';
 import { progressOf, startCommand } from './steps.js';
 
-const runs = ({ pid }: ComponentFacts) => pid !== undefined;
+const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
 const logCommand = ({ name, isStatic }: ComponentFacts) =>
   isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNode}` : `kubelab by-hand log ${name}`;
 
@@ -35,7 +35,7 @@ export function problemsOf(facts: Facts): string[] {
 }
 
 /** Returns the reason why a component would not become ready if it were started now. */
-export function obstacleOf(facts: Facts, component: ComponentFacts): string | undefined {
+export function startProblem(facts: Facts, component: ComponentFacts): string | undefined {
   const { name, kind, isAdded } = component;
   const defect = facts.operatorDefect ?? component.certificateDefect;
   if (defect !== undefined) return certificateProblem(defect);
@@ -46,22 +46,22 @@ export function obstacleOf(facts: Facts, component: ComponentFacts): string | un
       : `${name} is not an etcd member yet and would be ignored: 'kubelab by-hand add-learner ${name}'`;
   // The first node's kubelet needs no API to start the control plane.
   if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
-  return missingKind(facts, name, kindsBefore(descriptionOf(kind)));
+  return dependencyProblem(facts, name, dependenciesOf(descriptionOf(kind)));
 }
 
 /** Returns the reason why these components would not become ready as static pods. */
-export function staticObstacleOf(facts: Facts, chosen: readonly ComponentFacts[]): string | undefined {
+export function staticPodProblem(facts: Facts, chosen: readonly ComponentFacts[]): string | undefined {
   const other = chosen.find(({ kind }) => !controlPlaneKinds.includes(kind));
   if (other !== undefined)
     return `${other.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
   const unknown = chosen.find(({ isAdded }) => !isAdded);
   if (unknown !== undefined)
     return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;
-  if (!facts.components.some((component) => component.name === firstNode && runs(component)))
+  if (!facts.components.some((component) => component.name === firstNode && isRunning(component)))
     return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((known) => (chosen.includes(known) ? { ...known, pid: 0 } : known));
-  const obstacles = chosen.map((component) => obstacleOf({ ...facts, components }, component));
+  const obstacles = chosen.map((component) => startProblem({ ...facts, components }, component));
   return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
 }
 
@@ -69,11 +69,15 @@ export function staticObstacleOf(facts: Facts, chosen: readonly ComponentFacts[]
  * Returns the reason why `dependent` (a component or command) cannot work with these kinds, or with the store
  * behind them.
  */
-export function missingKind(facts: Facts, dependent: string, kinds: readonly string[]): string | undefined {
+export function dependencyProblem(
+  facts: Facts,
+  dependent: string,
+  kinds: readonly string[],
+): string | undefined {
   for (const kind of kinds) {
     const all = facts.components.filter((component) => component.kind === kind);
     const [first] = all;
-    if (first !== undefined && !all.some(runs))
+    if (first !== undefined && !all.some(isRunning))
       return `${dependent} needs ${kind === 'etcd-raft' ? 'etcd' : `an ${kind}`}, which is not running: '${restartCommand(first)}'`;
   }
   return kinds.length === 0 ? undefined : quorumProblem(facts);
@@ -84,8 +88,8 @@ export function quorumProblem({ components }: Facts): string | undefined {
     ({ kind, isAdded, isLearner }) => kind === 'etcd-raft' && isAdded && !isLearner,
   );
   const needed = Math.floor(voters.length / 2) + 1;
-  const running = voters.filter(runs).length;
-  const down = voters.find((voter) => !runs(voter));
+  const running = voters.filter(isRunning).length;
+  const down = voters.find((voter) => !isRunning(voter));
   if (down === undefined || running >= needed) return undefined;
   return `etcd has no quorum: it needs ${needed} of ${voters.length} members and has ${running}, so nothing can be written: '${restartCommand(down)}'`;
 }
@@ -104,7 +108,7 @@ function portProblem({ name, takenPort }: ComponentFacts): string | undefined {
 function processProblem(facts: Facts, component: ComponentFacts): string | undefined {
   const { name, pid, answer, isStatic, isLearner, lastError } = component;
   if (pid === undefined && isStatic)
-    return facts.components.some((other) => other.name === firstNode && runs(other))
+    return facts.components.some((other) => other.name === firstNode && isRunning(other))
       ? `${name} is not running. ${firstNode} restarts it with a growing back-off; see '${logCommand(component)}'`
       : `the kubelet that runs the static pods is not running: '${startCommand(firstNode)}'`;
   // A new learner that is not running yet is not a problem: starting it is the guide's next step.
@@ -115,7 +119,7 @@ function processProblem(facts: Facts, component: ComponentFacts): string | undef
     return `${name} is running but not responding. It may be paused, or have certificates from another CA: 'kubelab by-hand kill ${name}', then start it`;
   if (answer.ready || quorumProblem(facts) !== undefined) return undefined;
   return (
-    missingKind(facts, name, kindsBefore(descriptionOf(component.kind))) ??
+    dependencyProblem(facts, name, dependenciesOf(descriptionOf(component.kind))) ??
     `${name} is not ready; if this persists, check its log: '${logCommand(component)}'`
   );
 }

@@ -13,21 +13,21 @@ export interface Step {
 export const startCommand = (...names: readonly string[]): string =>
   `kubelab by-hand start ${names.join(' ')}`;
 
-const startDue =
+const pendingStart =
   (...names: readonly string[]): Step['due'] =>
   ({ components }) => {
     const missing = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
     return missing.length === 0 ? undefined : startCommand(...missing.map(({ name }) => name));
   };
 
-function bindingDue({ objects }: Facts): string | undefined {
+function pendingBinding({ objects }: Facts): string | undefined {
   if (objects?.hasBoundPod) return undefined;
   return objects?.hasNode
     ? 'kubelab by-hand binding | kubectl create -f -'
     : 'kubelab kubectl apply -f examples/by-hand/node.yaml';
 }
 
-function membersDue({ components }: Facts): string | undefined {
+function pendingMemberChange({ components }: Facts): string | undefined {
   const members = components.filter(({ kind }) => kind === 'etcd-raft');
   const learner = members.find(({ isLearner }) => isLearner);
   if (learner !== undefined)
@@ -36,7 +36,7 @@ function membersDue({ components }: Facts): string | undefined {
   return missing && `kubelab by-hand add-learner ${missing.name}`;
 }
 
-function staticPodsDue({ components }: Facts): string | undefined {
+function pendingStaticPods({ components }: Facts): string | undefined {
   const controlPlane = components.filter(({ kind, isAdded }) => isAdded && controlPlaneKinds.includes(kind));
   const isDone = controlPlane.length > 0 && controlPlane.every(({ isStatic }) => isStatic);
   return isDone ? undefined : 'kubelab by-hand static --all';
@@ -45,9 +45,9 @@ function staticPodsDue({ components }: Facts): string | undefined {
 export const steps: readonly Step[] = [
   // Always done: the facts can only be collected once the certificates exist.
   { title: 'Certificates', due: () => undefined },
-  { title: 'The store', due: startDue('etcd-raft-0'), without: 'no object can be stored' },
-  { title: 'An apiserver', due: startDue('apiserver-0'), without: 'there is no API' },
-  { title: 'The dashboard', due: startDue('dashboard-0') },
+  { title: 'The store', due: pendingStart('etcd-raft-0'), without: 'no object can be stored' },
+  { title: 'An apiserver', due: pendingStart('apiserver-0'), without: 'there is no API' },
+  { title: 'The dashboard', due: pendingStart('dashboard-0') },
   {
     title: 'A Deployment',
     due: ({ objects }) =>
@@ -55,51 +55,51 @@ export const steps: readonly Step[] = [
   },
   {
     title: 'The controller-manager',
-    due: startDue('controller-manager-0'),
+    due: pendingStart('controller-manager-0'),
     without: 'Deployments get no pods',
   },
-  { title: 'A Binding', due: bindingDue },
-  { title: 'The scheduler', due: startDue('scheduler-0'), without: 'pods are not scheduled' },
-  { title: 'A kubelet', due: startDue('node-1'), without: 'no pod runs' },
+  { title: 'A Binding', due: pendingBinding },
+  { title: 'The scheduler', due: pendingStart('scheduler-0'), without: 'pods are not scheduled' },
+  { title: 'A kubelet', due: pendingStart('node-1'), without: 'no pod runs' },
   {
     title: 'kube-proxy',
-    due: startDue('kube-proxy-1'),
+    due: pendingStart('kube-proxy-1'),
     without: 'connections to Services are refused',
   },
-  { title: 'DNS', due: startDue('dns-0'), without: 'pods cannot resolve Service names' },
-  { title: 'Three members', due: membersDue, without: 'etcd fails if a single member fails' },
+  { title: 'DNS', due: pendingStart('dns-0'), without: 'pods cannot resolve Service names' },
+  { title: 'Three members', due: pendingMemberChange, without: 'etcd fails if a single member fails' },
   {
     title: 'Two apiservers',
-    due: startDue('apiserver-1', 'endpoint-0'),
+    due: pendingStart('apiserver-1', 'endpoint-0'),
     without: 'kubectl fails if apiserver-0 fails',
   },
   {
     title: 'Standbys',
-    due: startDue('controller-manager-1', 'scheduler-1'),
+    due: pendingStart('controller-manager-1', 'scheduler-1'),
     without: 'the controller-manager and the scheduler have no standby',
   },
-  { title: 'Static pods', due: staticPodsDue },
+  { title: 'Static pods', due: pendingStaticPods },
   { title: 'Clean up', due: () => 'kubelab down --wipe' },
 ];
 
-export interface OpenStep extends Step {
+export interface PendingStep extends Step {
   readonly number: number;
   readonly command: string;
 }
 
 /** Returns the step after the last completed one, and any required earlier steps that were skipped. */
 export function progressOf(facts: Facts): {
-  readonly next: OpenStep | undefined;
-  readonly skipped: OpenStep[];
+  readonly next: PendingStep | undefined;
+  readonly skipped: PendingStep[];
 } {
   const commands = steps.map(({ due }) => due(facts));
   const lastDone = commands.lastIndexOf(undefined) + 1;
-  const open = steps.flatMap((step, at) => {
+  const pending = steps.flatMap((step, at) => {
     const command = commands[at];
     return command === undefined ? [] : [{ ...step, number: at + 1, command }];
   });
   return {
-    next: open.find(({ number }) => number > lastDone),
-    skipped: open.filter(({ number, without }) => number < lastDone && without !== undefined),
+    next: pending.find(({ number }) => number > lastDone),
+    skipped: pending.filter(({ number, without }) => number < lastDone && without !== undefined),
   };
 }

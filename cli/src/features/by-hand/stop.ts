@@ -25,12 +25,12 @@ export async function stopComponents(
     await Promise.all(
       chosen
         .filter((found) => stageOf(found) === stage)
-        .map((found) => endProcess(world, found, stopGraceMs)),
+        .map((found) => terminateProcess(world, found, stopGraceMs)),
     );
   return running.length > 0;
 }
 
-export async function endProcess(
+export async function terminateProcess(
   world: World,
   { name, pid }: ComponentProcess,
   graceMs: number,
@@ -38,7 +38,7 @@ export async function endProcess(
   const { processes, clock, timers } = world;
   const reference = await processes.reference(pid);
   if (reference === undefined) return;
-  const endsWithin = async (limitMs: number) => {
+  const exitsWithin = async (limitMs: number) => {
     const untilMs = clock.monotonicMs() + limitMs;
     while (await processes.isAlive(reference)) {
       if (clock.monotonicMs() > untilMs) return false;
@@ -46,8 +46,8 @@ export async function endProcess(
     }
     return true;
   };
-  if (graceMs > 0 && (await processes.signal(reference, 'SIGTERM')) && (await endsWithin(graceMs))) return;
+  if (graceMs > 0 && (await processes.signal(reference, 'SIGTERM')) && (await exitsWithin(graceMs))) return;
   await processes.signal(reference, 'SIGKILL');
-  if (!(await endsWithin(killedMsMax)))
+  if (!(await exitsWithin(killedMsMax)))
     throw new UsageError(`${name} (pid ${pid}) did not exit after SIGKILL`);
 }

@@ -118,7 +118,7 @@ export function longestSilence(
 }
 
 export function reportLines(report: CheckReport): string[] {
-  const { operations, latencyMs, checked, faults, longestUnavailability: silence } = report;
+  const { operations, latencyMs, checked, faults, longestUnavailability: unavailability } = report;
   const count = (kind: InjectedFault['kind']) => faults.filter((fault) => fault.kind === kind).length;
   const kinds = (['kill', 'pause', 'partition'] as const)
     .filter((kind) => count(kind) > 0)
@@ -128,7 +128,7 @@ export function reportLines(report: CheckReport): string[] {
     `operations    ${number(operations.answered)} completed, ${number(operations.unknownFate)} with unknown outcome, ${number(operations.refused)} refused; ${number(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,
     `latency       p50 ${latencyMs.p50} ms, p99 ${latencyMs.p99} ms, max ${latencyMs.max} ms`,
     `faults        ${kinds.length === 0 ? 'none' : kinds.join(', ')}`,
-    `unavailable   ${(silence.ms / 1000).toFixed(2)} s at most without any response (${silence.during})`,
+    `unavailable   ${(unavailability.ms / 1000).toFixed(2)} s at most without any response (${unavailability.during})`,
     `checked       ${number(checked.register)} register, ${number(checked.set)} set, ${number(checked.txn)} transaction operations; ${number(checked.reads)} reads against the history; ` +
       `${checked.leases} leases; ${number(checked.watchEvents)} events from ${checked.watches} watches; ${number(checked.configurations)} search states`,
     ...verdictLines(report),

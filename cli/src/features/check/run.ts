@@ -92,7 +92,7 @@ export class Check {
     const work = new AbortController();
     const watching = new AbortController();
     const clients = this.#startClients(work.signal);
-    const watchers = await this.#watchers(watching.signal);
+    const watchers = await this.#startWatchers(watching.signal);
     const engine = await startTemporaryEngine(host.wireContext('kubelab-check-faults'), {
       components: Object.fromEntries(members.map(({ name, listen }) => [name, listen])),
       supervisor: supervisorAddress,
@@ -119,7 +119,7 @@ export class Check {
     ]);
     const bounds = { lateMs: leaseLateMs, earlyMs: leaseEarlyMs, disturbedAtMs };
     const judgement = judge(this.#recorder, bounds);
-    const picture = await this.#writePicture(judgement.finding?.page);
+    const picture = await this.#writeDiagram(judgement.finding?.page);
     const faults = this.#injected;
     return reportOf({
       recorder: this.#recorder,
@@ -193,12 +193,12 @@ export class Check {
     const workload: Workload = { ...workloadDefault, prefix: this.#prefix, thinkMsMax: 6, registers: 4 };
     const dependencies = { world: this.#world, recorder, workload, stop: () => stop.aborted };
     const client = (name: string, only?: ComponentSpec) =>
-      runClient({ ...dependencies, name, store: this.#store(name, only) });
+      runClient({ ...dependencies, name, store: this.#connectStore(name, only) });
     const lease = (name: string) =>
       runLeaseClient({
         ...dependencies,
         name,
-        store: this.#store(name),
+        store: this.#connectStore(name),
         prefix: this.#prefix,
         ttlSeconds: leaseTtlSeconds,
         deadlineMs: workload.deadlineMs,
@@ -216,8 +216,8 @@ export class Check {
    * Starts three kinds of watches: one that stays open, one that is reopened often, and one on a part of the
    * keys. All begin with the first revision of this check.
    */
-  async #watchers(stop: AbortSignal): Promise<Promise<void>[]> {
-    const first = this.#store('first');
+  async #startWatchers(stop: AbortSignal): Promise<Promise<void>[]> {
+    const first = this.#connectStore('first');
     const { header } = await first.range({ key: new TextEncoder().encode(this.#prefix), countOnly: true });
     const dependencies = {
       world: this.#world,
@@ -227,7 +227,7 @@ export class Check {
       stop,
     };
     const watcher = (name: string, more: { watched?: string; leaveAfterMsMax?: number }) =>
-      runWatcher({ ...dependencies, watched: this.#prefix, ...more, name, store: this.#store(name) });
+      runWatcher({ ...dependencies, watched: this.#prefix, ...more, name, store: this.#connectStore(name) });
     return [
       watcher('watcher-0', {}),
       watcher('watcher-1', { leaveAfterMsMax: 2_000 }),
@@ -239,7 +239,7 @@ export class Check {
   async #catchUp(): Promise<void> {
     const { timers, clock } = this.#world;
     const untilMs = clock.monotonicMs() + settleMs;
-    const store = this.#store('last');
+    const store = this.#connectStore('last');
     const key = new TextEncoder().encode(`${this.#prefix}register/last`);
     let revision: number | undefined;
     while (revision === undefined && clock.monotonicMs() < untilMs) {
@@ -256,10 +256,10 @@ export class Check {
         'liveness',
         `no write was acknowledged within ${settleMs / 1000} s after all faults were healed`,
       );
-    const behind = () => this.#recorder.watches.filter((watch) => watch.complete < (revision ?? 0));
+    const laggingWatches = () => this.#recorder.watches.filter((watch) => watch.complete < (revision ?? 0));
     // A watch that a compaction ended is not late: its watcher continues with a new watch.
-    while (behind().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
-    const late = behind().filter((watch) => watch.compactRevision === undefined);
+    while (laggingWatches().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
+    const late = laggingWatches().filter((watch) => watch.compactRevision === undefined);
     if (late.length > 0)
       this.#recorder.fail(
         'watch',
@@ -268,7 +268,7 @@ export class Check {
   }
 
   async #cleanUp(): Promise<void> {
-    const store = this.#store('clean-up');
+    const store = this.#connectStore('clean-up');
     const key = new TextEncoder().encode(this.#prefix);
     const success = [{ type: 'deleteRange' as const, key, rangeEnd: prefixEnd(key) }];
     try {
@@ -282,18 +282,20 @@ export class Check {
     await Promise.all(this.#stores.map((client) => client.close()));
   }
 
-  async #writePicture(page: ((notes: readonly string[]) => string) | undefined): Promise<string | undefined> {
-    if (page === undefined) return undefined;
+  async #writeDiagram(
+    renderHtml: ((notes: readonly string[]) => string) | undefined,
+  ): Promise<string | undefined> {
+    if (renderHtml === undefined) return undefined;
     const { request, seed } = this.#dependencies;
     const faults = request.faults.length === 0 ? '' : ` --faults ${request.faults.join(',')}`;
-    const again = `kubelab check --duration ${request.durationMs / 1000}s${faults} --seed ${seed}`;
-    await this.#world.disk.writeFileAtomic(request.picture, page([`Found by: ${again}`]), {
+    const rerunCommand = `kubelab check --duration ${request.durationMs / 1000}s${faults} --seed ${seed}`;
+    await this.#world.disk.writeFileAtomic(request.picture, renderHtml([`Found by: ${rerunCommand}`]), {
       mode: 0o644,
     });
     return request.picture;
   }
 
-  #store(name: string, only?: ComponentSpec): Store {
+  #connectStore(name: string, only?: ComponentSpec): Store {
     const { host, members, tls } = this.#dependencies;
     const addresses = (only === undefined ? members : [only]).map((member) => member.listen);
     const store = connectStore(host.wireContext(`kubelab-check-${name}`), { addresses, tls });

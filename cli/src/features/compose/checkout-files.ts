@@ -1,10 +1,10 @@
 import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
-import { giveToOwnerOf } from '../../host/owner.adapter.js';
+import { copyOwnership } from '../../host/owner.adapter.js';
 import {
   envAddition,
+  findEnvSetting,
   portPrefixes,
-  settingIn,
   topologyFileOf,
   topologyFolder,
   withTopologyFile,
@@ -34,7 +34,7 @@ export class CheckoutFiles {
     await this.write(this.#topologyFile, text);
     for (const path of portPrefixes.map(topologyFileOf))
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
-    if (this.#filesOfShell() !== '') return;
+    if (this.#shellComposeFiles() !== '') return;
     const present = await disk.list(this.#checkout);
     const addition = envAddition(await this.#read('.env'), await this.#separator(), present);
     if (addition === '') return;
@@ -46,7 +46,7 @@ export class CheckoutFiles {
     } finally {
       await file.close();
     }
-    if (!present.includes('.env')) await giveToOwnerOf(this.#checkout, [`${this.#checkout}/.env`]);
+    if (!present.includes('.env')) await copyOwnership(this.#checkout, [`${this.#checkout}/.env`]);
   }
 
   /** Writes a file in the folder for topology files. */
@@ -55,12 +55,12 @@ export class CheckoutFiles {
     const [folder, file] = [`${this.#checkout}/${topologyFolder}`, `${this.#checkout}/${path}`];
     await disk.makeDirectory(folder);
     await disk.writeFileAtomic(file, text, { mode: 0o644 });
-    await giveToOwnerOf(this.#checkout, [folder, file]);
+    await copyOwnership(this.#checkout, [folder, file]);
   }
 
   /** Returns the value that the shell's COMPOSE_FILE needs, or undefined if it is right or not set. */
   async neededInShell(): Promise<string | undefined> {
-    const files = this.#filesOfShell();
+    const files = this.#shellComposeFiles();
     if (files === '') return undefined;
     const separator = await this.#separator();
     // Takes the checkout's path from the first compose file, which must be there for its relative paths.
@@ -76,14 +76,15 @@ export class CheckoutFiles {
     return `COMPOSE_FILE is set in your shell; update it for 'docker compose': COMPOSE_FILE=${shellQuote(needed)}`;
   }
 
-  #filesOfShell(): string {
+  #shellComposeFiles(): string {
     return this.#host.env.KUBELAB_COMPOSE_FILE ?? '';
   }
 
   async #separator(): Promise<string> {
-    const { KUBELAB_COMPOSE_PATH_SEPARATOR: ofShell, KUBELAB_HOST_DIRECTORY: checkout = '' } = this.#host.env;
-    const ofFile = settingIn(await this.#read('.env'), 'COMPOSE_PATH_SEPARATOR')?.value;
-    return ofShell || ofFile || (/^[a-z]:/i.test(checkout) ? ';' : ':');
+    const { KUBELAB_COMPOSE_PATH_SEPARATOR: fromShell, KUBELAB_HOST_DIRECTORY: checkout = '' } =
+      this.#host.env;
+    const fromEnvFile = findEnvSetting(await this.#read('.env'), 'COMPOSE_PATH_SEPARATOR')?.value;
+    return fromShell || fromEnvFile || (/^[a-z]:/i.test(checkout) ? ';' : ':');
   }
 
   async #read(name: string): Promise<string> {

@@ -2,8 +2,8 @@ import {
   addressText,
   apiUrl,
   components,
-  isAmongContainers,
   type KnownCluster,
+  runsInContainerNetwork,
 } from '@kubelab/supervisor/cluster';
 import {
   type ClusterStatus,
@@ -30,7 +30,7 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
   try {
     if (cluster.containers === true) await requireSupervisor(host, known);
     const reported = await client.status();
-    if (cluster.containers !== true) return await withPidsOutside(reported);
+    if (cluster.containers !== true) return await withHostPids(reported);
     const addresses = new Map(components(cluster).map(({ name, listen }) => [name, addressText(listen)]));
     const all = reported.components.map((component) => ({
       ...component,
@@ -39,7 +39,7 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
     return { ...reported, api: apiUrl(cluster), components: all };
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
-    const all = await withoutSupervisor(host, known);
+    const all = await queryContainersDirectly(host, known);
     const mayRun = all.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
     if (!mayRun) throw new UsageError(containersAreDown);
     host.terminal.progress(`warning: ${supervisorIsDown}`);
@@ -68,13 +68,13 @@ async function requireSupervisor(host: CommandHost, known: KnownCluster): Promis
  * Queries the containers directly. Only from inside their network can it find out why one does not respond,
  * because the ports that show this are not published.
  */
-async function withoutSupervisor(
+async function queryContainersDirectly(
   host: CommandHost,
   { cluster, tls }: KnownCluster,
 ): Promise<ComponentStatus[]> {
   const context = host.wireContext('kubelab');
   const specs = components(cluster);
-  if (isAmongContainers(cluster)) {
+  if (runsInContainerNetwork(cluster)) {
     const { WatchedContainers } = await import('@kubelab/supervisor/watched-container');
     return Promise.all(
       new WatchedContainers(context, tls, specs).all.map((container) =>
@@ -91,13 +91,13 @@ async function withoutSupervisor(
 }
 
 /** Shows the pids that `ps` and `kill` use, also if the cluster runs in a pid namespace of its own. */
-async function withPidsOutside({ pidNamespace, ...status }: ClusterStatus): Promise<ClusterStatus> {
+async function withHostPids({ pidNamespace, ...status }: ClusterStatus): Promise<ClusterStatus> {
   if (pidNamespace === undefined) return status;
   const { pidsOutside } = await import('@kubelab/supervisor/pids');
-  const outside = await pidsOutside(pidNamespace);
+  const hostPids = await pidsOutside(pidNamespace);
   const components = status.components.map((component) => ({
     ...component,
-    pid: component.pid === null ? null : (outside.get(component.pid) ?? null),
+    pid: component.pid === null ? null : (hostPids.get(component.pid) ?? null),
   }));
   return { ...status, components };
 }

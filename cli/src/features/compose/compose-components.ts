@@ -7,7 +7,7 @@ import {
   publishedPorts,
 } from '@kubelab/supervisor/cluster';
 import {
-  type Deployment,
+  type ClusterLayout,
   descriptions,
   flagsOf,
   type Instance,
@@ -20,14 +20,14 @@ import {
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
 import {
-  admitted,
+  admissionEntrypoint,
   fieldsOnMachine,
+  hostMountSecurityOptions,
   machineService,
   nodeSettings,
   nodesVolume,
-  withMachineFiles,
 } from './compose-nodes.js';
-import type { Service } from './yaml-text.js';
+import type { ComposeService } from './yaml-text.js';
 
 const settings = {
   ...nodeSettings,
@@ -40,26 +40,31 @@ const settings = {
  * Returns a service for each component, and one for each node's machine before its first component. No
  * service depends on which others exist, so that Compose leaves it alone when the topology changes.
  */
-export function componentServices(topology: Topology): Service[] {
-  const deployment = composeDeployment(topology, settings);
+export function componentServices(topology: Topology): ComposeService[] {
+  const layout = composeDeployment(topology, settings);
   const all = instancesOf(topology);
-  const on = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
-  const serviceOf = (instance: Instance) => componentService(deployment, instance);
+  const instancesOn = (node: number | undefined) => all.filter((instance) => machineOf(instance) === node);
+  const serviceOf = (instance: Instance) => componentService(layout, instance);
   const nodes = [...new Set(all.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
   return [
-    ...on(undefined).map(serviceOf),
+    ...instancesOn(undefined).map(serviceOf),
     ...nodes.flatMap((node) => [
       machineService(
         node,
-        ownNetwork(topology, machineName(node), machineIp(netExpression, node), guestsOf(node)),
+        networkFields(
+          topology,
+          machineName(node),
+          machineIp(netExpression, node),
+          instancesSharingNetwork(node),
+        ),
       ),
-      ...on(node).map(serviceOf),
+      ...instancesOn(node).map(serviceOf),
     ]),
   ];
 }
 
 /** Returns the instances that can share a node's network. Its machine has the ports of all of them. */
-function guestsOf(node: number): Instance[] {
+function instancesSharingNetwork(node: number): Instance[] {
   return descriptions
     .filter(({ container }) => container.address === 'machine')
     .map((description) => {
@@ -68,15 +73,15 @@ function guestsOf(node: number): Instance[] {
     });
 }
 
-function componentService(deployment: Deployment, instance: Instance): Service {
+function componentService(layout: ClusterLayout, instance: Instance): ComposeService {
   const { name, index, description } = instance;
   const { keepsData, capabilities, variables } = description.container;
   const machine = machineOf(instance);
-  const program = deployment.topology.own?.[name]?.program;
+  const program = layout.topology.own?.[name]?.program;
   const volumes = [`pki-${name}:/pki:ro`, ...(keepsData ? [`${name}:/data`] : [])];
   if (program !== undefined) volumes.push(`./${program.path}:${mountedPathOf(program)}:ro`);
   volumes.push(`${nodesVolume}:ro`);
-  const flags = flagsOf(deployment, instance).map(([flag, value]) =>
+  const flags = flagsOf(layout, instance).map(([flag, value]) =>
     value === true ? `--${flag}` : `--${flag}=${value}`,
   );
   return {
@@ -84,15 +89,15 @@ function componentService(deployment: Deployment, instance: Instance): Service {
     comment: index === (description.perNode ? 1 : 0) ? [description.about] : [],
     fields: {
       '<<': '*component',
-      entrypoint: admitted(name),
+      entrypoint: admissionEntrypoint(name),
       command: [programOf(description.kind), ...flags],
       healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', name] },
       volumes,
       cap_add: capabilities,
-      ...(program === undefined ? {} : { security_opt: withMachineFiles }),
+      ...(program === undefined ? {} : { security_opt: hostMountSecurityOptions }),
       ...(variables === undefined ? {} : { environment: environmentWith(variables) }),
       ...(machine === undefined
-        ? ownNetwork(deployment.topology, name, fixedIp(netExpression, instance), [instance])
+        ? networkFields(layout.topology, name, fixedIp(netExpression, instance), [instance])
         : fieldsOnMachine(machine, instance, volumes)),
       // Components wait for each other by themselves. `docker compose start NAME` also starts the
       // dependencies of NAME, which would undo other faults.
@@ -106,7 +111,7 @@ function environmentWith(variables: readonly string[]): Record<string, string> {
 }
 
 /** The host name also works after a `docker network connect`, which forgets the name of the service. */
-function ownNetwork(topology: Topology, name: string, ip: string, components: readonly Instance[]) {
+function networkFields(topology: Topology, name: string, ip: string, components: readonly Instance[]) {
   return {
     hostname: name,
     networks: { cluster: { ipv4_address: ip } },

@@ -31,13 +31,13 @@ export function withTopologyFile(files: string, separator: string, path: string)
 }
 
 /** Returns the value that the text of a file .env gives to a variable, and the number of that line. */
-export function settingIn(text: string, name: string): { value: string; line: number } | undefined {
-  const form = new RegExp(
+export function findEnvSetting(text: string, name: string): { value: string; line: number } | undefined {
+  const pattern = new RegExp(
     `^\\s*(?:export\\s+)?${name}\\s*=\\s*(?:"([^"]*)"|'([^']*)'|(.*?)(?:\\s+#.*)?\\s*$)`,
   );
   const lines = text.split(/\r?\n/);
-  const line = lines.findLastIndex((candidate) => form.test(candidate));
-  const [, double, single, plain] = form.exec(lines[line] ?? '') ?? [];
+  const line = lines.findLastIndex((candidate) => pattern.test(candidate));
+  const [, double, single, plain] = pattern.exec(lines[line] ?? '') ?? [];
   return line === -1 ? undefined : { value: double ?? single ?? plain ?? '', line };
 }
 
@@ -46,14 +46,14 @@ export function settingIn(text: string, name: string): { value: string; line: nu
  * line for a variable counts, so the user's lines stay as they are. `present` has the checkout's files.
  */
 export function envAddition(text: string, separator: string, present: readonly string[]): string {
-  const setting = settingIn(text, 'COMPOSE_FILE');
+  const setting = findEnvSetting(text, 'COMPOSE_FILE');
   const found = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
   const extended = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
   // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
   const isDefault = setting === undefined || ['', extended(found[0] ?? '')].includes(setting.value);
   const value = extended(isDefault ? found.join(separator) : setting.value);
   // A line in .env can only refer to variables that are defined above it.
-  const prefixLine = settingIn(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;
+  const prefixLine = findEnvSetting(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;
   if (setting?.value === value && setting.line > prefixLine) return '';
   const comment = '# Makes Compose follow `./kubelab add` and `remove` (docs/tasks/compose.md).';
   return `${text === '' || text.endsWith('\n') ? '' : '\n'}${comment}\nCOMPOSE_FILE=${value}\n`;

@@ -3,7 +3,7 @@ import { type FileTopology, topologyOfFile } from '@kubelab/supervisor/container
 import { componentServices } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
 import { toolServices } from './compose-tools.js';
-import { type Service, servicesText } from './yaml-text.js';
+import { type ComposeService, servicesText } from './yaml-text.js';
 
 const head = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. No container is privileged.
 # See docs/tasks/compose.md for the guide and the variables. Use Compose v2 or later: on current Docker engines,
@@ -84,7 +84,7 @@ export function isComposeFile(text: string): boolean {
 }
 
 /** Returns the named volumes that the services mount. Other sources are paths of the machine. */
-export function volumeNames(services: readonly Service[]): string[] {
+export function volumeNames(services: readonly ComposeService[]): string[] {
   const mounts = services.flatMap(({ fields: { volumes } }): unknown[] =>
     Array.isArray(volumes) ? volumes : [],
   );

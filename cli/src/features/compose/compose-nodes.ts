@@ -1,6 +1,6 @@
 import { containerRanges, machineIp, machineName, netExpression } from '@kubelab/supervisor/cluster';
 import type { Instance, Settings } from '@kubelab/topology';
-import type { Service } from './yaml-text.js';
+import type { ComposeService } from './yaml-text.js';
 
 /** The volume `nodes` shows which machines run, and has the name of the cluster's runtime. */
 export const nodesFolder = '/nodes';
@@ -13,8 +13,8 @@ export const imagesVolume = `images:${imageStore}`;
 /** Tells the CLI where its container has mounted that volume. */
 export const imageStoreVariable = 'KUBELAB_NODE_IMAGES';
 const registryConfig = '/certs.d';
-const registryConfigOfMachine = `\${KUBELAB_DATA:-./.kubelab}/certs.d`;
-const usersOfDisks = ['kubelet', 'cloud-controller-manager'];
+const hostRegistryConfig = `\${KUBELAB_DATA:-./.kubelab}/certs.d`;
+const kindsWithDisks = ['kubelet', 'cloud-controller-manager'];
 const proxyVariables = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'];
 /** Empty unless the user has chosen one. */
 export const runtimeExpression = `\${KUBELAB_RUNTIME:-}`;
@@ -23,12 +23,15 @@ export const runtimeExpression = `\${KUBELAB_RUNTIME:-}`;
  * The `security_opt` of a service that mounts host files, which SELinux would deny it. The mount
  * option `z` would change the labels of the user's files permanently.
  */
-export const withMachineFiles = [`no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}`, 'label=disable'];
+export const hostMountSecurityOptions = [
+  `no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}`,
+  'label=disable',
+];
 
-const lockOf = (node: number) => `${nodesFolder}/${machineName(node)}`;
+const lockPathOf = (node: number) => `${nodesFolder}/${machineName(node)}`;
 
 /** Returns the entry point that starts a component once the supervisor admits it. */
-export const admitted = (name: string): string[] => [`${scripts}/admit.sh`, name, './start'];
+export const admissionEntrypoint = (name: string): string[] => [`${scripts}/admit.sh`, name, './start'];
 
 /** The settings of kubelets. They get their runtime from deploy/compose/kubelet.sh. */
 export const nodeSettings = {
@@ -37,11 +40,11 @@ export const nodeSettings = {
   diskDirectory: '/disks',
   imageStore,
   registryConfig,
-  registryConfigName: registryConfigOfMachine,
+  registryConfigName: hostRegistryConfig,
 } satisfies Partial<Settings>;
 
 /** `network` has the fields for its address and its ports. */
-export function machineService(node: number, network: Service['fields']): Service {
+export function machineService(node: number, network: ComposeService['fields']): ComposeService {
   return {
     name: machineName(node),
     comment: [
@@ -50,7 +53,7 @@ export function machineService(node: number, network: Service['fields']): Servic
     ],
     fields: {
       '<<': '*component',
-      entrypoint: [`${scripts}/machine.sh`, lockOf(node), machineIp(netExpression, node)],
+      entrypoint: [`${scripts}/machine.sh`, lockPathOf(node), machineIp(netExpression, node)],
       stop_grace_period: '0s',
       // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.
       environment: { KUBELAB_RUNTIME: runtimeExpression },
@@ -71,10 +74,10 @@ export function machineService(node: number, network: Service['fields']): Servic
 
 /** Returns the fields of a component that shares the network of a node. `volumes` are its own ones. */
 export function fieldsOnMachine(node: number, { name, description }: Instance, volumes: readonly string[]) {
-  const onMachine = [`${scripts}/on-machine.sh`, lockOf(node)];
+  const onMachine = [`${scripts}/on-machine.sh`, lockPathOf(node)];
   const shared = {
-    entrypoint: [...onMachine, ...admitted(name)],
-    volumes: [...volumes, ...(usersOfDisks.includes(description.kind) ? ['disks:/disks'] : [])],
+    entrypoint: [...onMachine, ...admissionEntrypoint(name)],
+    volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     // Compose derives a dependency with `restart: true` from this, so `docker compose restart` waits for the
     // machine. An entry in `depends_on` would replace it, and Compose 1.29 rejects `restart` there.
     network_mode: `service:${machineName(node)}`,
@@ -93,9 +96,9 @@ export function fieldsOnMachine(node: number, { name, description }: Instance, v
       ...onMachine,
       `${scripts}/kubelet.sh`,
       `${nodesFolder}/${runtimeFileName}`,
-      ...admitted(name),
+      ...admissionEntrypoint(name),
     ],
-    volumes: [...shared.volumes, imagesVolume, `${registryConfigOfMachine}:${registryConfig}:ro`],
+    volumes: [...shared.volumes, imagesVolume, `${hostRegistryConfig}:${registryConfig}:ro`],
     environment: {
       '<<': '*environment',
       KUBELAB_RUNTIME: runtimeExpression,

@@ -1,11 +1,11 @@
 import { portExpression } from '@kubelab/supervisor/cluster';
-import { withMachineFiles } from './compose-nodes.js';
-import type { Service } from './yaml-text.js';
+import { hostMountSecurityOptions } from './compose-nodes.js';
+import type { ComposeService } from './yaml-text.js';
 
 const published = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];
 
 /** Third-party programs, which start only with their Compose profile. */
-export const profileServices: readonly Service[] = [
+export const profileServices: readonly ComposeService[] = [
   {
     name: 'jaeger',
     comment: [
@@ -41,7 +41,7 @@ export const profileServices: readonly Service[] = [
         '--storage.tsdb.retention.time=2d',
       ],
       depends_on: { 'set-up': '*completed' },
-      security_opt: withMachineFiles,
+      security_opt: hostMountSecurityOptions,
       volumes: [
         './deploy/monitoring/prometheus.yml:/etc/prometheus/prometheus.yml:ro',
         'pki-prometheus:/pki:ro',
@@ -62,7 +62,7 @@ export const profileServices: readonly Service[] = [
       profiles: ['monitoring'],
       restart: 'unless-stopped',
       command: ['-config.file=/etc/loki/loki.yml'],
-      security_opt: withMachineFiles,
+      security_opt: hostMountSecurityOptions,
       volumes: ['./deploy/monitoring/loki.yml:/etc/loki/loki.yml:ro', 'loki:/loki'],
       networks: ['cluster'],
     },
@@ -85,7 +85,7 @@ export const profileServices: readonly Service[] = [
         GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: '/var/lib/grafana/dashboards/kubelab-cluster.json',
       },
       depends_on: ['prometheus', 'loki'],
-      security_opt: withMachineFiles,
+      security_opt: hostMountSecurityOptions,
       volumes: [
         './deploy/monitoring/grafana/provisioning:/etc/grafana/provisioning:ro',
         './deploy/monitoring/grafana/boards:/var/lib/grafana/dashboards:ro',

@@ -16,15 +16,15 @@ import { instancesOf, localPort, programOf, type Topology } from '@kubelab/topol
 import { mountPoint } from '../../host/shared-directory.js';
 import { tuningEnvironment } from '../settings/tuning.js';
 import {
+  hostMountSecurityOptions,
   imageStore,
   imageStoreVariable,
   imagesVolume,
   nodesFolder,
   nodesVolume,
   runtimeExpression,
-  withMachineFiles,
 } from './compose-nodes.js';
-import type { Service } from './yaml-text.js';
+import type { ComposeService } from './yaml-text.js';
 
 /** The host folder in which the kubeconfig appears. */
 export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
@@ -33,15 +33,19 @@ export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
 const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
 
 /** Returns the services that run the command line instead of a component. */
-export function toolServices(file: FileTopology): Service[] {
+export function toolServices(file: FileTopology): ComposeService[] {
   const topology = topologyOfFile(file);
   const variables = { [fileTopologyVariable]: topologyText(file) };
-  return [setUp(topology, variables), supervisor(topology, variables), ...commandLines(variables)];
+  return [
+    setUpService(topology, variables),
+    supervisorService(topology, variables),
+    ...cliServices(variables),
+  ];
 }
 
 type Variables = Readonly<Record<string, string>>;
 
-function setUp(topology: Topology, variables: Variables): Service {
+function setUpService(topology: Topology, variables: Variables): ComposeService {
   return {
     name: 'set-up',
     comment: [
@@ -53,7 +57,7 @@ function setUp(topology: Topology, variables: Variables): Service {
       build: '*build',
       restart: 'no',
       cap_add: userFileCapabilities,
-      security_opt: withMachineFiles,
+      security_opt: hostMountSecurityOptions,
       environment: { '<<': '*environment', ...tuningEnvironment, ...variables },
       command: [
         programOf('kubelab'),
@@ -63,7 +67,7 @@ function setUp(topology: Topology, variables: Variables): Service {
         `--address=${addressExpression}`,
         `--port=${portExpression(defaultPort, 'KUBELAB_PORT')}`,
         `--port-prefix=\${KUBELAB_PORT_PREFIX:-}`,
-        ...movablePorts(topology),
+        ...configurablePortFlags(topology),
         '--kubeconfig=/out/kubeconfig',
         `--folder=${outExpression}`,
         '--identities=/identities',
@@ -86,7 +90,7 @@ function setUp(topology: Topology, variables: Variables): Service {
 }
 
 /** Returns the flags that pass to set-up each port that has a variable of its own. */
-function movablePorts(topology: Topology): string[] {
+function configurablePortFlags(topology: Topology): string[] {
   return instancesOf(topology).flatMap((instance) =>
     Object.entries(instance.description.ports).flatMap(([name, { variable }]) => {
       const port = localPort(instance, name, defaultPort);
@@ -97,7 +101,7 @@ function movablePorts(topology: Topology): string[] {
 
 export const identityVolume = (name: string): string => `pki-${name}:/identities/${name}`;
 
-function supervisor(topology: Topology, variables: Variables): Service {
+function supervisorService(topology: Topology, variables: Variables): ComposeService {
   const { host: name, port } = supervisorContainer;
   return {
     name,
@@ -131,8 +135,8 @@ function supervisor(topology: Topology, variables: Variables): Service {
   };
 }
 
-function commandLines(variables: Variables): Service[] {
-  const access = { cap_add: userFileCapabilities, security_opt: withMachineFiles };
+function cliServices(variables: Variables): ComposeService[] {
+  const access = { cap_add: userFileCapabilities, security_opt: hostMountSecurityOptions };
   const environment = {
     KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
     [imageStoreVariable]: imageStore,

@@ -1,18 +1,18 @@
 import { machineName, supervisorContainer } from '@kubelab/supervisor/cluster';
 import type { Instances } from '@kubelab/supervisor/containers';
 import { instanceNamed, machineOf, namesOnNode } from '@kubelab/topology';
-import type { DockerNote } from './docker-note.js';
+import type { PendingDockerWork } from './docker-note.js';
 
 /**
  * Adds to the pending work what Docker has to do, so that the services `before` become the services `now`.
  */
 export function withDifference(
-  note: DockerNote,
+  pending: PendingDockerWork,
   { before, now }: { readonly before: readonly string[]; readonly now: readonly string[] },
-): DockerNote {
+): PendingDockerWork {
   return {
-    start: now.filter((name) => note.start.includes(name) || !before.includes(name)),
-    remove: [...new Set([...note.remove, ...before])].filter((name) => !now.includes(name)),
+    start: now.filter((name) => pending.start.includes(name) || !before.includes(name)),
+    remove: [...new Set([...pending.remove, ...before])].filter((name) => !now.includes(name)),
   };
 }
 
@@ -40,7 +40,7 @@ export function isLeaving({ own = {} }: Instances, service: string): boolean {
  * Returns the wrapper's steps for the pending work: arguments for `docker`. `project` is the prefix of the
  * volumes' names. If it is unknown, volumes are kept, and are emptied when an instance gets the same name.
  */
-export function dockerCommands({ start, remove }: DockerNote, project: string | undefined): string[] {
+export function dockerCommands({ start, remove }: PendingDockerWork, project: string | undefined): string[] {
   const withData = remove.filter((name) => instanceNamed(name)?.description.container.keepsData);
   const volumes = project === undefined ? [] : withData.map((name) => `${project}_${name}`);
   // Compose recreates the supervisor if it needs the key volume of a new name.
@@ -59,6 +59,6 @@ export function dockerCommands({ start, remove }: DockerNote, project: string | 
  * Returns the name of Compose's project from the text of /proc/self/mountinfo in a container that mounts
  * /state.
  */
-export function projectIn(mountInfo: string): string | undefined {
+export function parseComposeProject(mountInfo: string): string | undefined {
   return /\/volumes\/([\w-]+)_state\/_data \/state /.exec(mountInfo)?.[1];
 }

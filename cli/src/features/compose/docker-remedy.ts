@@ -17,11 +17,11 @@ export async function withDockerRemedy(
   dataDirectory: string,
   error: unknown,
 ): Promise<unknown> {
-  const isOfCall = error instanceof ApiError || error instanceof StoreError || error instanceof WireError;
-  if (!isOfCall && !(error instanceof UsageError)) return error;
+  const isRpcError = error instanceof ApiError || error instanceof StoreError || error instanceof WireError;
+  if (!isRpcError && !(error instanceof UsageError)) return error;
   const { message } = error;
   // Most errors name the component that failed, but errors of wire calls may name only its address.
-  const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isOfCall || message.includes(name);
+  const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isRpcError || message.includes(name);
   const known = await chosenCluster(host.world, dataDirectory);
   if (known?.cluster.containers !== true || message.includes('docker compose')) return error;
   if (!components(known.cluster).some(mayBeCause)) return error;

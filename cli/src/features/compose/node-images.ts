@@ -8,9 +8,9 @@ import type { CommandHost } from '../../host/command-host.js';
 const responseTimeoutMs = 10_000;
 /** A kubelet that unpacks an image on a busy machine can be unresponsive for many seconds. */
 const silenceMaxMs = 120_000;
-const workMs = 3_600_000;
+const operationTimeoutMs = 3_600_000;
 /** Below the window of a stream's flow control. */
-const pieceBytesMax = 256 * 1024;
+const chunkBytesMax = 256 * 1024;
 
 /**
  * Manages the images of a cluster in containers. They are in a volume that all nodes share, so the first
@@ -32,7 +32,7 @@ export async function withNodeImages<T>(
     return client;
   };
   try {
-    return await work(imagesOf(await Promise.any(clients.map(responding))));
+    return await work(remoteImageManager(await Promise.any(clients.map(responding))));
   } catch (error) {
     if (error instanceof AggregateError)
       throw new UsageError("images are stored on the nodes, but no node is responding; see 'kubelab status'");
@@ -42,9 +42,10 @@ export async function withNodeImages<T>(
   }
 }
 
-function imagesOf(client: WireClient): ImageManager {
+function remoteImageManager(client: WireClient): ImageManager {
   const call = async <Result>(method: string, head: object) =>
-    (await client.request(method, { head, payload: noBytes }, { deadlineMs: workMs })).head as Result;
+    (await client.request(method, { head, payload: noBytes }, { deadlineMs: operationTimeoutMs }))
+      .head as Result;
   return {
     list: (): Promise<ImageListing> => call('images.list', {}),
     pull: async (name, credentials, options) =>
@@ -52,7 +53,11 @@ function imagesOf(client: WireClient): ImageManager {
     remove: async (names) => (await call<{ names: string[] }>('images.remove', { names })).names,
     load: async (file, name) => {
       const head = { path: file.path, isFolder: file.isFolder, name };
-      const stream = client.openStream('images.load', { head, payload: noBytes }, { deadlineMs: workMs });
+      const stream = client.openStream(
+        'images.load',
+        { head, payload: noBytes },
+        { deadlineMs: operationTimeoutMs },
+      );
       for await (const message of stream) {
         const { read, names } = propertiesOf(message.head);
         if (names !== undefined) return listOf(names).map(String);
@@ -63,12 +68,12 @@ function imagesOf(client: WireClient): ImageManager {
   };
 }
 
-async function sendFile(stream: WireStream, file: ImageFile, within: string): Promise<void> {
+async function sendFile(stream: WireStream, file: ImageFile, entryPath: string): Promise<void> {
   try {
-    for await (const chunk of file.read(within))
-      for (let at = 0; at < chunk.length; at += pieceBytesMax) {
+    for await (const chunk of file.read(entryPath))
+      for (let at = 0; at < chunk.length; at += chunkBytesMax) {
         // The kubelet may respond and close the stream before the whole file is sent.
-        if (!stream.send({ head: {}, payload: chunk.subarray(at, at + pieceBytesMax) })) return;
+        if (!stream.send({ head: {}, payload: chunk.subarray(at, at + chunkBytesMax) })) return;
         await stream.writable();
       }
     stream.send({ head: { end: true }, payload: noBytes });

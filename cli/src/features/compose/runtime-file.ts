@@ -11,7 +11,7 @@ export interface NodeOptions {
 }
 
 /** Writes the file that deploy/compose/kubelet.sh reads. */
-export async function handOutRuntime(
+export async function writeRuntimeFile(
   { world }: CommandHost,
   runtime: RuntimeName,
   { nodesFolder }: NodeOptions,

@@ -52,7 +52,7 @@ export async function lacksHistory(
  * Writes the kubeconfig, and next to it the folder `compose` for the command line on the machine. Returns the
  * paths of all folders and files, with a kubeconfig last.
  */
-export async function writeForMachine(
+export async function writeHostFiles(
   world: World,
   cluster: ClusterOptions,
   kubeconfigPath: string,
@@ -76,9 +76,12 @@ export async function writeForMachine(
     fromMachine: true,
     startedAtMs: world.clock.nowMs(),
   });
-  const kubeconfigs = [paths.kubeconfig, ...((await runsProcesses(world, folder)) ? [] : [kubeconfigPath])];
+  const kubeconfigs = [
+    paths.kubeconfig,
+    ...((await hasRunningProcessCluster(world, folder)) ? [] : [kubeconfigPath]),
+  ];
   for (const path of kubeconfigs)
-    if (!(await hasSameAccess(world, path, kubeconfigText)))
+    if (!(await hasSameCredentials(world, path, kubeconfigText)))
       await world.disk.writeFileAtomic(path, kubeconfigText, { mode: 0o600 });
   return [
     folder,
@@ -94,7 +97,7 @@ export async function writeForMachine(
  * Reports whether a kubeconfig has the server, certificates and key of `text`. Such a file stays, with the
  * user's namespace and contexts, because each `docker compose start` runs set-up again.
  */
-async function hasSameAccess({ disk }: World, path: string, text: string): Promise<boolean> {
+async function hasSameCredentials({ disk }: World, path: string, text: string): Promise<boolean> {
   if (!(await disk.exists(path))) return false;
   const accessOf = (config: string): string[] => config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
   const present = accessOf(new TextDecoder().decode(await disk.readFile(path)));
@@ -105,7 +108,7 @@ async function hasSameAccess({ disk }: World, path: string, text: string): Promi
  * Reports whether a cluster of processes runs in the folder, and so still needs its kubeconfig. Tests the
  * lock, because a container cannot look up the supervisor's pid.
  */
-async function runsProcesses({ disk }: World, folder: string): Promise<boolean> {
+async function hasRunningProcessCluster({ disk }: World, folder: string): Promise<boolean> {
   if (!(await disk.exists(clusterPaths(folder).supervisorPid))) return false;
   try {
     await (await disk.lock(folder, { holder: "'kubelab set-up-containers'", waitMs: 0 })).release();

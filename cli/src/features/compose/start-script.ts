@@ -1,4 +1,4 @@
-import { allocatorSettings, memoryFlags, ownAllocatorSettings } from '@kubelab/supervisor/processes';
+import { allocatorOverrides, allocatorSettings, memoryFlags } from '@kubelab/supervisor/processes';
 import { componentKinds, descriptionOf } from '@kubelab/topology';
 
 /**
@@ -9,7 +9,7 @@ import { componentKinds, descriptionOf } from '@kubelab/topology';
 export function containerStart(): string {
   const programs = componentKinds.flatMap((kind) => {
     const flags = memoryFlags(kind);
-    const commands = exportCommands(ownAllocatorSettings(kind));
+    const commands = exportCommands(allocatorOverrides(kind));
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
     // Loading Node.js' own certificate authorities takes 25 ms, and only calls to the outside need them.
     if (!descriptionOf(kind).process?.callsOutside)

@@ -1,7 +1,7 @@
 import { containerDeployment, containerRanges, defaultPort } from '@kubelab/supervisor/cluster';
 import { type SwarmContainer, swarmContainers } from '@kubelab/supervisor/containers';
 import {
-  type Deployment,
+  type ClusterLayout,
   flagsOf,
   type Instance,
   localPort,
@@ -10,10 +10,10 @@ import {
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
 import { versionFile } from '../settings/version-choice.js';
-import type { Service } from './yaml-text.js';
+import type { ComposeService } from './yaml-text.js';
 
 /** deploy/swarm/run.sh replaces it with the container's address. */
-const ownIp = 'OWN_IP';
+const ipPlaceholder = 'OWN_IP';
 /** run.sh also replaces this path with the content of the file. */
 const versionPath = `/pki/${versionFile}`;
 
@@ -27,12 +27,12 @@ const settings = {
 };
 
 /** Returns the services of the stack. */
-export function swarmServices(topology: Topology): Service[] {
-  const deployment = containerDeployment(
+export function swarmServices(topology: Topology): ComposeService[] {
+  const layout = containerDeployment(
     { ...topology, kubernetesVersion: versionPath },
-    { ownIp: () => ownIp, nodeIp: () => ownIp, settings },
+    { ownIp: () => ipPlaceholder, nodeIp: () => ipPlaceholder, settings },
   );
-  return swarmContainers(topology).map((container) => serviceOf(deployment, container));
+  return swarmContainers(topology).map((container) => serviceOf(layout, container));
 }
 
 /** Returns the files of the folder `pki` that a container needs. */
@@ -56,13 +56,13 @@ export function volumeOwner({ name, components }: SwarmContainer): Instance | un
   return owner;
 }
 
-function serviceOf(deployment: Deployment, container: SwarmContainer): Service {
+function serviceOf(layout: ClusterLayout, container: SwarmContainer): ComposeService {
   const { name, machine, components } = container;
   const [main] = components;
-  const command = components.flatMap((instance) => ['--', ...commandOf(deployment, instance)]).slice(1);
+  const command = components.flatMap((instance) => ['--', ...commandOf(layout, instance)]).slice(1);
   const needsScript =
     components.length > 1 ||
-    command.some((argument) => argument.includes(ownIp) || argument.endsWith(versionPath));
+    command.some((argument) => argument.includes(ipPlaceholder) || argument.endsWith(versionPath));
   const capabilities = components.flatMap(({ description }) => description.container.capabilities ?? []);
   const owner = volumeOwner(container);
   return {
@@ -88,8 +88,8 @@ function commentOf({ components }: SwarmContainer): string[] {
   return index === 0 ? [description.about] : [];
 }
 
-function commandOf(deployment: Deployment, instance: Instance): string[] {
-  const flags = flagsOf(deployment, instance)
+function commandOf(layout: ClusterLayout, instance: Instance): string[] {
+  const flags = flagsOf(layout, instance)
     .filter(([flag]) => !withheld.flags.test(flag))
     .map(([flag, value]) => (value === true ? `--${flag}` : `--${flag}=${value}`));
   return [programOf(instance.description.kind), ...flags];

@@ -1,5 +1,5 @@
 import {
-  asFounders,
+  asInitialInstances,
   changedTopologyVariable,
   type FileTopology,
   type Instances,
@@ -10,7 +10,7 @@ import type { Topology } from '@kubelab/topology';
 import { componentServices } from './compose-components.js';
 import { anchors, volumeNames, volumesText } from './compose-file.js';
 import { identityVolume } from './compose-tools.js';
-import { type Service, servicesText } from './yaml-text.js';
+import { type ComposeService, servicesText } from './yaml-text.js';
 
 const head = `# The differences between the compose file and the cluster after \`./kubelab add\` and \`remove\`, which write this file.
 # docs/tasks/compose.md explains it. Your own changes belong in docker-compose.override.yml.
@@ -30,7 +30,7 @@ export const serviceNames = (topology: Topology): string[] =>
   componentServices(topology).map(({ name }) => name);
 
 /** Returns the services that Compose knows from a compose file and the text of its topology file. */
-export function servicesIn(file: FileTopology, text: string): TopologyServices {
+export function parseTopologyServices(file: FileTopology, text: string): TopologyServices {
   const listed = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
   const names = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
   const active = listed('active');
@@ -45,24 +45,26 @@ export function servicesIn(file: FileTopology, text: string): TopologyServices {
  * services of the text that it replaces. docs/design/decisions/0005-shapes-in-compose.md has the reasons.
  */
 export function topologyFile(file: FileTopology, cluster: Instances, before: TopologyServices): string {
-  const founders = asFounders(cluster);
+  const founders = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...founders, nodePorts: file.nodePorts });
-  const given = new Map(componentServices(topologyOfFile(file)).map((service) => [service.name, service]));
+  const base = new Map(componentServices(topologyOfFile(file)).map((service) => [service.name, service]));
   const wanted = componentServices(topology);
   const active = wanted.map(({ name }) => name);
-  const ever = [...new Set([...given.keys(), ...before.active, ...before.removed, ...active])].sort();
-  const removed = ever.filter((name) => !active.includes(name));
+  const allNames = [...new Set([...base.keys(), ...before.active, ...before.removed, ...active])].sort();
+  const removed = allNames.filter((name) => !active.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
   // mounted, so this happens only when an instance with a new name is added.
-  const volumes = ever.filter((name) => !given.has(name) && !name.startsWith('machine-')).map(identityVolume);
+  const volumes = allNames
+    .filter((name) => !base.has(name) && !name.startsWith('machine-'))
+    .map(identityVolume);
   const services = [
     {
       name: 'set-up',
       fields: { environment: { [changedTopologyVariable]: topologyText(founders) }, volumes },
     },
     { name: 'supervisor', fields: { volumes } },
-    ...wanted.flatMap((service) => differenceOf(service, given.get(service.name))),
-    ...removed.map((name) => removedService(name, given.has(name))),
+    ...wanted.flatMap((service) => differenceOf(service, base.get(service.name))),
+    ...removed.map((name) => removedService(name, base.has(name))),
   ];
   return `${head}
 x-active: [${active.join(', ')}]
@@ -74,18 +76,18 @@ ${servicesText(services)}${volumesText(['state', ...volumeNames(services)])}`;
 }
 
 /**
- * Returns what the topology file must add to the compose file's service, `given`. Only the command and the
+ * Returns what the topology file must add to the compose file's service, `base`. Only the command and the
  * volumes can differ, when an instance was added again with another size or program.
  */
-function differenceOf(wanted: Service, given: Service | undefined): Service[] {
-  if (given === undefined) return [wanted];
+function differenceOf(wanted: ComposeService, base: ComposeService | undefined): ComposeService[] {
+  if (base === undefined) return [wanted];
   const { command, volumes } = wanted.fields;
-  return String(command) === String(given.fields.command)
+  return String(command) === String(base.fields.command)
     ? []
     : [{ name: wanted.name, fields: { command, volumes } }];
 }
 
-function removedService(name: string, isGiven: boolean): Service {
+function removedService(name: string, isInBaseFile: boolean): ComposeService {
   return {
     name,
     fields: {
@@ -93,7 +95,7 @@ function removedService(name: string, isGiven: boolean): Service {
       profiles: ['removed'],
       restart: 'no',
       entrypoint: ['sh', '-c', `echo ${name} was removed from the cluster`],
-      network_mode: isGiven ? undefined : 'none',
+      network_mode: isInBaseFile ? undefined : 'none',
     },
   };
 }

@@ -1,7 +1,7 @@
 import { readableYaml } from '@kubelab/api/readable-yaml';
 
 /** A service of a compose file or a stack. */
-export interface Service {
+export interface ComposeService {
   readonly name: string;
   /** Lines above it, without `#`. */
   readonly comment?: readonly string[];
@@ -13,7 +13,7 @@ export interface Service {
 const shortMax = 90;
 
 /** Returns the text below `services:`, with an empty line after each service. */
-export function servicesText(services: readonly Service[]): string {
+export function servicesText(services: readonly ComposeService[]): string {
   return services
     .map(({ name, comment = [], fields }) => {
       const lines = [...comment.map((line) => `# ${line}`), ...yamlText({ [name]: fields }).split('\n')];

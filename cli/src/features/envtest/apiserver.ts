@@ -5,7 +5,7 @@ import { readVersion } from '../settings/version-choice.js';
 import { type ApiserverSettings, readApiserverFlags } from './apiserver-flags.js';
 import { apiserverFlags, type Environment, type Server, type Warn } from './contract.js';
 import { GoFlags } from './go-flags.js';
-import { type ApiserverDependencies, startLoneApiserver } from './lone-apiserver.js';
+import { type ApiserverDependencies, startStandaloneApiserver } from './lone-apiserver.js';
 import { openSuiteStore } from './store.adapter.js';
 import { readVariables } from './variables.js';
 
@@ -45,12 +45,12 @@ export async function startKubeApiserver(
   const dependencies: ApiserverDependencies = {
     settings: { ...settings, config: { ...settings.config, audit } },
     writeLog,
-    serveSecure: (options) => servingAfter(starting, settings)(options),
+    serveSecure: (options) => serveWhenReady(starting, settings)(options),
     openStore: (componentWorld, config) => openSuiteStore(componentWorld, config, flags),
   };
   const starting: Promise<Server> = Object.values(components).some(Boolean)
     ? startWithComponents({ ...components, kubernetesVersion: version }, dependencies)
-    : startLoneApiserver({ ...world, kubernetesVersion }, dependencies);
+    : startStandaloneApiserver({ ...world, kubernetesVersion }, dependencies);
   return starting;
 }
 
@@ -79,7 +79,7 @@ async function startWithComponents(
 }
 
 /** A suite begins at the first response of `/healthz`, so requests wait until all components are ready. */
-function servingAfter(starting: Promise<unknown>, settings: ApiserverSettings): typeof serveHttps {
+function serveWhenReady(starting: Promise<unknown>, settings: ApiserverSettings): typeof serveHttps {
   return (options) =>
     serveHttps({
       ...options,

@@ -32,12 +32,12 @@ export async function writeAssets(
   const kubectl = await installedKubectl(host);
   const version = kubernetesVersion === undefined ? [] : [`--kubernetes-version=${kubernetesVersion}`];
   const scripts = Object.entries({
-    etcd: handleHelp(host, 'etcd', etcdFlags) + execute(program('envtest-etcd')),
+    etcd: helpScript(host, 'etcd', etcdFlags) + execLine(program('envtest-etcd')),
     'kube-apiserver':
-      handleHelp(host, 'kube-apiserver', apiserverFlags) +
-      execute([...program('envtest-apiserver'), ...version]),
+      helpScript(host, 'kube-apiserver', apiserverFlags) +
+      execLine([...program('envtest-apiserver'), ...version]),
     // Unsets npm's INIT_CWD, so that kubelab resolves paths from the suite's folder.
-    kubectl: `unset INIT_CWD\n${execute(kubectl === undefined ? [...program('kubelab'), 'envtest-kubectl'] : [kubectl])}`,
+    kubectl: `unset INIT_CWD\n${execLine(kubectl === undefined ? [...program('kubelab'), 'envtest-kubectl'] : [kubectl])}`,
   });
   const directory =
     chosenDirectory === undefined
@@ -71,7 +71,7 @@ function cacheDirectory({ env, version }: CommandHost, content: string): string 
 /**
  * envtest runs `--help` before each start. The shell script handles that itself, without starting Node.js.
  */
-function handleHelp({ version }: CommandHost, name: string, flags: Readonly<Record<string, Flag>>): string {
+function helpScript({ version }: CommandHost, name: string, flags: Readonly<Record<string, Flag>>): string {
   const title = `${name} of kubelab ${version}, for envtest`;
   const rows = Object.entries(flags).map(([flag, { description }]) => [`  --${flag}`, description]);
   const help = [title, '', ...columns(rows), '', 'Other flags cause a warning.'].map((line) =>
@@ -84,7 +84,7 @@ esac
 `;
 }
 
-function execute(command: readonly string[]): string {
+function execLine(command: readonly string[]): string {
   return `exec ${command.map(shellQuote).join(' ')} "$@"\n`;
 }
 

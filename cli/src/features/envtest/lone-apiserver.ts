@@ -20,10 +20,13 @@ export interface ApiserverDependencies {
  * Starts an apiserver without the embedded cluster around it. It is ready sooner, because it issues no
  * certificates and does not load the code of other components.
  */
-export async function startLoneApiserver(real: World, dependencies: ApiserverDependencies): Promise<Server> {
+export async function startStandaloneApiserver(
+  realWorld: World,
+  dependencies: ApiserverDependencies,
+): Promise<Server> {
   const { settings, serveSecure, openStore, writeLog } = dependencies;
   const { certificate, clientCaPem, logLevel } = settings;
-  const world = { ...real, network: createInProcessNetwork(real.timers) };
+  const world = { ...realWorld, network: createInProcessNetwork(realWorld.timers) };
   // The certificate serves as its own CA, because without any CA Node.js would trust the public ones.
   const tls = { ...certificate, caPem: certificate.certPem, identity: identityOf(certificate.certPem) };
   const config: ApiserverConfig = {

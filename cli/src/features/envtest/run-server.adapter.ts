@@ -1,6 +1,6 @@
 import { terminalLine, UsageError } from '@kubelab/terminal';
 import { messageOf } from '@kubelab/world/helpers';
-import { endingSignals } from '../../host/signals.adapter.js';
+import { terminationSignals } from '../../host/signals.adapter.js';
 import type { Server, Warn } from './contract.js';
 
 const parentPollMs = 500;
@@ -15,7 +15,7 @@ export async function runServer(name: string, start: (warn: Warn) => Promise<Ser
   const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
   const parent = process.ppid;
   const finished = new Promise<unknown>((resolve) => {
-    for (const signal of endingSignals) process.on(signal, resolve);
+    for (const signal of terminationSignals) process.on(signal, resolve);
     // The reader of the output has closed the pipe.
     process.stderr.on('error', resolve);
     setInterval(() => process.ppid === parent || resolve(undefined), parentPollMs);

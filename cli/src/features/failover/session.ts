@@ -43,30 +43,33 @@ export function uninterruptible(session: Session): Session {
  * Polls until `findObstacle` returns no obstacle, that is, no reason to keep waiting. Returns the last
  * obstacle after a timeout. An unavailable API counts as an obstacle.
  */
-export async function waitOut(
+export async function pollUntilClear(
   session: Session,
   findObstacle: () => Promise<string | undefined>,
   timeoutMs = session.test.timeoutMs,
 ): Promise<string | undefined> {
   const { clock, timers } = session.host.world;
   const startedMs = clock.monotonicMs();
-  let noticedMs = startedMs;
+  let lastNoticeMs = startedMs;
   for (;;) {
     session.signal.throwIfAborted();
     const obstacle = await findObstacle().catch(describeUnavailable);
     const nowMs = clock.monotonicMs();
     if (obstacle === undefined || nowMs - startedMs >= timeoutMs) return obstacle;
-    if (nowMs - noticedMs >= noticeEveryMs) {
+    if (nowMs - lastNoticeMs >= noticeEveryMs) {
       session.progress(`waiting: ${obstacle}`);
-      noticedMs = nowMs;
+      lastNoticeMs = nowMs;
     }
     await timers.sleep(pollMs, session.signal);
   }
 }
 
 /** Repeats an idempotent request while the API is unavailable. */
-export async function persist(session: Session, request: () => Promise<unknown>): Promise<void> {
-  const obstacle = await waitOut(session, () => request().then(() => undefined));
+export async function retryWhileUnavailable(
+  session: Session,
+  request: () => Promise<unknown>,
+): Promise<void> {
+  const obstacle = await pollUntilClear(session, () => request().then(() => undefined));
   if (obstacle !== undefined) throw new UsageError(obstacle);
 }
 

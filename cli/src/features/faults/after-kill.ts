@@ -1,11 +1,17 @@
-import { incidentAbout, referenceText, seconds } from '@kubelab/history/incident-handover';
+import { findLatestIncident, referenceText, seconds } from '@kubelab/history/incident-handover';
 import { connectStore } from '@kubelab/store';
 import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus, SupervisorClient } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { type Look, lastEndMs, lookAtIncident, lookAtStatus, type Recovery } from '../incidents/recovery.js';
+import {
+  lastExitMs,
+  type Recovery,
+  type RecoveryReader,
+  recoveryFromIncident,
+  recoveryFromStatus,
+} from '../incidents/recovery.js';
 import { withShortDeadline } from '../incidents/short-deadline.js';
 import { type ProbedWrites, WriteProbe } from './write-probe.js';
 
@@ -13,7 +19,7 @@ const pollMs = 100;
 const waitMaxMs = 15_000;
 /** Without history-0, the report has only upper bounds for the times. */
 const historyTimeout = { timeoutMs: 3_000 };
-const afterSuccessionMs = 300;
+const afterTakeoverMs = 300;
 
 /**
  * Reports what happens when a component is killed: who takes over its role, whether writes to the store fail,
@@ -32,7 +38,7 @@ export async function prepareReport(
       : await withHistory(
           host,
           dataDirectory,
-          (history) => lastEndMs(withShortDeadline(history), victim.name),
+          (history) => lastExitMs(withShortDeadline(history), victim.name),
           historyTimeout,
         ).catch(ignoreNoHistory);
   const members = components(known.cluster).filter(({ kind }) => kind === 'etcd-raft');
@@ -42,16 +48,16 @@ export async function prepareReport(
     const elapsedMs = () => world.clock.monotonicMs() - killedMs;
     const hasSuccessor = victim.role === 'leader' || victim.role === 'active';
     let writes: ProbedWrites | undefined;
-    const observe = async (readRecovery: Look) => {
-      const until = async (holds: (seen: Recovery) => boolean) => {
+    const observe = async (readRecovery: RecoveryReader) => {
+      const until = async (condition: (recovery: Recovery) => boolean) => {
         for (; ; await world.timers.sleep(pollMs)) {
-          const seen = await readRecovery();
-          if (holds(seen) || elapsedMs() > waitMaxMs) return seen;
+          const recovery = await readRecovery();
+          if (condition(recovery) || elapsedMs() > waitMaxMs) return recovery;
         }
       };
       if (hasSuccessor) await until(({ succession }) => succession !== undefined);
       // Keeps probing for a moment, so that writes to the new leader are measured too.
-      if (probe !== undefined) await world.timers.sleep(afterSuccessionMs);
+      if (probe !== undefined) await world.timers.sleep(afterTakeoverMs);
       writes ??= await probe?.stop();
       return until(({ back }) => back !== undefined);
     };
@@ -63,12 +69,16 @@ export async function prepareReport(
             dataDirectory,
             (history) =>
               observe(
-                lookAtIncident(withShortDeadline(history), { victim: victim.name, earlierMs, elapsedMs }),
+                recoveryFromIncident(withShortDeadline(history), {
+                  victim: victim.name,
+                  earlierMs,
+                  elapsedMs,
+                }),
               ),
             historyTimeout,
           ).catch(ignoreNoHistory);
     const { succession, back, source } =
-      recorded ?? (await observe(lookAtStatus(supervisor, victim, elapsedMs)));
+      recorded ?? (await observe(recoveryFromStatus(supervisor, victim, elapsedMs)));
     return [
       ...(hasSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
       ...(writes === undefined ? [] : [writesLine(writes)]),
@@ -90,7 +100,7 @@ async function incidentOfKill(
   const incident = await withHistory(
     host,
     dataDirectory,
-    (history) => incidentAbout(withShortDeadline(history), `component/${name}`),
+    (history) => findLatestIncident(withShortDeadline(history), `component/${name}`),
     historyTimeout,
   ).catch(ignoreNoHistory);
   return incident && referenceText(incident);
@@ -107,8 +117,8 @@ export function writesLine({ count, failed, repeated, longestMs, lost }: ProbedW
   const failures = failed === 0 ? 'none failed' : `${failed} failed`;
   const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];
-  const again = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
-  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failures}, ${loss}, the slowest took ${seconds(longestMs)}${again}`;
+  const retryNote = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
+  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failures}, ${loss}, the slowest took ${seconds(longestMs)}${retryNote}`;
 }
 
 async function startProbe(

@@ -1,5 +1,6 @@
 import {
   ArgumentError,
+  canonicalName,
   type Fault,
   FaultError,
   type FaultOptions,
@@ -8,9 +9,8 @@ import {
   faultTypes,
   hyphenated,
   isStrict,
-  nameAmong,
   parseFault,
-  placeOf,
+  parsePlacementTarget,
 } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
 
@@ -18,9 +18,9 @@ import { UsageError } from '@kubelab/terminal';
  * Converts arguments such as `partition etcd-raft-0 / etcd-raft-1,etcd-raft-2` or `link etcd-raft-0 '*'`,
  * with their options, to a fault. Throws UsageError.
  */
-export function faultOf(words: readonly string[], options: FaultOptions): Fault {
+export function parseFaultArguments(words: readonly string[], options: FaultOptions): Fault {
   const [first = '', ...rest] = words;
-  const kind = nameAmong(faultKinds, first);
+  const kind = canonicalName(faultKinds, first);
   if (kind !== 'api') refuseApiOptions(options);
   try {
     const type = typeNamed(first);
@@ -39,9 +39,9 @@ export function faultOf(words: readonly string[], options: FaultOptions): Fault 
  */
 export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
   const [first = '', ...rest] = words;
-  const fault = faultOf(words, options);
+  const fault = parseFaultArguments(words, options);
   const { command } = typeNamed(first);
-  const isolatesNodes = fault.kind === 'isolate' && placeOf(fault.target)?.is !== 'pods';
+  const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
   const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
   const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(rest, given));
   const flags = Object.entries(options)
@@ -54,7 +54,9 @@ export function ignoredFlags(words: readonly string[], options: FaultOptions): s
 }
 
 function typeNamed(word: string) {
-  return faultTypes.find(({ command }) => command.word === word) ?? faultTypeOf(nameAmong(faultKinds, word));
+  return (
+    faultTypes.find(({ command }) => command.word === word) ?? faultTypeOf(canonicalName(faultKinds, word))
+  );
 }
 
 /** Refuses API options for other kinds of faults. Ignoring them would affect more than the user meant. */

@@ -21,7 +21,7 @@ export interface EngineOptions {
 }
 
 /** Reports whether the fault lasts until it is healed. */
-export function lasts(fault: Fault): boolean {
+export function lastsUntilHealed(fault: Fault): boolean {
   return faultTypeOf(fault.kind).isInstant !== true || (fault.kind === 'kill' && fault.wholeNode === true);
 }
 

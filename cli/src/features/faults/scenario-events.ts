@@ -1,6 +1,6 @@
 import type { ScenarioEvent } from '@kubelab/chaos';
 
-export function eventOf(head: unknown): ScenarioEvent {
+export function parseScenarioEvent(head: unknown): ScenarioEvent {
   if (isEvent(head)) return head;
   throw new Error('chaos-0 sent a malformed scenario step');
 }

@@ -7,7 +7,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import type { EngineOptions } from './engine.js';
 
 /** Returns a function that sends the patches that chaos-0 requests, with the user's credentials. */
-export function patchThrough(api: ApiTransport): ExerciseCaller['patch'] {
+export function createPatcher(api: ApiTransport): ExerciseCaller['patch'] {
   return async ({ path, query, contentType, body }) => {
     const headers = { 'content-type': contentType };
     const response = await api.request({
@@ -38,6 +38,6 @@ export function patchAsUser(
   };
   return async (request) => {
     const api = await connect();
-    return patchThrough(api)(request).finally(() => api.close());
+    return createPatcher(api)(request).finally(() => api.close());
   };
 }

@@ -22,17 +22,21 @@ interface DockerConfig {
  * credential helper that the configuration names, or else from that file itself. A helper that fails only
  * causes a warning, because the image may be public. Rejects with UsageError if a file is damaged.
  */
-export async function dockerLogin(
+export async function readRegistryCredentials(
   host: CommandHost,
   reference: ImageReference,
 ): Promise<Credentials | undefined> {
   const { DOCKER_CONFIG, HOME = '', REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR } = host.env;
   const podmanFile = REGISTRY_AUTH_FILE || (XDG_RUNTIME_DIR && `${XDG_RUNTIME_DIR}/containers/auth.json`);
-  const login = await loginIn(host, `${DOCKER_CONFIG || `${HOME}/.docker`}/config.json`, reference);
-  return login ?? (podmanFile ? loginIn(host, podmanFile, reference) : undefined);
+  const login = await credentialsFromConfig(
+    host,
+    `${DOCKER_CONFIG || `${HOME}/.docker`}/config.json`,
+    reference,
+  );
+  return login ?? (podmanFile ? credentialsFromConfig(host, podmanFile, reference) : undefined);
 }
 
-async function loginIn(
+async function credentialsFromConfig(
   host: CommandHost,
   path: string,
   reference: ImageReference,
@@ -69,24 +73,24 @@ async function queryHelper(
     Object.entries(host.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   );
   const child = await world.processes.interactive({ command, args: ['get'], env, workingDirectory: '/' });
-  const end = () => {
+  const killHelper = () => {
     child.kill('SIGKILL');
     child.release();
   };
-  const timer = world.timers.setTimeout(end, helperMsMax);
+  const timer = world.timers.setTimeout(killHelper, helperMsMax);
   try {
-    void textOf(child.stderr).catch(() => undefined); // Helpers report errors on stdout.
+    void readText(child.stderr).catch(() => undefined); // Helpers report errors on stdout.
     await child.write(new TextEncoder().encode(server));
     child.endInput();
-    const [response, { exitCode }] = await Promise.all([textOf(child.stdout), child.exited]);
-    return credentialsIn(response, exitCode);
+    const [response, { exitCode }] = await Promise.all([readText(child.stdout), child.exited]);
+    return parseHelperOutput(response, exitCode);
   } finally {
     timer.cancel();
     child.release();
   }
 }
 
-function credentialsIn(response: string, exitCode: number | null): Credentials | undefined {
+function parseHelperOutput(response: string, exitCode: number | null): Credentials | undefined {
   if (exitCode !== 0) {
     if (response.includes('credentials not found')) return undefined;
     throw new Error(response.trim().split('\n')[0] || `exit code ${exitCode ?? 'none'}`);
@@ -102,7 +106,7 @@ function credentialsIn(response: string, exitCode: number | null): Credentials |
   return username === '' && password === '' ? undefined : { username, password };
 }
 
-async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+async function readText(stream: AsyncIterable<Uint8Array>): Promise<string> {
   let text = '';
   const decoder = new TextDecoder();
   for await (const chunk of stream)

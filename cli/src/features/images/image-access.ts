@@ -9,9 +9,9 @@ import {
 } from '@kubelab/registry';
 import {
   type ClusterOptions,
-  imageStoreOf,
+  imageStorePath,
   readCluster,
-  registryConfigOf,
+  registryConfigPath,
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
@@ -34,8 +34,8 @@ export async function withImages<T>(
   if (known === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
   // The CLI's containers mount the nodes' volume. Writing to it is much faster than uploading to a kubelet.
   const volume = host.env[imageStoreVariable];
-  const direct = volume ? { load: managerOf(host, { dataDirectory, store: volume }).load } : {};
-  return withNodeImages(host, known, (images) => work({ ...images, ...direct })).catch(explain);
+  const direct = volume ? { load: createImageManager(host, { dataDirectory, store: volume }).load } : {};
+  return withNodeImages(host, known, (images) => work({ ...images, ...direct })).catch(rethrowAsUsageError);
 }
 
 /** Like withImages(), for a cluster of processes, which need not exist yet. */
@@ -44,10 +44,12 @@ export function withLocalImages<T>(
   dataDirectory: string,
   work: (images: ImageManager) => Promise<T>,
 ): Promise<T> {
-  return work(managerOf(host, { dataDirectory, store: imageStoreOf(dataDirectory) })).catch(explain);
+  return work(createImageManager(host, { dataDirectory, store: imageStorePath(dataDirectory) })).catch(
+    rethrowAsUsageError,
+  );
 }
 
-function managerOf(
+function createImageManager(
   { world, env, terminal }: CommandHost,
   { dataDirectory, store }: Readonly<Record<'dataDirectory' | 'store', string>>,
 ): ImageManager {
@@ -55,13 +57,13 @@ function managerOf(
     world,
     store: new ImageStore(world, store),
     architecture: machineArchitecture,
-    hostsFolders: registryFolders(env, [registryConfigOf(dataDirectory)]),
+    hostsFolders: registryFolders(env, [registryConfigPath(dataDirectory)]),
     warn: (text) => terminal.progress(`warning: ${text}`),
     proxies: proxySettings(env),
   });
 }
 
-function explain(error: unknown): never {
+function rethrowAsUsageError(error: unknown): never {
   if (error instanceof DiskError && error.code === 'permission')
     throw new UsageError(`${error.message}; the cluster belongs to another user: sudo kubelab images ...`);
   throw isImageProblem(error) ? new UsageError(error.message) : error;

@@ -1,6 +1,6 @@
 import type { FailoverReport } from '@kubelab/chaos';
 import {
-  endsOf,
+  exitStepsOf,
   handoverAfter,
   type QueryHistory,
   referenceText,
@@ -10,7 +10,7 @@ import {
 import { dateText, spanText } from '@kubelab/history/incident-words';
 import type { Incident, IncidentList, IncidentStep } from '@kubelab/history/incidents';
 import { componentOf } from '@kubelab/history/timeline';
-import { backText } from './recovery.js';
+import { restartText } from './recovery.js';
 
 /** Only this many of the latest incidents are searched for a kill. */
 const searchedMax = 20;
@@ -28,26 +28,26 @@ export async function latestKillReport(
   const { incidents } = await queryHistory<IncidentList>('incidents', { sinceMs: afterMs });
   let latest: { incident: Incident; kill: IncidentStep } | undefined;
   for (const { id, lastMs } of incidents.toSorted((a, b) => b.lastMs - a.lastMs).slice(0, searchedMax)) {
-    const toBeatMs = latest?.kill.timeMs ?? afterMs;
-    if (lastMs <= toBeatMs) break;
+    const latestSoFarMs = latest?.kill.timeMs ?? afterMs;
+    if (lastMs <= latestSoFarMs) break;
     const incident = await queryHistory<Incident>('incident', { id });
     // Skips kills with a cause, which chaos-0 issued for a fault.
     const kill = incident.steps.findLast(
       ({ subject, causes }) => subject === 'command/kill' && causes.length === 0,
     );
-    if (kill !== undefined && kill.timeMs > toBeatMs) latest = { incident, kill };
+    if (kill !== undefined && kill.timeMs > latestSoFarMs) latest = { incident, kill };
   }
   return latest && reportOf(latest.incident, latest.kill);
 }
 
 function reportOf(incident: Incident, kill: IncidentStep): KillReport {
   const handovers = incident.subjects.flatMap((subject) => {
-    const ends = endsOf(incident, componentOf(subject) ?? '');
-    const end = ends.find(({ causes }) => causes.some(({ step }) => step === kill.number));
-    return end === undefined ? [] : [handoverAfter(incident, end)];
+    const exits = exitStepsOf(incident, componentOf(subject) ?? '');
+    const exit = exits.find(({ causes }) => causes.some(({ step }) => step === kill.number));
+    return exit === undefined ? [] : [handoverAfter(incident, exit)];
   });
-  const successions = [...new Set(handovers.flatMap(({ succession }) => succession ?? []))];
-  const election = successions.find(({ kind }) => kind === 'raft.elected');
+  const takeovers = [...new Set(handovers.flatMap(({ succession }) => succession ?? []))];
+  const election = takeovers.find(({ kind }) => kind === 'raft.elected');
   const leaderlessMs = election === undefined ? null : Math.round(election.timeMs - kill.timeMs);
   const victims = handovers.map(({ victim }) => ` ${victim}`).join(' and');
   return {
@@ -64,9 +64,9 @@ function reportOf(incident: Incident, kill: IncidentStep): KillReport {
     text: [
       `kill${victims} (a command, ${dateText(kill.timeMs)})`,
       ...(leaderlessMs === null ? [] : [`without a leader for ${spanText(leaderlessMs)}`]),
-      ...successions.map((step) => successionText(step, kill.timeMs)),
+      ...takeovers.map((step) => successionText(step, kill.timeMs)),
       ...handovers.flatMap(({ victim, back }) =>
-        back ? [backText(victim, seconds(back.timeMs - kill.timeMs))] : [],
+        back ? [restartText(victim, seconds(back.timeMs - kill.timeMs))] : [],
       ),
       ...incident.open.map((text) => `still open: ${text}`),
       "writes, watches and requests are only measured for faults from 'kubelab chaos inject'",

@@ -1,7 +1,7 @@
 import {
-  endsOf,
+  exitStepsOf,
+  findLatestIncident,
   handoverAfter,
-  incidentAbout,
   type QueryHistory,
   referenceText,
   seconds,
@@ -11,7 +11,7 @@ import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { NoHistoryError } from '../../cluster/history-client.js';
 
 /** If history-0 has no incident this long after a kill, it has missed the kill. */
-const noticeMaxMs = 5_000;
+const recordTimeoutMs = 5_000;
 
 /** The lines of a kill's report. Each is absent until its event has happened. */
 export interface Recovery {
@@ -23,50 +23,50 @@ export interface Recovery {
   readonly source: string;
 }
 
-export type Look = () => Promise<Recovery>;
+export type RecoveryReader = () => Promise<Recovery>;
 
 /**
  * Returns the time of the component's latest exit, or 0. Callers recognize a later exit by this time instead
  * of their own clock, which may differ from the cluster's.
  */
-export async function lastEndMs(queryHistory: QueryHistory, victim: string): Promise<number> {
-  const incident = await incidentAbout(queryHistory, `component/${victim}`);
-  return (incident && endsOf(incident, victim).at(-1)?.timeMs) ?? 0;
+export async function lastExitMs(queryHistory: QueryHistory, victim: string): Promise<number> {
+  const incident = await findLatestIncident(queryHistory, `component/${victim}`);
+  return (incident && exitStepsOf(incident, victim).at(-1)?.timeMs) ?? 0;
 }
 
-export function backText(victim: string, after: string): string {
+export function restartText(victim: string, after: string): string {
   return `${victim} was started again and is ready after ${after}`;
 }
 
 /** Reads the incident of the victim's first exit after `earlierMs`. Throws NoHistoryError if none appears. */
-export function lookAtIncident(
+export function recoveryFromIncident(
   queryHistory: QueryHistory,
   kill: { readonly victim: string; readonly earlierMs: number; readonly elapsedMs: () => number },
-): Look {
+): RecoveryReader {
   const { victim, earlierMs, elapsedMs } = kill;
   return async () => {
-    const incident = await incidentAbout(queryHistory, `component/${victim}`);
-    const end = incident && endsOf(incident, victim).find(({ timeMs }) => timeMs > earlierMs);
-    if (incident === undefined || end === undefined) {
-      if (elapsedMs() > noticeMaxMs) throw new NoHistoryError('history-0 has not recorded the kill');
+    const incident = await findLatestIncident(queryHistory, `component/${victim}`);
+    const exit = incident && exitStepsOf(incident, victim).find(({ timeMs }) => timeMs > earlierMs);
+    if (incident === undefined || exit === undefined) {
+      if (elapsedMs() > recordTimeoutMs) throw new NoHistoryError('history-0 has not recorded the kill');
       return { source: 'history-0 has not recorded the kill yet' };
     }
     if (incident.isStale) throw new NoHistoryError('history-0 cannot store new steps');
-    const { fromMs, succession, back } = handoverAfter(incident, end);
+    const { fromMs, succession, back } = handoverAfter(incident, exit);
     return {
       succession: succession && successionText(succession, fromMs),
-      back: back && backText(victim, seconds(back.timeMs - fromMs)),
+      back: back && restartText(victim, seconds(back.timeMs - fromMs)),
       source: referenceText(incident),
     };
   };
 }
 
 /** The fallback without history-0: polls the supervisor, which gives only upper bounds for the times. */
-export function lookAtStatus(
+export function recoveryFromStatus(
   supervisor: { status(): Promise<{ readonly components: readonly ComponentStatus[] }> },
   victim: ComponentStatus,
   elapsedMs: () => number,
-): Look {
+): RecoveryReader {
   const isNew = ({ name, pid, startTime }: ComponentStatus) =>
     name !== victim.name || (pid !== null && (pid !== victim.pid || startTime !== victim.startTime));
   let succession: string | undefined;
@@ -82,7 +82,7 @@ export function lookAtStatus(
     const verb = victim.role === 'leader' ? 'leads' : 'is active';
     if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${after}`;
     if (running.some(({ name, ready }) => name === victim.name && ready))
-      back ??= backText(victim.name, after);
+      back ??= restartText(victim.name, after);
     return { succession, back, source };
   };
 }

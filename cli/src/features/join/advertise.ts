@@ -11,10 +11,10 @@ export function chooseAdvertiseAddress(
 ): string | undefined {
   if (flag === undefined) return before;
   if (flag === 'none') return undefined;
-  const number = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
-  const first = Number(new RegExp(`^${number}(\\.${number}){3}$`).exec(flag)?.[1]);
+  const octet = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
+  const firstOctet = Number(new RegExp(`^${octet}(\\.${octet}){3}$`).exec(flag)?.[1]);
   // Endpoints of Services must not have link-local addresses.
-  if (first > 0 && first < 224 && first !== 127 && !flag.startsWith('169.254.')) return flag;
+  if (firstOctet > 0 && firstOctet < 224 && firstOctet !== 127 && !flag.startsWith('169.254.')) return flag;
   throw new UsageError(
     `--advertise-address must be an IPv4 address at which other machines reach this one, or none, not '${flag}'`,
     2,
@@ -22,7 +22,7 @@ export function chooseAdvertiseAddress(
 }
 
 /** Throws if the cluster runs in a network namespace of its own. */
-export function requireMachineNetwork(host: Pick<CommandHost, 'uid'>, cluster: ClusterOptions): void {
+export function requireHostNetwork(host: Pick<CommandHost, 'uid'>, cluster: ClusterOptions): void {
   if (placementOf(host, cluster) === 'machine') return;
   throw new UsageError(
     'other machines cannot join this cluster: it runs in an isolated network that they cannot reach. They can join a Docker Compose cluster, or a cluster that root starts with net.ipv4.ip_forward=1 (docs/tasks/upstream-kubelet.md)',
@@ -36,7 +36,7 @@ export async function requireAdvertisable(
 ): Promise<void> {
   const { advertiseAddress } = cluster;
   if (advertiseAddress === undefined) return;
-  requireMachineNetwork(host, cluster);
+  requireHostNetwork(host, cluster);
   try {
     await isPortInUse({ host: advertiseAddress, port: 0 });
   } catch (error) {

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { groups } from '@kubelab/topology';
-import type { JoinSite } from './site.js';
+import type { JoinNetwork } from './site.js';
 
 /*
  * The objects that `kubeadm init` leaves for `kubeadm join`, under the same names
@@ -16,7 +16,7 @@ import type { JoinSite } from './site.js';
  */
 
 const rbac = 'rbac.authorization.k8s.io';
-const joiners = 'system:bootstrappers:kubeadm:default-node-token';
+const bootstrapGroup = 'system:bootstrappers:kubeadm:default-node-token';
 const certificateRoles = 'system:certificates.k8s.io:certificatesigningrequests';
 
 export interface BootstrapToken {
@@ -40,15 +40,15 @@ export function tokenSecret({ id, secret, expiresMs }: BootstrapToken): KubeObje
       expiration: timestamp(expiresMs),
       'usage-bootstrap-authentication': 'true',
       'usage-bootstrap-signing': 'true',
-      'auth-extra-groups': joiners,
+      'auth-extra-groups': bootstrapGroup,
     },
   };
 }
 
 /** These follow from the cluster's addresses, so each `join-command` writes them again. */
-export function derivedObjects(site: JoinSite, caPem: string, versioned: Versioned): KubeObject[] {
+export function derivedObjects(network: JoinNetwork, caPem: string, versioned: Versioned): KubeObject[] {
   const cluster = {
-    server: `https://${site.endpoint}`,
+    server: `https://${network.endpoint}`,
     'certificate-authority-data': Buffer.from(caPem).toString('base64'),
   };
   const kubeconfig = { apiVersion: 'v1', kind: 'Config', clusters: [{ name: '', cluster }] };
@@ -57,18 +57,22 @@ export function derivedObjects(site: JoinSite, caPem: string, versioned: Version
     kind: 'ClusterConfiguration',
     clusterName: 'kubelab',
     kubernetesVersion: releaseOf(versioned),
-    controlPlaneEndpoint: site.endpoint,
-    networking: { dnsDomain: 'cluster.local', podSubnet: site.podRange, serviceSubnet: site.serviceCidr },
+    controlPlaneEndpoint: network.endpoint,
+    networking: {
+      dnsDomain: 'cluster.local',
+      podSubnet: network.podRange,
+      serviceSubnet: network.serviceCidr,
+    },
   };
   return [
     configMap(clusterInfo, { kubeconfig: readableYaml(kubeconfig) }),
-    configMap(inSystem('kubeadm-config'), { ClusterConfiguration: readableYaml(configuration) }),
+    configMap(inKubeSystem('kubeadm-config'), { ClusterConfiguration: readableYaml(configuration) }),
     ...rbacObjects(),
   ];
 }
 
 /** Users may edit these, so they are created once and never overwritten. */
-export function editableObjects(site: JoinSite): KubeObject[] {
+export function editableObjects(network: JoinNetwork): KubeObject[] {
   const kubelet = {
     apiVersion: 'kubelet.config.k8s.io/v1beta1',
     kind: 'KubeletConfiguration',
@@ -79,34 +83,40 @@ export function editableObjects(site: JoinSite): KubeObject[] {
     },
     authorization: { mode: 'Webhook' },
     cgroupDriver: 'systemd',
-    clusterDNS: [site.dnsService],
+    clusterDNS: [network.dnsService],
     clusterDomain: 'cluster.local',
     rotateCertificates: true,
     staticPodPath: '/etc/kubernetes/manifests',
   };
   return [
-    configMap(inSystem('kubelet-config'), { kubelet: readableYaml(kubelet) }),
-    configMap(joinConfig, { podRange: site.joinedRange }),
+    configMap(inKubeSystem('kubelet-config'), { kubelet: readableYaml(kubelet) }),
+    configMap(joinConfig, { podRange: network.joinedRange }),
   ];
 }
 
 function rbacObjects(): KubeObject[] {
-  const nodesAndJoiners = [group(groups.nodes), group(joiners)];
-  const getsNodes = { apiGroups: [''], resources: ['nodes'], verbs: ['get'] };
+  const nodesAndBootstrappers = [group(groups.nodes), group(bootstrapGroup)];
+  const getNodesRule = { apiGroups: [''], resources: ['nodes'], verbs: ['get'] };
   return [
-    ...reading(clusterInfo, 'kubeadm:bootstrap-signer-clusterinfo', [subject('User', 'system:anonymous')]),
-    ...reading(inSystem('kubeadm-config'), 'kubeadm:nodes-kubeadm-config', nodesAndJoiners),
-    ...reading(inSystem('kubelet-config'), 'kubeadm:kubelet-config', nodesAndJoiners),
+    ...configMapReadAccess(clusterInfo, 'kubeadm:bootstrap-signer-clusterinfo', [
+      subject('User', 'system:anonymous'),
+    ]),
+    ...configMapReadAccess(
+      inKubeSystem('kubeadm-config'),
+      'kubeadm:nodes-kubeadm-config',
+      nodesAndBootstrappers,
+    ),
+    ...configMapReadAccess(inKubeSystem('kubelet-config'), 'kubeadm:kubelet-config', nodesAndBootstrappers),
     {
       apiVersion: `${rbac}/v1`,
       kind: 'ClusterRole',
       metadata: { name: 'kubeadm:get-nodes' },
-      rules: [getsNodes],
+      rules: [getNodesRule],
     },
     ...[
-      ['kubeadm:get-nodes', 'kubeadm:get-nodes', joiners],
-      ['kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joiners],
-      ['kubeadm:node-autoapprove-bootstrap', `${certificateRoles}:nodeclient`, joiners],
+      ['kubeadm:get-nodes', 'kubeadm:get-nodes', bootstrapGroup],
+      ['kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', bootstrapGroup],
+      ['kubeadm:node-autoapprove-bootstrap', `${certificateRoles}:nodeclient`, bootstrapGroup],
       ['kubeadm:node-autoapprove-certificate-rotation', `${certificateRoles}:selfnodeclient`, groups.nodes],
       // Lets apiservers read logs and run commands. Kubelets authorize these calls through the API.
       ['kubelab:kubelet-api', 'system:kubelet-api-admin', groups.apiservers],
@@ -122,13 +132,13 @@ function rbacObjects(): KubeObject[] {
   ];
 }
 
-interface Place {
+interface NamespacedName {
   readonly namespace: string;
   readonly name: string;
 }
 
 /** Returns a Role and a RoleBinding that allow the subjects to read one ConfigMap. */
-function reading(map: Place, name: string, subjects: readonly object[]): KubeObject[] {
+function configMapReadAccess(map: NamespacedName, name: string, subjects: readonly object[]): KubeObject[] {
   const head = { apiVersion: `${rbac}/v1`, metadata: { namespace: map.namespace, name } };
   const rule: PolicyRule = {
     apiGroups: [''],
@@ -142,10 +152,10 @@ function reading(map: Place, name: string, subjects: readonly object[]): KubeObj
   ];
 }
 
-function configMap(metadata: Place, data: Readonly<Record<string, string>>): KubeObject {
+function configMap(metadata: NamespacedName, data: Readonly<Record<string, string>>): KubeObject {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
 }
 
-const inSystem = (name: string): Place => ({ namespace: 'kube-system', name });
+const inKubeSystem = (name: string): NamespacedName => ({ namespace: 'kube-system', name });
 const subject = (kind: string, name: string) => ({ apiGroup: rbac, kind, name });
 const group = (name: string) => subject('Group', name);

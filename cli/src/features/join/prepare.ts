@@ -14,24 +14,24 @@ import { UsageError } from '@kubelab/terminal';
 import { instancesOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { requireMachineNetwork } from './advertise.js';
+import { requireHostNetwork } from './advertise.js';
 import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
-import { containerSite, type JoinSite, processSite } from './site.js';
+import { containerJoinNetwork, type JoinNetwork, processJoinNetwork } from './site.js';
 
 const signatureWaitMs = 10_000;
 const pollMs = 100;
 const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
-export function siteOfProcesses(host: CommandHost, cluster: ClusterOptions): JoinSite {
-  requireMachineNetwork(host, cluster);
-  if (cluster.advertiseAddress !== undefined) return processSite(cluster, cluster.advertiseAddress);
+export function joinNetworkOfProcesses(host: CommandHost, cluster: ClusterOptions): JoinNetwork {
+  requireHostNetwork(host, cluster);
+  if (cluster.advertiseAddress !== undefined) return processJoinNetwork(cluster, cluster.advertiseAddress);
   throw new UsageError(
     "this cluster listens only on 127.0.0.1, which other nodes cannot reach. After 'kubelab down', start it with 'kubelab up --advertise-address IP', where IP is this machine's address in the new node's network",
   );
 }
 
 /** Only Docker knows the containers' network, but the apiservers publish their addresses in it. */
-export async function siteOfContainers(client: Client, cluster: ClusterOptions): Promise<JoinSite> {
+export async function joinNetworkOfContainers(client: Client, cluster: ClusterOptions): Promise<JoinNetwork> {
   const { subsets } = await client.for<Endpoints>(endpointsKind).get('default', 'kubernetes');
   const address = subsets?.[0]?.addresses?.[0]?.ip ?? '';
   const net = address.split('.', 3).join('.');
@@ -44,7 +44,7 @@ export async function siteOfContainers(client: Client, cluster: ClusterOptions):
     throw new UsageError(
       'other nodes cannot join: the API has no fixed address among the containers, as in Swarm',
     );
-  return containerSite(`${fixedIp(net, endpoint)}:${containerAddress(endpoint, 'api').port}`);
+  return containerJoinNetwork(`${fixedIp(net, endpoint)}:${containerAddress(endpoint, 'api').port}`);
 }
 
 export function clientFor(client: Client, { apiVersion = '', kind = '' }: KubeObject) {
@@ -54,14 +54,14 @@ export function clientFor(client: Client, { apiVersion = '', kind = '' }: KubeOb
 
 export async function prepare(
   client: Client,
-  site: JoinSite,
+  network: JoinNetwork,
   caPem: string,
   cluster: Versioned,
 ): Promise<void> {
-  const owner = { fieldManager: 'kubelab', force: true };
-  for (const object of derivedObjects(site, caPem, cluster))
-    await clientFor(client, object).patch(object.metadata, 'apply', object, owner);
-  for (const object of editableObjects(site))
+  const applyOptions = { fieldManager: 'kubelab', force: true };
+  for (const object of derivedObjects(network, caPem, cluster))
+    await clientFor(client, object).patch(object.metadata, 'apply', object, applyOptions);
+  for (const object of editableObjects(network))
     try {
       await clientFor(client, object).create(object);
     } catch (error) {
@@ -76,7 +76,11 @@ export function newToken({ random, clock }: World, lifetimeMs: number): Bootstra
   return { id: word(6), secret: word(16), expiresMs: clock.nowMs() + lifetimeMs };
 }
 
-export async function isSignedSoon({ clock, timers }: World, client: Client, id: string): Promise<boolean> {
+export async function waitForSignature(
+  { clock, timers }: World,
+  client: Client,
+  id: string,
+): Promise<boolean> {
   const untilMs = clock.monotonicMs() + signatureWaitMs;
   for (; clock.monotonicMs() < untilMs; await timers.sleep(pollMs)) {
     const { data } = await client.for<ConfigMap>(configMapKind).get(clusterInfo.namespace, clusterInfo.name);

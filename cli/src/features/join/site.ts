@@ -2,7 +2,7 @@ import { containsCidr, hasForeignKubelet, type Node, parseCidr } from '@kubelab/
 import { type ClusterOptions, containerRanges, networkOf } from '@kubelab/supervisor/cluster';
 
 /** The cluster as a node on another machine sees it. */
-export interface JoinSite {
+export interface JoinNetwork {
   /** HOST:PORT of the API. */
   readonly endpoint: string;
   /** The pod CIDR of the whole cluster: a /16. */
@@ -24,7 +24,7 @@ export interface JoinSite {
 
 const upperHalf = (range: string) => `${range.split('.', 2).join('.')}.128.0/17`;
 
-export function processSite(cluster: ClusterOptions, address: string): JoinSite {
+export function processJoinNetwork(cluster: ClusterOptions, address: string): JoinNetwork {
   const { serviceCidr, dnsService } = networkOf(cluster);
   // Always uses the namespace runtime's range, because other machines cannot use loopback addresses.
   const { podRange } = networkOf({ port: cluster.port, runtime: 'namespace' });
@@ -34,7 +34,7 @@ export function processSite(cluster: ClusterOptions, address: string): JoinSite 
 }
 
 /** `endpoint` is the address of endpoint-0 in the containers' network. */
-export function containerSite(endpoint: string): JoinSite {
+export function containerJoinNetwork(endpoint: string): JoinNetwork {
   const { clusterCidr: podRange, serviceCidr, dnsService, loadBalancerCidr } = containerRanges;
   const machinesRange = podRange.replace('/16', '/17');
   return {
@@ -53,7 +53,7 @@ export function containerSite(endpoint: string): JoinSite {
  * networks.
  */
 export function networkCommands(
-  { podRange, serviceCidr, loadBalancerCidr, gateway, machinesRange }: JoinSite,
+  { podRange, serviceCidr, loadBalancerCidr, gateway, machinesRange }: JoinNetwork,
   nodes: readonly Node[],
 ): string[] {
   const routes = nodes.flatMap((node) => {
@@ -68,7 +68,7 @@ export function networkCommands(
     ...(gateway === undefined ? [`ip route replace unreachable ${podRange}`] : []),
     // These see only the packets that kube-proxy has not translated. A route would stop the others, too.
     ...['OUTPUT', 'FORWARD'].map((chain) => `iptables -I ${chain} -d ${services} ! -o lo -j REJECT`),
-    ...(machinesRange === undefined ? [] : [limitHops(machinesRange)]),
+    ...(machinesRange === undefined ? [] : [ttlLimitCommand(machinesRange)]),
     'sysctl -w net.ipv4.ip_forward=1',
     ...[...(gateway === undefined ? [] : [`${podRange} via ${gateway}`]), ...routes].map(
       (route) => `ip route replace ${route}`,
@@ -81,7 +81,7 @@ export function networkCommands(
  * A machine that starts would pass packets for its pods to its default route. With a TTL of 1 they end there,
  * until deploy/close-ranges.sh raises it on arrival. Both use nftables, so a kernel has both rules or none.
  */
-function limitHops(range: string): string {
+function ttlLimitCommand(range: string): string {
   const chain = `chain leaving { type filter hook postrouting priority 200; ip daddr ${range} ip ttl set 1; }`;
   const warning = 'without nftables, packets for the pods of a node that starts can leave the cluster';
   return `nft 'table ip kubelab-hops { ${chain}; }' || echo '${warning}' >&2`;

@@ -22,18 +22,21 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
     }
   };
   const paths = (KUBECONFIG || (HOME ? `${HOME}/.kube/config` : '')).split(':').filter(Boolean);
-  return namespaceIn(await Promise.all(paths.map(read)), await read(clusterPaths(dataDirectory).kubeconfig));
+  return selectNamespace(
+    await Promise.all(paths.map(read)),
+    await read(clusterPaths(dataDirectory).kubeconfig),
+  );
 }
 
-/** `used` are kubectl's files, and `clusterKubeconfig` is the cluster's. */
-export function namespaceIn(used: readonly unknown[], clusterKubeconfig: unknown): string {
-  const [current, generated] = [currentOf(used), currentOf([clusterKubeconfig])];
+/** `kubectlConfigs` are kubectl's files, and `clusterKubeconfig` is the cluster's. */
+export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubeconfig: unknown): string {
+  const [current, generated] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
   const { namespace } = current.server === generated.server ? current : generated;
   return typeof namespace === 'string' && namespace !== '' ? namespace : 'default';
 }
 
 /** If several files have an entry, the first file takes precedence. */
-function currentOf(files: readonly unknown[]) {
+function currentContextOf(files: readonly unknown[]) {
   const field = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
   const entry = (type: string, name: unknown) =>
     field(

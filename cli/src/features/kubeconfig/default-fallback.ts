@@ -1,11 +1,11 @@
 import { ApiError } from '@kubelab/api';
 import type { ChangeList } from '@kubelab/history/changes';
-import { ifNotFound, withApiClient } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound, withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { type WireContext, withQueryTimeout } from '@kubelab/wire';
 import { NoHistoryError, withHistory } from '../../cluster/history-client.js';
-import { type NamedObject, namedObject } from '../../cluster/named-object.js';
+import { type NamedObject, resolveNamedObject } from '../../cluster/named-object.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -25,7 +25,7 @@ export async function isOnlyInDefault(
     const context = host.wireContext('kubelab');
     const isKnownIn = async (candidate: string) => {
       const checks = objects.map(async (text) => {
-        const object = await namedObject(context, cluster, { text, namespace: candidate });
+        const object = await resolveNamedObject(context, cluster, { text, namespace: candidate });
         return Promise.all([isInApi(context, cluster, object), isInHistory(host, dataDirectory, object)]);
       });
       const results = (await Promise.all(checks)).flat();
@@ -51,7 +51,7 @@ async function isInApi(
       client
         .for(kind)
         .get(namespace || undefined, name, { resourceVersion: '0', signal })
-        .catch(ifNotFound),
+        .catch(ignoreNotFound),
     ),
   );
   return 'value' in result ? result.value !== undefined : undefined;

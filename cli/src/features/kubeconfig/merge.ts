@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 
 /** A cluster, a user and a context in the user's kubeconfig. All three have the same name, as with kind. */
-export interface Entry {
+export interface KubeconfigEntry {
   readonly name: string;
   /** Fields of the cluster and of the user, from the kubeconfig that kubelab wrote. */
   readonly cluster: unknown;
@@ -18,11 +18,11 @@ const lists = ['clusters', 'users', 'contexts'] as const;
  * on. A name also counts as free if its entry has the same CA (this cluster) or the same address (a cluster
  * that has stopped).
  */
-export function withFreeName(text: string, entry: Entry): Entry {
-  const document = read(text);
+export function withUnusedName(text: string, entry: KubeconfigEntry): KubeconfigEntry {
+  const document = parseKubeconfig(text);
   const isFree = (name: string) => {
-    const cluster = fieldOf(memberOf(document, 'clusters', name), 'cluster');
-    if (!isObject(cluster)) return lists.every((list) => memberOf(document, list, name) === undefined);
+    const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
+    if (!isObject(cluster)) return lists.every((list) => findNamedItem(document, list, name) === undefined);
     return (
       cluster.server === fieldOf(entry.cluster, 'server') ||
       cluster[authorityField] === fieldOf(entry.cluster, authorityField)
@@ -37,8 +37,8 @@ export function withFreeName(text: string, entry: Entry): Entry {
  * Adds the entry to a kubeconfig and selects it. All other entries, fields and comments stay. `text` is
  * empty if there is no such file yet.
  */
-export function addContext(text: string, { name, cluster, user }: Entry): string {
-  const document = read(text);
+export function addContext(text: string, { name, cluster, user }: KubeconfigEntry): string {
+  const document = parseKubeconfig(text);
   const added = {
     clusters: { name, cluster },
     users: { name, user },
@@ -53,7 +53,7 @@ export function addContext(text: string, { name, cluster, user }: Entry): string
 }
 
 /** An entry that kubelab added. */
-export interface Added {
+export interface AddedEntry {
   readonly name: string;
   /** The cluster's certificate authority, as `authorityOf` returns it. */
   readonly authority: string | undefined;
@@ -65,39 +65,39 @@ export interface Added {
  * Removes the entry. If it is selected, selects `previous` instead, provided that this context still exists.
  * Returns undefined if there is nothing to remove, or if the entry has become that of another cluster.
  */
-export function removeContext(text: string, { name, authority, previous }: Added): string | undefined {
-  const document = read(text);
-  const cluster = fieldOf(memberOf(document, 'clusters', name), 'cluster');
+export function removeContext(text: string, { name, authority, previous }: AddedEntry): string | undefined {
+  const document = parseKubeconfig(text);
+  const cluster = fieldOf(findNamedItem(document, 'clusters', name), 'cluster');
   if (isObject(cluster) && authority !== undefined && cluster[authorityField] !== authority) return undefined;
   const removed = lists.map((list) => removeFrom(document, list, name));
   if (!removed.includes(true)) return undefined;
   if (document.get('current-context') === name)
     document.set(
       'current-context',
-      previous !== undefined && memberOf(document, 'contexts', previous) !== undefined ? previous : '',
+      previous !== undefined && findNamedItem(document, 'contexts', previous) !== undefined ? previous : '',
     );
   return document.text;
 }
 
 /** Identifies a cluster, because each data directory has its own CA. */
-export function authorityOf({ cluster }: Entry): string | undefined {
+export function authorityOf({ cluster }: KubeconfigEntry): string | undefined {
   const authority = fieldOf(cluster, authorityField);
   return typeof authority === 'string' ? authority : undefined;
 }
 
 export function currentContext(text: string): string | undefined {
-  const selected = read(text).get('current-context');
+  const selected = parseKubeconfig(text).get('current-context');
   return typeof selected === 'string' && selected !== '' ? selected : undefined;
 }
 
 /** Reads the first cluster and user of the kubeconfig that kubelab wrote. */
-export function entryOf(name: string, kubeconfig: string): Entry {
-  const document = read(kubeconfig);
+export function entryOf(name: string, kubeconfig: string): KubeconfigEntry {
+  const document = parseKubeconfig(kubeconfig);
   const first = (list: string, field: string) => fieldOf(document.items(list)[0], field);
   return { name, cluster: first('clusters', 'cluster'), user: first('users', 'user') };
 }
 
-function read(text: string): YamlEditor {
+function parseKubeconfig(text: string): YamlEditor {
   try {
     const document = YamlEditor.open(text === '' ? 'apiVersion: v1\nkind: Config\npreferences: {}\n' : text);
     if (document === undefined) throw new UsageError('it is not a kubeconfig');
@@ -113,7 +113,7 @@ function removeFrom(document: YamlEditor, list: string, name: string): boolean {
   return index >= 0;
 }
 
-function memberOf(document: YamlEditor, list: string, name: string): unknown {
+function findNamedItem(document: YamlEditor, list: string, name: string): unknown {
   return document.items(list).find((item) => fieldOf(item, 'name') === name);
 }
 

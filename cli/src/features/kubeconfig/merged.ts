@@ -6,13 +6,13 @@ import { clusterNameOf } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { changeKubeconfig } from './locked-file.adapter.js';
 import {
-  type Added,
+  type AddedEntry,
   addContext,
   authorityOf,
   currentContext,
   entryOf,
   removeContext,
-  withFreeName,
+  withUnusedName,
 } from './merge.js';
 
 const format = 1;
@@ -38,18 +38,18 @@ export async function mergeKubeconfig(
   // A killed cluster may have left its context behind, perhaps in another file.
   await unmergeKubeconfig(host, dataDirectory);
   await disk.makeDirectory(dirname(path));
-  const defaultContext = contextOf(host, cluster);
+  const defaultContext = contextNameOf(host, cluster);
   let entry = entryOf(defaultContext, new TextDecoder().decode(await disk.readFile(kubeconfig)));
   let previous: string | undefined;
   const change = (text: string) => {
     previous = currentContext(text);
-    entry = withFreeName(text, entry);
+    entry = withUnusedName(text, entry);
     return addContext(text, entry);
   };
   const { isPublic } = await changeKubeconfig(host.world, path, { change, backup: true });
   const { name: context } = entry;
   const merged = { path, context, previous, authority: authorityOf(entry) };
-  await disk.writeFileAtomic(mergedFile(dataDirectory), encodeDocument(format, merged, 2));
+  await disk.writeFileAtomic(mergeRecordPath(dataDirectory), encodeDocument(format, merged, 2));
   const { terminal } = host;
   if (context !== defaultContext)
     terminal.progress(
@@ -64,7 +64,7 @@ export async function mergeKubeconfig(
 
 /** Removes the context that mergeKubeconfig() added, if any. */
 export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: string): Promise<void> {
-  const merged = await readMerged(host, dataDirectory);
+  const merged = await readMergeRecord(host, dataDirectory);
   if (merged === undefined) return;
   const { path, ...added } = merged;
   try {
@@ -73,7 +73,7 @@ export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: str
         change: (text) => removeContext(text, added),
         backup: false,
       });
-    await host.world.disk.remove(mergedFile(dataDirectory));
+    await host.world.disk.remove(mergeRecordPath(dataDirectory));
   } catch (error) {
     // The cluster must stop even if the user's file cannot be changed. The next 'down' tries again.
     if (!(error instanceof UsageError)) throw error;
@@ -83,15 +83,15 @@ export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: str
   }
 }
 
-function mergedFile(dataDirectory: string): string {
+function mergeRecordPath(dataDirectory: string): string {
   return `${dataDirectory}/merged-kubeconfig.json`;
 }
 
-async function readMerged(
+async function readMergeRecord(
   { world }: KubeconfigHost,
   dataDirectory: string,
-): Promise<(Added & { readonly path: string }) | undefined> {
-  const file = mergedFile(dataDirectory);
+): Promise<(AddedEntry & { readonly path: string }) | undefined> {
+  const file = mergeRecordPath(dataDirectory);
   if (!(await world.disk.exists(file))) return undefined;
   const { path, context, ...rest } = decodeDocument(file, await world.disk.readFile(file), format);
   if (typeof path !== 'string' || typeof context !== 'string') return undefined;
@@ -99,7 +99,7 @@ async function readMerged(
   return { path, name: context, previous: text(rest.previous), authority: text(rest.authority) };
 }
 
-function contextOf({ dataDirectory }: KubeconfigHost, cluster: ClusterOptions): string {
+function contextNameOf({ dataDirectory }: KubeconfigHost, cluster: ClusterOptions): string {
   if (cluster.dataDirectory === dataDirectory) return 'kubelab';
   return `kubelab-${clusterNameOf(dataDirectory, cluster.dataDirectory) ?? cluster.port}`;
 }

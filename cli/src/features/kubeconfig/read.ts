@@ -11,21 +11,21 @@ export async function readKubeconfig(
 ): Promise<{ readonly server: URL; readonly tls: Omit<TlsMaterial, 'identity'>; readonly contexts: number }> {
   const bytes = await readUserBytes(host.world.disk, host.resolvePath(path));
   const config = parseUserFile(path, bytes, parseFirstDocument);
-  const text = (list: string, part: string, name: string): string => {
+  const readField = (list: string, part: string, name: string): string => {
     const [entry] = isRecord(config) && Array.isArray(config[list]) ? config[list] : [];
-    const held: unknown = isRecord(entry) ? entry[part] : undefined;
-    const value = isRecord(held) ? held[name] : undefined;
+    const section: unknown = isRecord(entry) ? entry[part] : undefined;
+    const value = isRecord(section) ? section[name] : undefined;
     if (typeof value === 'string') return value;
     throw new UsageError(`${path} has no ${list}[0].${part}.${name}: is it a kubelab kubeconfig?`);
   };
   const pem = (list: string, part: string, name: string) =>
-    Buffer.from(text(list, part, name), 'base64').toString();
+    Buffer.from(readField(list, part, name), 'base64').toString();
   const tls = {
     caPem: pem('clusters', 'cluster', 'certificate-authority-data'),
     certPem: pem('users', 'user', 'client-certificate-data'),
     keyPem: pem('users', 'user', 'client-key-data'),
   };
-  const server = new URL(text('clusters', 'cluster', 'server'));
+  const server = new URL(readField('clusters', 'cluster', 'server'));
   const contexts = isRecord(config) && Array.isArray(config.contexts) ? config.contexts.length : 0;
   return { server, tls, contexts };
 }

@@ -4,7 +4,7 @@ import { withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { withQueryTimeout } from '@kubelab/wire';
-import { emptyServices } from '../../cluster/empty-services.js';
+import { servicesWithoutEndpoints } from '../../cluster/empty-services.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const timeoutMs = 3_000;
@@ -42,7 +42,7 @@ export function probeApi(
   return withApiClient(host.wireContext('kubelab'), known, async (client) => {
     const read = async (signal: AbortSignal) => {
       const { items } = await client.for<Service>(serviceKind).list({}, { signal });
-      return emptyServices(client, items, { signal });
+      return servicesWithoutEndpoints(client, items, { signal });
     };
     const reading = withQueryTimeout(host.world, read, timeoutMs).then(
       (result) => ('value' in result ? result.value : undefined),
@@ -112,7 +112,7 @@ export function healthOf(
   if (busy.length > 0)
     return {
       health: responds ? 'degraded' : 'notServing',
-      text: `${responds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${listOf(busy)} may only be busy`,
+      text: `${responds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${formatNames(busy)} may only be busy`,
     };
   if (!responds && voters.length > 0 && voters.every(({ role }) => role !== 'leader'))
     return { ...notServing('etcd has not elected a leader'), health: 'noMajority' };
@@ -126,13 +126,13 @@ export function healthOf(
   if (endpoint?.role === '')
     return notServing(`${endpoint.name}, which has this address, is ${endpoint.state}`);
   const unready = components.filter((component) => !component.ready).map(({ name }) => name);
-  const names = listOf(unready);
+  const names = formatNames(unready);
   return {
     health: 'degraded',
     text: `is degraded but serving${names === '' ? '' : `; not ready: ${names}`}`,
   };
 }
 
-function listOf(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   return names.length > namesMax ? `${names.length} components` : names.join(', ');
 }

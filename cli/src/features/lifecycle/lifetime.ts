@@ -17,16 +17,16 @@ export interface Lifetime {
  * would close when `up --detach` exits. The process is identified by its pid and start time, so a later
  * process with the same pid is not mistaken for it.
  */
-export function endWith(world: World, { untilExitOf }: Lifetime, cluster: RunningCluster): void {
+export function stopOnProcessExit(world: World, { untilExitOf }: Lifetime, cluster: RunningCluster): void {
   if (untilExitOf === undefined) return;
-  let over = false;
-  const end = () => {
-    over = true;
+  let hasStopped = false;
+  const markStopped = () => {
+    hasStopped = true;
   };
-  cluster.done.then(end, end);
+  cluster.done.then(markStopped, markStopped);
   const watch = async () => {
     const reference: ProcessReference | undefined = await world.processes.reference(untilExitOf);
-    while (!over && reference !== undefined && (await world.processes.isAlive(reference)))
+    while (!hasStopped && reference !== undefined && (await world.processes.isAlive(reference)))
       await world.timers.sleep(pollMs);
     await cluster.shutdown();
   };

@@ -4,9 +4,9 @@ import {
   type ClusterOptions,
   clusterPaths,
   defaultPort,
-  isAmongContainers,
   loadOperatorTls,
   readCluster,
+  runsInContainerNetwork,
 } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { clusterFlag, clusterNameOf } from '../../cluster/data-directory.js';
@@ -36,7 +36,7 @@ interface ListedCluster {
 export async function portForNewCluster(host: CommandHost): Promise<number> {
   const taken = new Set<number>();
   for (const directory of await clusterDirectories(host)) {
-    const cluster = await clusterIn(host, directory);
+    const cluster = await tryReadCluster(host, directory);
     if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
   }
   // The first block belongs to the default cluster, also before it is started.
@@ -56,7 +56,7 @@ export async function clusterDirectories({ world, dataDirectory }: CommandHost):
     .map((name) => join(parent, name));
 }
 
-async function clusterIn(
+async function tryReadCluster(
   { world }: CommandHost,
   directory: string,
 ): Promise<ClusterOptions | 'damaged' | undefined> {
@@ -78,14 +78,14 @@ export async function describeCluster(
   dataDirectory: string,
   name: string,
 ): Promise<ListedCluster | undefined> {
-  const cluster = await clusterIn(host, dataDirectory);
+  const cluster = await tryReadCluster(host, dataDirectory);
   if (cluster === undefined) return undefined;
   if (cluster === 'damaged') return { name, state: 'damaged', dataDirectory };
   const tls = await loadOperatorTls(host.world, dataDirectory);
-  const runs = cluster.byHand
+  const isUp = cluster.byHand
     ? (await componentProcesses(dataDirectory)).length > 0
     : tls !== undefined && (await isRunning(host.world, { cluster, tls }));
-  const state = runs ? 'running' : 'stopped';
+  const state = isUp ? 'running' : 'stopped';
   const listed: ListedCluster = {
     name,
     state,
@@ -95,7 +95,7 @@ export async function describeCluster(
     api: apiUrl(cluster),
   };
   if (cluster.containers !== true) return listed;
-  const folder = isAmongContainers(cluster)
+  const folder = runsInContainerNetwork(cluster)
     ? clusterPaths(cluster.published?.folder ?? '.kubelab').compose
     : dataDirectory;
   return { ...listed, dataDirectory: folder, containers: true };

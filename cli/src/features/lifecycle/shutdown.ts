@@ -3,7 +3,7 @@ import {
   type ClusterOptions,
   clusterPaths,
   loadOperatorTls,
-  registryConfigOf,
+  registryConfigPath,
 } from '@kubelab/supervisor/cluster';
 import { connectSupervisor, LoadAwareDeadline } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
@@ -11,12 +11,12 @@ import { DiskError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** How long the supervisor may take to exit. The timeout is extended on an overloaded machine. */
-const endDeadlineMs = 20_000;
+const exitTimeoutMs = 20_000;
 const pollMs = 50;
 
 /** Returns the paths in a data directory that running containers do not need. */
 export async function pathsWithoutCompose({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
-  const needed = [clusterPaths(dataDirectory).compose, registryConfigOf(dataDirectory)];
+  const needed = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
   const paths = (await world.disk.list(dataDirectory)).map((name) => `${dataDirectory}/${name}`);
   return paths.filter((path) => !needed.includes(path));
 }
@@ -31,12 +31,12 @@ export async function requireKubelabDirectory(host: CommandHost, dataDirectory: 
   );
 }
 
-export async function endByHand({ world }: CommandHost, dataDirectory: string): Promise<boolean> {
+export async function stopByHandCluster({ world }: CommandHost, dataDirectory: string): Promise<boolean> {
   const { stopComponents } = await import('../by-hand/stop.js');
   return stopComponents(world, dataDirectory);
 }
 
-export async function endSupervisor(host: CommandHost, cluster: ClusterOptions): Promise<boolean> {
+export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions): Promise<boolean> {
   const { world } = host;
   const tls = await loadOperatorTls(world, cluster.dataDirectory);
   if (tls === undefined) return false;
@@ -53,7 +53,7 @@ export async function endSupervisor(host: CommandHost, cluster: ClusterOptions):
     await client.close();
   }
   const { supervisorPid: pidFile } = clusterPaths(cluster.dataDirectory);
-  const deadline = new LoadAwareDeadline(world, endDeadlineMs);
+  const deadline = new LoadAwareDeadline(world, exitTimeoutMs);
   while ((reference && (await world.processes.isAlive(reference))) || (await world.disk.exists(pidFile))) {
     if (await deadline.hasPassed()) {
       throw new UsageError(
@@ -82,12 +82,12 @@ async function supervisorPid(host: CommandHost, dataDirectory: string): Promise<
   return Number.isInteger(pid) && pid > 1 ? pid : undefined;
 }
 
-export async function endLeftPods({ world, terminal }: CommandHost, directory: string): Promise<void> {
+export async function stopOrphanedPods({ world, terminal }: CommandHost, directory: string): Promise<void> {
   const nodes = (await world.disk.list(directory)).filter((name) => /^node-\d+$/.test(name));
-  const left = new Set<string>();
+  const problems = new Set<string>();
   for (const name of nodes) {
     const problem = await stopAllPods(world, { dataDirectory: `${directory}/${name}` });
-    if (problem !== undefined) left.add(problem);
+    if (problem !== undefined) problems.add(problem);
   }
-  for (const problem of left) terminal.progress(`warning: ${problem}`);
+  for (const problem of problems) terminal.progress(`warning: ${problem}`);
 }

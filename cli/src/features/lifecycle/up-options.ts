@@ -14,15 +14,15 @@ import { NoSupervisor } from '@kubelab/supervisor/control';
 import { lowestAllowedPort } from '@kubelab/world/low-ports';
 import { clusterNameOf } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { waitingVersion } from '../backup/waiting.js';
+import { pendingBackupVersion } from '../backup/waiting.js';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../join/advertise.js';
-import { chooseContainers } from '../machine/containers.js';
-import { requireFittingRuntime, requireUsableOptions } from '../machine/preflight.js';
+import { chooseContainerSetup } from '../machine/containers.js';
+import { requireCompatibleRuntime, requireUsableOptions } from '../machine/preflight.js';
 import { requireNodeAddresses, requireSystem } from '../machine/system.js';
 import { checkProgram } from '../reconfigure/program.js';
 import { chooseTopology, type TopologyFlags } from '../reconfigure/up-topology.js';
 import { chooseIpFamilies } from '../settings/family-choice.js';
-import { type Containers, runtimeFor } from '../settings/runtime-choice.js';
+import { type ContainerSupport, resolveRuntime } from '../settings/runtime-choice.js';
 import { chooseTuning, type TuningFlags } from '../settings/tuning.js';
 import { chooseVersion, readVersion } from '../settings/version-choice.js';
 
@@ -64,7 +64,7 @@ export async function clusterOf(
   const before = await readCluster(world, dataDirectory);
   if (before?.byHand) throw new NoSupervisor(before);
   const requested = {
-    port: flags.port ?? before?.port ?? (await firstPort(host, dataDirectory)),
+    port: flags.port ?? before?.port ?? (await initialPort(host, dataDirectory)),
     ...(await chooseTopology(host, before, flags)),
     hollowNodes: flags.hollowNodes ?? before?.hollowNodes ?? 0,
     schedulerConfig:
@@ -74,7 +74,7 @@ export async function clusterOf(
     proxyMode: flags.proxyMode ?? before?.proxyMode,
     dataDirectory,
     auditPolicyFile: chooseAuditPolicy(host, flags.auditPolicyFile ?? before?.auditPolicyFile),
-    kubernetesVersion: versionOf(host, flags, before ?? (await waitingVersion(world, dataDirectory))),
+    kubernetesVersion: versionOf(host, flags, before ?? (await pendingBackupVersion(world, dataDirectory))),
     ...chooseTuning(flags, before),
     ...chooseIpFamilies(flags, before),
   };
@@ -83,19 +83,22 @@ export async function clusterOf(
     await requireUsableOptions(world, requested);
   }
   const { placement, ociRuntime } = flags;
-  const containers = async ({ containerRuntimeEndpoint }: Partial<ClusterOptions>): Promise<Containers> => {
+  const containers = async ({
+    containerRuntimeEndpoint,
+  }: Partial<ClusterOptions>): Promise<ContainerSupport> => {
     if (flags.prepared) return { placement, ociRuntime };
     const requirements = { dataDirectory, before, ociRuntime, ipv6: requested.ipFamilies === 'ipv4,ipv6' };
-    if (containerRuntimeEndpoint === undefined) return chooseContainers(host, requirements, onUnavailable);
+    if (containerRuntimeEndpoint === undefined)
+      return chooseContainerSetup(host, requirements, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
     const missing = await missingForNamespaces(world);
     return missing.length === 0 ? {} : { missing };
   };
   const cluster = {
     ...requested,
-    ...(await runtimeFor(flags, { before, nodes: requested.nodes }, { containers, onUnavailable })),
+    ...(await resolveRuntime(flags, { before, nodes: requested.nodes }, { containers, onUnavailable })),
   };
-  if (!flags.prepared) await requireFittingRuntime(world, cluster);
+  if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
   if (!flags.prepared && hasProcessPods && lowestAllowedPort() > 80) onUnavailable('ports below 1024');
   for (const [kind, instances] of Object.entries(flags.described?.instances ?? {}))
@@ -112,7 +115,7 @@ function versionOf({ terminal }: CommandHost, flags: UpFlags, before: Versioned 
   });
 }
 
-async function firstPort(host: CommandHost, dataDirectory: string): Promise<number> {
+async function initialPort(host: CommandHost, dataDirectory: string): Promise<number> {
   if (clusterNameOf(host.dataDirectory, dataDirectory) === undefined) return defaultPort;
   const { portForNewCluster } = await import('./named-clusters.js');
   return portForNewCluster(host);

@@ -19,13 +19,20 @@ export interface Selection {
 }
 
 const dayMs = 86_400_000;
-const controllers = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'ReplicationController'];
+const workloadKinds = [
+  'Deployment',
+  'ReplicaSet',
+  'StatefulSet',
+  'DaemonSet',
+  'Job',
+  'ReplicationController',
+];
 
 /** Throws UsageError. `traceId` may be the beginning of an id. */
-export function filterOf(selection: Selection, nowMs: number, contextNamespace = 'default'): LogFilter {
+export function buildLogFilter(selection: Selection, nowMs: number, contextNamespace = 'default'): LogFilter {
   const { since, until, grep, trace } = selection;
-  const sinceMs = since === undefined ? undefined : timeOf('--since', since, nowMs);
-  const untilMs = until === undefined ? undefined : endOf(until, sinceMs, nowMs);
+  const sinceMs = since === undefined ? undefined : parseTime('--since', since, nowMs);
+  const untilMs = until === undefined ? undefined : parseUntil(until, sinceMs, nowMs);
   if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs)
     throw new UsageError(`--until ${until} is before --since ${since}`, 2);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
@@ -57,7 +64,7 @@ function sourcesOf(
   if (kind === 'Pod') return { ...inNamespace, pod: name };
   if (kind === 'CronJob')
     throw new UsageError(`the pods of ${target} belong to its Jobs: specify one as job/NAME, or use -l`, 2);
-  if (kind !== undefined && !controllers.includes(kind))
+  if (kind !== undefined && !workloadKinds.includes(kind))
     throw new UsageError(`${target} controls no pods; select them by their labels, as in -l app=${name}`, 2);
   // An unknown word may be a custom kind. No apiserver is queried, so that logs work while the API is down.
   return { ...inNamespace, owner: `${(kind ?? word).toLowerCase()}/${name}` };
@@ -75,23 +82,23 @@ const timeOfDay = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
  * A time of day may be up to 12 hours ahead if it would otherwise precede `--since`, and up to one hour ahead
  * without `--since`.
  */
-function endOf(text: string, sinceMs: number | undefined, nowMs: number): number {
-  const timeMs = timeOf('--until', text, nowMs);
+function parseUntil(text: string, sinceMs: number | undefined, nowMs: number): number {
+  const timeMs = parseTime('--until', text, nowMs);
   if (!timeOfDay.test(text)) return timeMs;
   const isSoon = timeMs + dayMs - nowMs <= (timeMs < (sinceMs ?? 0) ? dayMs / 2 : dayMs / 24);
   return isSoon && (sinceMs === undefined || timeMs < sinceMs) ? timeMs + dayMs : timeMs;
 }
 
 /** Parses Go's durations, and weeks and days in front of them: `1d12h`. */
-function ageOf(text: string): number | undefined {
+function parseAge(text: string): number | undefined {
   const [lead = '', weeks = 0, days = 0] = /^(?:(\d+)w)?(?:(\d+(?:\.\d+)?)d)?/.exec(text) ?? [];
   const restMs = lead !== '' && lead === text ? 0 : parseDuration(text.slice(lead.length));
   return restMs === undefined || restMs < 0 ? undefined : (7 * Number(weeks) + Number(days)) * dayMs + restMs;
 }
 
 /** A time of day means its most recent occurrence. Times without a zone are in UTC, as lines show them. */
-function timeOf(option: string, text: string, nowMs: number): number {
-  const ageMs = ageOf(text);
+function parseTime(option: string, text: string, nowMs: number): number {
+  const ageMs = parseAge(text);
   if (ageMs !== undefined) return Math.max(0, Math.round(nowMs - ageMs));
   const isTimeOfDay = timeOfDay.test(text);
   const full = isTimeOfDay

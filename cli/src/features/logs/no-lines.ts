@@ -3,7 +3,7 @@ import type { QueryLogs } from './pages.js';
 
 const namesMax = 8;
 
-export interface NoLines {
+export interface EmptyResultExplanation {
   readonly message: string;
   /** The user has named a source that has no lines at all. */
   readonly isUnknown: boolean;
@@ -14,7 +14,7 @@ export async function explainNoLines(
   queryLogs: QueryLogs,
   filter: LogFilter,
   components: readonly string[],
-): Promise<NoLines> {
+): Promise<EmptyResultExplanation> {
   const { sinceMs, untilMs, grep, traceId, ...sources } = filter;
   const isNarrowed = [sinceMs, untilMs, grep, traceId].some((value) => value !== undefined);
   const [last] = isNarrowed ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
@@ -54,27 +54,27 @@ function sourcesText({ pod, owner, node, container, selector, namespace }: LogFi
 }
 
 async function advice(queryLogs: QueryLogs, sources: LogFilter): Promise<string> {
-  const found = async (changes: LogFilter, nameOf: (line: LogLine) => string | undefined) => {
+  const findNames = async (changes: LogFilter, nameOf: (line: LogLine) => string | undefined) => {
     const { lines } = await queryLogs({ ...sources, ...changes });
     return [...new Set(lines.flatMap((line) => nameOf(line) ?? []))].reverse();
   };
-  const listed = (names: readonly string[]) =>
+  const formatNames = (names: readonly string[]) =>
     `${names.slice(0, namesMax).join(', ')}${names.length > namesMax ? ', ...' : ''}`;
   const { container, namespace, pod } = sources;
   const containers =
-    container === undefined ? [] : await found({ container: undefined }, (line) => line.container);
-  if (containers.length > 0) return `; containers with lines: ${listed(containers)}`;
+    container === undefined ? [] : await findNames({ container: undefined }, (line) => line.container);
+  if (containers.length > 0) return `; containers with lines: ${formatNames(containers)}`;
   const others =
-    namespace === undefined ? [] : await found({ namespace: undefined }, (line) => line.namespace);
+    namespace === undefined ? [] : await findNames({ namespace: undefined }, (line) => line.namespace);
   if (others.length > 0) return `; try -n ${others[0]}, or -A`;
   if (pod !== undefined) {
     const owner = `deployment/${pod}`;
-    if ((await found({ pod: undefined, owner }, (line) => line.pod)).length > 0) return `; try ${owner}`;
+    if ((await findNames({ pod: undefined, owner }, (line) => line.pod)).length > 0) return `; try ${owner}`;
   }
   const { lines } = await queryLogs({ of: 'pods' });
   const pods = [...new Set(lines.map((line) => `${line.namespace}/${line.pod}`))].reverse();
   const similar = pods.filter((name) => pod !== undefined && name.includes(pod));
   const hint =
-    pods.length === 0 ? '' : `; pods with recent lines: ${listed([...new Set([...similar, ...pods])])}`;
+    pods.length === 0 ? '' : `; pods with recent lines: ${formatNames([...new Set([...similar, ...pods])])}`;
   return pod === undefined ? hint : `${hint}; 'kubelab status' lists the components`;
 }

@@ -28,18 +28,18 @@ export async function* storedPages(
   let page = await queryLogs({ ...filter, limit: Math.max(1, Math.min(count, pageLinesMax)) });
   if (count === 0) return yield { ...page, lines: [] };
   for (
-    let left = count - page.lines.length;
-    left > 0 && page.older !== undefined;
-    left -= page.lines.length
+    let remaining = count - page.lines.length;
+    remaining > 0 && page.older !== undefined;
+    remaining -= page.lines.length
   ) {
     newer.push(deflateRawSync(JSON.stringify(page), { level: 1 }));
-    page = await queryLogs({ ...filter, before: page.older, limit: Math.min(left, pageLinesMax) });
+    page = await queryLogs({ ...filter, before: page.older, limit: Math.min(remaining, pageLinesMax) });
   }
   yield page;
   for (const bytes of newer.reverse()) yield JSON.parse(inflateRawSync(bytes).toString());
 }
 
-interface Follower {
+interface FollowOptions {
   readonly timers: World['timers'];
   readonly note: (text: string) => void;
 }
@@ -49,7 +49,7 @@ export async function* newPages(
   queryLogs: QueryLogs,
   filter: LogFilter,
   position: string,
-  { timers, note }: Follower,
+  { timers, note }: FollowOptions,
 ): AsyncGenerator<LogResponse> {
   let after = position;
   let isWaiting = false;

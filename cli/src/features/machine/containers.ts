@@ -1,14 +1,19 @@
 import { dirname } from 'node:path';
-import { findOciRuntimes, installOciRuntime, missingFor, missingPrograms } from '@kubelab/kubelet';
+import { findOciRuntimes, missingPrograms, ociRuntimeAdvice, unmetRequirements } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, placementOf } from '@kubelab/supervisor/cluster';
 import type { CommandHost } from '../../host/command-host.js';
-import type { Containers } from '../settings/runtime-choice.js';
+import type { ContainerSupport } from '../settings/runtime-choice.js';
 import { fingerprint } from './fingerprint.adapter.js';
-import { type Found, type MachineChecks, type Missing, searchContainers } from './search.js';
+import {
+  findWorkingRuntime,
+  type MachineChecks,
+  type UnmetRequirements,
+  type WorkingRuntime,
+} from './search.js';
 import { selfTest } from './self-test.adapter.js';
-import { keepOutcomes, readOutcomes } from './self-test-cache.js';
+import { readOutcomes, writeOutcomes } from './self-test-cache.js';
 
-export interface Wishes {
+export interface ContainerRequirements {
   /** The options of the cluster's last start, if it has containers. */
   readonly before: ClusterOptions | undefined;
   /** The OCI runtime that the user requested, if any. */
@@ -17,28 +22,28 @@ export interface Wishes {
 }
 
 /** Finds out how this machine runs containers, with `selfTest` for each attempt. */
-export async function findContainers(
+export async function detectContainerSupport(
   host: CommandHost,
-  { before, ociRuntime, ipv6 }: Wishes,
+  { before, ociRuntime, ipv6 }: ContainerRequirements,
   selfTest: MachineChecks['selfTest'],
-): Promise<Found | Missing> {
+): Promise<WorkingRuntime | UnmetRequirements> {
   const { world } = host;
   const programs = await missingPrograms(world);
   if (programs.length > 0) return { missing: programs };
   const installed = (await findOciRuntimes(world)).map(({ name }) => name);
   if (ociRuntime !== undefined && !installed.includes(ociRuntime))
-    return { missing: [`the program ${ociRuntime}: ${installOciRuntime}`] };
+    return { missing: [`the program ${ociRuntime}: ${ociRuntimeAdvice}`] };
   const checks: MachineChecks = {
     ociRuntimes: ociRuntime === undefined ? installed : [ociRuntime],
     advice: adviceFor(ociRuntime, installed),
     missingForNetwork: () =>
-      missingFor(world, ipv6 ? ['machine-network', 'machine-ipv6'] : ['machine-network']),
+      unmetRequirements(world, ipv6 ? ['machine-network', 'machine-ipv6'] : ['machine-network']),
     missingPrivileges: (placement) =>
-      missingFor(world, [placement === 'user-namespace' ? placement : 'rights']),
+      unmetRequirements(world, [placement === 'user-namespace' ? placement : 'rights']),
     selfTest,
   };
   const mayChoosePlacement = host.uid === 0 && before === undefined;
-  return searchContainers(
+  return findWorkingRuntime(
     checks,
     mayChoosePlacement ? undefined : placementOf(host, before ?? { runtime: 'namespace' }),
   );
@@ -47,7 +52,7 @@ export async function findContainers(
 function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
   if (wanted !== undefined) return 'omit --oci-runtime to try the other runtimes';
   const disk = 'try a directory on another disk with --data DIR';
-  return installed.length === 1 ? `${installOciRuntime}, or ${disk}` : `${disk}, or update crun and runc`;
+  return installed.length === 1 ? `${ociRuntimeAdvice}, or ${disk}` : `${disk}, or update crun and runc`;
 }
 
 /** A file with the outcomes of self-tests, and the directory for whose file system they hold. */
@@ -70,7 +75,7 @@ export async function copySelfTests(
   const successes = new Map([...outcomes].filter(([, failure]) => failure === ''));
   if (successes.size === 0) return;
   await disk.makeDirectory(dirname(to.path), { private: true });
-  await keepOutcomes(disk, to.path, fingerprint(host, to.directory), successes);
+  await writeOutcomes(disk, to.path, fingerprint(host, to.directory), successes);
 }
 
 /**
@@ -78,17 +83,17 @@ export async function copySelfTests(
  * lacks. If containers work, the results of all attempts are cached in the data directory until the machine's
  * fingerprint changes.
  */
-export async function chooseContainers(
+export async function chooseContainerSetup(
   host: CommandHost,
-  { dataDirectory, ...requirements }: Wishes & { readonly dataDirectory: string },
+  { dataDirectory, ...requirements }: ContainerRequirements & { readonly dataDirectory: string },
   onUnavailable: (feature: string) => void,
-): Promise<Containers> {
+): Promise<ContainerSupport> {
   const { disk } = host.world;
   const { path } = selfTestRecordOf(dataDirectory);
-  const machine = fingerprint(host, dataDirectory);
-  const outcomes = await readOutcomes(disk, path, machine);
+  const machineFingerprint = fingerprint(host, dataDirectory);
+  const outcomes = await readOutcomes(disk, path, machineFingerprint);
   let isChanged = false;
-  const found = await findContainers(host, requirements, async (attempt) => {
+  const found = await detectContainerSupport(host, requirements, async (attempt) => {
     const key = `${attempt.placement} ${attempt.ociRuntime}`;
     const cached = outcomes.get(key);
     if (cached === '') return undefined;
@@ -103,7 +108,7 @@ export async function chooseContainers(
     return failure;
   });
   if ('missing' in found) return found;
-  if (isChanged) await keepOutcomes(disk, path, machine, outcomes);
+  if (isChanged) await writeOutcomes(disk, path, machineFingerprint, outcomes);
   const { placement, ociRuntime, failures, missingForMachine } = found;
   if (missingForMachine.length > 0) onUnavailable('host access to pod IPs');
   for (const failure of failures) onUnavailable(`the ${failure.ociRuntime} runtime`);

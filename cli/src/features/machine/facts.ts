@@ -1,28 +1,33 @@
 import { dirname } from 'node:path';
-import { findOciRuntimes, findProgram, missingFor, type NodeAbilities } from '@kubelab/kubelet';
+import { findOciRuntimes, findProgram, type NodeCapabilities, unmetRequirements } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, readCluster } from '@kubelab/supervisor/cluster';
-import { availableIds, openWayOut, scopeFor, thisUser } from '@kubelab/supervisor/rootless';
+import {
+  availableIds,
+  currentUser,
+  startOutboundNetwork,
+  systemdScopeFor,
+} from '@kubelab/supervisor/rootless';
 import { DiskError, NetworkError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { findOnPath } from '../../host/find-on-path.js';
-import { findContainers } from './containers.js';
+import { detectContainerSupport } from './containers.js';
 import { isPortInUse } from './port.adapter.js';
-import type { Attempt, Failure, Found, Missing } from './search.js';
+import type { RuntimeCandidate, RuntimeFailure, UnmetRequirements, WorkingRuntime } from './search.js';
 import { selfTest } from './self-test.adapter.js';
-import { hasNodeAddresses, onWindows, withoutNodeAddresses } from './system.js';
+import { hasNodeAddresses, noNodeAddressesMessage, windowsUnsupportedMessage } from './system.js';
 
 /** The findings of `kubelab doctor`. */
-export type Facts =
+export type MachineFacts =
   | { readonly unsupported: string }
   | {
-      readonly containers: ContainerFacts | Missing;
+      readonly containers: ContainerFacts | UnmetRequirements;
       /** The existing cluster was made with the process runtime. */
       readonly clusterHasProcesses: boolean;
       readonly lowPorts: boolean;
       readonly kubectl: string | undefined;
     };
 
-export interface ContainerFacts extends Found, NodeAbilities {
+export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
   /** The runtimes that start a container. `failures` has all others that are installed. */
   readonly working: readonly OciRuntimeName[];
   /** Set if containers have only one user id: instructions for getting more. */
@@ -37,9 +42,9 @@ export interface ContainerFacts extends Found, NodeAbilities {
 }
 
 /** Runs the checks of `kubelab up` for the data directory. It neither reads nor writes the cache. */
-export async function examine(host: CommandHost, dataDirectory: string): Promise<Facts> {
-  if (host.platform === 'win32') return { unsupported: onWindows };
-  if (!(await hasNodeAddresses())) return { unsupported: withoutNodeAddresses };
+export async function examineMachine(host: CommandHost, dataDirectory: string): Promise<MachineFacts> {
+  if (host.platform === 'win32') return { unsupported: windowsUnsupportedMessage };
+  if (!(await hasNodeAddresses())) return { unsupported: noNodeAddressesMessage };
   const cluster = await readCluster(host.world, dataDirectory);
   const before =
     cluster?.runtime === 'namespace' && cluster.containerRuntimeEndpoint === undefined ? cluster : undefined;
@@ -68,49 +73,49 @@ async function examineContainers(
   host: CommandHost,
   folder: string,
   before: ClusterOptions | undefined,
-): Promise<ContainerFacts | Missing> {
+): Promise<ContainerFacts | UnmetRequirements> {
   const { world } = host;
-  let abilities: NodeAbilities | undefined;
+  let abilities: NodeCapabilities | undefined;
   let noWayOut: string | undefined;
-  const attempt = async (what: Attempt) => {
+  const attempt = async (candidate: RuntimeCandidate) => {
     const inspectNetwork = async (pid: number) => {
-      noWayOut = await openWayOut(pid, what.placement);
+      noWayOut = await startOutboundNetwork(pid, candidate.placement);
     };
     const extras =
-      what.placement === 'machine' ? { terminal: true } : { terminal: true, look: inspectNetwork };
-    const result = await selfTest(host, folder, what, abilities === undefined ? extras : {});
+      candidate.placement === 'machine' ? { terminal: true } : { terminal: true, look: inspectNetwork };
+    const result = await selfTest(host, folder, candidate, abilities === undefined ? extras : {});
     if ('failure' in result) return result.failure;
     abilities ??= result.abilities;
     return undefined;
   };
-  const found = await findContainers(host, { before, ociRuntime: undefined, ipv6: false }, attempt);
+  const found = await detectContainerSupport(host, { before, ociRuntime: undefined, ipv6: false }, attempt);
   if ('missing' in found) return found;
   if (abilities === undefined) throw new Error('containers were found without a proof');
   const { placement } = found;
   const working = [found.ociRuntime];
-  const failures: Failure[] = [...found.failures];
+  const failures: RuntimeFailure[] = [...found.failures];
   const untried = (await findOciRuntimes(world)).slice(failures.length + 1);
   for (const { name: ociRuntime } of untried) {
     const reason = await attempt({ placement, ociRuntime });
     if (reason === undefined) working.push(ociRuntime);
     else failures.push({ ociRuntime, reason });
   }
-  const translators = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
+  const natPrograms = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
   // The search tries only the placement of an existing cluster, so it does not explain that placement.
   const keepsOwnNetwork = host.uid === 0 && before !== undefined && placement !== 'machine';
   return {
     ...found,
     missingForMachine: keepsOwnNetwork
-      ? await missingFor(world, ['machine-network', 'rights'])
+      ? await unmetRequirements(world, ['machine-network', 'rights'])
       : found.missingForMachine,
     ...abilities,
     working,
     failures,
     singleId: (await availableIds()).single,
-    limitsUntil: (await scopeFor(thisUser())).until,
+    limitsUntil: (await systemdScopeFor(currentUser())).until,
     noWayOut,
-    translatesAddresses: translators.some((path) => path !== undefined),
-    missingForIpv6: await missingFor(world, ['ipv6']),
+    translatesAddresses: natPrograms.some((path) => path !== undefined),
+    missingForIpv6: await unmetRequirements(world, ['ipv6']),
   };
 }
 

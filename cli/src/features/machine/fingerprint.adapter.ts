@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { arch, release, version } from 'node:os';
 import { neededPrograms } from '@kubelab/kubelet';
-import { bundledUnshare, systemPath, thisUser } from '@kubelab/supervisor/rootless';
+import { bundledUnshare, currentUser, systemPath } from '@kubelab/supervisor/rootless';
 import type { CommandHost } from '../../host/command-host.js';
 
 const programs = [...neededPrograms, 'sh', 'crun', 'runc', 'newuidmap', 'newgidmap', 'nft', 'iptables'];
@@ -39,7 +39,7 @@ export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>
       .flatMap((scripts) => readdirSync(scripts).map((name) => `${scripts}/${name}`)),
     bundledUnshare,
     host.node,
-    `/var/lib/systemd/linger/${thisUser().name}`,
+    `/var/lib/systemd/linger/${currentUser().name}`,
   ];
   const real = realpathSync(folder);
   const mounts = lines('/proc/self/mounts').filter((line) => {

@@ -1,4 +1,4 @@
-import { missingFor, nodeNames } from '@kubelab/kubelet';
+import { nodeNames, unmetRequirements } from '@kubelab/kubelet';
 import {
   type ClusterOptions,
   clusterPaths,
@@ -54,12 +54,12 @@ async function requireAuditPolicy({ disk }: World, path: string): Promise<void> 
 }
 
 /** Checks the options that depend on the runtime. Throws a one-line error. */
-export async function requireFittingRuntime(world: World, cluster: ClusterOptions): Promise<void> {
+export async function requireCompatibleRuntime(world: World, cluster: ClusterOptions): Promise<void> {
   if (cluster.ipFamilies === 'ipv4,ipv6') await requireIpv6(world, cluster);
-  if (cluster.proxyMode === 'nftables') await requireKernelServices(world, cluster);
+  if (cluster.proxyMode === 'nftables') await requireNftablesSupport(world, cluster);
 }
 
-async function requireKernelServices(
+async function requireNftablesSupport(
   world: World,
   { runtime, strict = false }: ClusterOptions,
 ): Promise<void> {
@@ -88,7 +88,7 @@ async function requireIpv6(world: World, cluster: ClusterOptions): Promise<void>
       `${flag} needs --runtime namespace: processes share this machine's loopback interface, which has only one IPv6 address`,
       2,
     );
-  const missing = await missingFor(world, [cluster.placement === 'machine' ? 'machine-ipv6' : 'ipv6']);
+  const missing = await unmetRequirements(world, [cluster.placement === 'machine' ? 'machine-ipv6' : 'ipv6']);
   if (missing.length > 0) throw new UsageError(`${flag} needs ${missing.join('; ')}`);
 }
 
@@ -106,9 +106,9 @@ async function requireWritable(world: World, directory: string): Promise<void> {
   }
   const freeBytes = await world.disk.freeBytes(directory);
   if (freeBytes >= spaceBytesMin) return;
-  const free = Math.floor(freeBytes / 2 ** 20);
+  const freeMiB = Math.floor(freeBytes / 2 ** 20);
   throw new UsageError(
-    `only ${free} MiB are free for the data directory ${directory}; free some space or choose another directory with --data DIR`,
+    `only ${freeMiB} MiB are free for the data directory ${directory}; free some space or choose another directory with --data DIR`,
   );
 }
 
@@ -163,7 +163,7 @@ export async function claimAddresses(
  * not start, and the kube-proxies would replace rules of the other cluster. Only needed for the namespace
  * runtime with the placement `machine`.
  */
-export async function requireOwnPodRange(world: World, cluster: ClusterOptions): Promise<void> {
+export async function requireUnusedPodRange(world: World, cluster: ClusterOptions): Promise<void> {
   const { podRange } = networkOf(cluster);
   const { stdout } = await world.processes.run({
     command: 'ip',

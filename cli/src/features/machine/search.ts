@@ -1,11 +1,11 @@
 import type { OciRuntimeName, Placement } from '@kubelab/supervisor/cluster';
 
-export interface Attempt {
+export interface RuntimeCandidate {
   readonly placement: Placement;
   readonly ociRuntime: OciRuntimeName;
 }
 
-export interface Failure {
+export interface RuntimeFailure {
   readonly ociRuntime: OciRuntimeName;
   readonly reason: string;
 }
@@ -20,31 +20,31 @@ export interface MachineChecks {
   /** Only called after a failure, to explain it. */
   missingPrivileges(placement: Placement): Promise<readonly string[]>;
   /** Starts a container. Returns why that failed, or undefined. */
-  selfTest(attempt: Attempt): Promise<string | undefined>;
+  selfTest(attempt: RuntimeCandidate): Promise<string | undefined>;
 }
 
-export interface Found extends Attempt {
+export interface WorkingRuntime extends RuntimeCandidate {
   /** The preferred runtimes that failed. */
-  readonly failures: readonly Failure[];
+  readonly failures: readonly RuntimeFailure[];
   /** Unmet requirements that prevent a new cluster started by root from using this machine's own network. */
   readonly missingForMachine: readonly string[];
 }
 
-export interface Missing {
+export interface UnmetRequirements {
   readonly missing: readonly string[];
 }
 
 /**
- * Returns the first placement and runtime with which a container starts. `fixed` is the only placement to
- * try. It is undefined when root creates a new cluster, which may use any placement.
+ * Returns the first placement and runtime with which a container starts. `fixedPlacement` is the only
+ * placement to try. It is undefined when root creates a new cluster, which may use any placement.
  */
-export async function searchContainers(
+export async function findWorkingRuntime(
   machine: MachineChecks,
-  fixed: Placement | undefined,
-): Promise<Found | Missing> {
-  const network = (fixed ?? 'machine') === 'machine' ? await machine.missingForNetwork() : [];
-  if (fixed !== undefined)
-    return network.length > 0 ? { missing: network } : searchRuntimes(machine, fixed, []);
+  fixedPlacement: Placement | undefined,
+): Promise<WorkingRuntime | UnmetRequirements> {
+  const network = (fixedPlacement ?? 'machine') === 'machine' ? await machine.missingForNetwork() : [];
+  if (fixedPlacement !== undefined)
+    return network.length > 0 ? { missing: network } : searchRuntimes(machine, fixedPlacement, []);
   const direct = await searchRuntimes(machine, network.length === 0 ? 'machine' : 'namespaces', network);
   if (!('missing' in direct)) return direct;
   const asUser = await searchRuntimes(machine, 'user-namespace', direct.missing);
@@ -57,8 +57,8 @@ async function searchRuntimes(
   machine: MachineChecks,
   placement: Placement,
   missingForMachine: readonly string[],
-): Promise<Found | Missing> {
-  const failures: Failure[] = [];
+): Promise<WorkingRuntime | UnmetRequirements> {
+  const failures: RuntimeFailure[] = [];
   for (const ociRuntime of machine.ociRuntimes) {
     const reason = await machine.selfTest({ placement, ociRuntime });
     if (reason === undefined) return { placement, ociRuntime, failures, missingForMachine };
@@ -71,7 +71,7 @@ async function searchRuntimes(
 }
 
 /** For example `crun and runc failed (no space left); built-in failed (exit code 1)`. */
-function failuresText(failures: readonly Failure[]): string {
+function failuresText(failures: readonly RuntimeFailure[]): string {
   const list = new Intl.ListFormat('en-GB');
   return [...new Set(failures.map(({ reason }) => reason))]
     .map((reason) => {

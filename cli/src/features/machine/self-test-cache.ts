@@ -25,7 +25,7 @@ export async function readOutcomes(disk: Disk, path: string, fingerprint: string
   }
 }
 
-export function keepOutcomes(
+export function writeOutcomes(
   disk: Disk,
   path: string,
   fingerprint: string,

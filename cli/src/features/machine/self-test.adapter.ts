@@ -1,11 +1,11 @@
 import type { ChildProcess } from 'node:child_process';
-import { type NodeAbilities, selfTestContainers } from '@kubelab/kubelet';
+import { type NodeCapabilities, selfTestContainers } from '@kubelab/kubelet';
 import type { OciRuntimeName } from '@kubelab/supervisor/cluster';
 import { LoadAwareDeadline } from '@kubelab/supervisor/control';
 import {
-  groupOfPods,
   lastLine,
-  removeLeftGroup,
+  podsCgroupRoot,
+  removeStaleCgroup,
   removeWithAllOwners,
   startInNamespaces,
 } from '@kubelab/supervisor/rootless';
@@ -13,7 +13,7 @@ import { UsageError } from '@kubelab/terminal';
 import { messageOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { uninterrupted } from '../../host/signals.adapter.js';
-import type { Attempt } from './search.js';
+import type { RuntimeCandidate } from './search.js';
 
 /**
  * A self-test (the trial start of a container) takes less than a second. The timeout is extended on an
@@ -27,10 +27,10 @@ const lockWaitMs = 60_000;
 /** The result of a self-test: the reason in one line if it failed. */
 export type SelfTestResult =
   | { readonly failure: string; readonly timedOut?: true }
-  | { readonly abilities: NodeAbilities };
+  | { readonly abilities: NodeCapabilities };
 
 /** Further checks, for `kubelab doctor`. */
-export interface Extras {
+export interface ExtraChecks {
   readonly terminal?: boolean;
   /** Called after a success, with a process of the network namespace. */
   readonly look?: (pid: number) => Promise<void>;
@@ -44,8 +44,8 @@ export interface Extras {
 export async function selfTest(
   host: CommandHost,
   folder: string,
-  attempt: Attempt,
-  extras: Extras = {},
+  attempt: RuntimeCandidate,
+  extras: ExtraChecks = {},
 ): Promise<SelfTestResult> {
   const { disk } = host.world;
   const scratch = `${folder}/node`;
@@ -56,7 +56,7 @@ export async function selfTest(
     await removeWithAllOwners(host, scratch, attempt.placement);
     await disk.makeDirectory(scratch);
     try {
-      return await selfTestIn(host, scratch, attempt, extras);
+      return await spawnSelfTest(host, scratch, attempt, extras);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { failure: error.message };
@@ -66,11 +66,11 @@ export async function selfTest(
   }).finally(() => lock.release());
 }
 
-async function selfTestIn(
+async function spawnSelfTest(
   host: CommandHost,
   dataDirectory: string,
-  { placement, ociRuntime }: Attempt,
-  { terminal = false, look }: Extras,
+  { placement, ociRuntime }: RuntimeCandidate,
+  { terminal = false, look }: ExtraChecks,
 ): Promise<SelfTestResult> {
   const outputPath = `${dataDirectory}/output`;
   const command = ['prove', ociRuntime, ...(terminal ? ['--terminal'] : [])];
@@ -78,23 +78,23 @@ async function selfTestIn(
   const { child, removeGroup } = await startInNamespaces(host, options);
   const exited = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
   try {
-    const result = await Promise.race([responseOf(host, child), exited]);
+    const result = await Promise.race([waitForResult(host, child), exited]);
     if (result === undefined) return { failure: await lastLine(host, outputPath) };
     if ('abilities' in result) await look?.(child.pid ?? 0);
     return result;
   } finally {
     // Prefers a normal exit to SIGKILL: the child then waits until all processes inside are gone.
     if (child.connected) child.disconnect();
-    const late = setTimeout(() => child.kill('SIGKILL'), 2_000);
+    const killTimer = setTimeout(() => child.kill('SIGKILL'), 2_000);
     await exited;
-    clearTimeout(late);
+    clearTimeout(killTimer);
     await removeGroup();
     // If the command got no cgroup, a node that runs as root has created one.
-    await removeLeftGroup({ dataDirectory, isRoot: host.uid === 0 });
+    await removeStaleCgroup({ dataDirectory, isRoot: host.uid === 0 });
   }
 }
 
-function responseOf({ world }: CommandHost, child: ChildProcess): Promise<SelfTestResult> {
+function waitForResult({ world }: CommandHost, child: ChildProcess): Promise<SelfTestResult> {
   const deadline = new LoadAwareDeadline(world, timeoutMs);
   return new Promise((resolve) => {
     const timer = setInterval(async () => {
@@ -125,7 +125,7 @@ export async function selfTestInside(
     dataDirectory,
     imageDirectory: `${host.root}/images`,
     ...options,
-    cgroupRoot: await groupOfPods(),
+    cgroupRoot: await podsCgroupRoot(),
   }).then(
     (abilities) => ({ abilities }),
     (error: unknown) => ({ failure: firstLine(messageOf(error)) }),

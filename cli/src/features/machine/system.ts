@@ -10,14 +10,14 @@ const address = addressesInSubnet(0).node(1);
  * Windows is unsupported, because the supervisor needs POSIX signals, process groups, and Unix sockets as
  * locks.
  */
-export const onWindows =
+export const windowsUnsupportedMessage =
   "'kubelab up' does not work on Windows. Run kubelab in WSL 2 (wsl --install), or 'docker compose up --build' in its checkout. For tests, startCluster() without nodes works here";
 
-export const withoutNodeAddresses = `nodes and pods need loopback addresses such as ${address}, but this system has only 127.0.0.1, as macOS does. Run kubelab in a virtual machine with Linux, or 'docker compose up --build' in its checkout. Simulated nodes work here: 'kubelab up --nodes 0 --hollow-nodes 2'`;
+export const noNodeAddressesMessage = `nodes and pods need loopback addresses such as ${address}, but this system has only 127.0.0.1, as macOS does. Run kubelab in a virtual machine with Linux, or 'docker compose up --build' in its checkout. Simulated nodes work here: 'kubelab up --nodes 0 --hollow-nodes 2'`;
 
 /** Throws UsageError if `kubelab up` cannot work on this operating system. */
 export function requireSystem({ platform }: Pick<CommandHost, 'platform'>): void {
-  if (platform === 'win32') throw new UsageError(onWindows);
+  if (platform === 'win32') throw new UsageError(windowsUnsupportedMessage);
 }
 
 /** Reports whether programs can listen at all addresses of 127.0.0.0/8, as on Linux. */
@@ -33,5 +33,5 @@ export async function hasNodeAddresses(): Promise<boolean> {
 
 /** Rejects with UsageError if nodes that run pods cannot have addresses. */
 export async function requireNodeAddresses(): Promise<void> {
-  if (!(await hasNodeAddresses())) throw new UsageError(withoutNodeAddresses);
+  if (!(await hasNodeAddresses())) throw new UsageError(noNodeAddressesMessage);
 }

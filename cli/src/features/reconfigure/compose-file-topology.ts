@@ -1,5 +1,5 @@
 import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
-import { type Instances, instancesIn } from '@kubelab/supervisor/containers';
+import { type Instances, pickInstances } from '@kubelab/supervisor/containers';
 import { withoutKinds } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
@@ -20,14 +20,14 @@ export async function chosenInstances(
   { nodes, members, without = [], config }: TopologyChoices,
 ): Promise<Instances> {
   const plain = { nodes: nodes ?? defaultNodes, members: members ?? defaultMembers, containers: true };
-  if (config === undefined) return instancesIn(withoutKinds(plain, without));
+  if (config === undefined) return pickInstances(withoutKinds(plain, without));
   if (nodes !== undefined || members !== undefined)
     throw new UsageError(
       '--nodes and --members cannot be used with --config: set nodes and members in that file',
       2,
     );
   const described = await readForContainers(host, host.resolvePath(config));
-  return instancesIn(withoutKinds(withConfig(plain, described, false), without));
+  return pickInstances(withoutKinds(withConfig(plain, described, false), without));
 }
 
 async function readForContainers({ world }: CommandHost, file: string): Promise<ClusterConfig> {

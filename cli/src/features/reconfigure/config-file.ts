@@ -1,9 +1,9 @@
 import { dirname, resolve } from 'node:path';
 import { type YamlMap, type YamlNode, yamlNodes } from '@kubelab/api';
-import { optionalKinds, type Scaling, scalableKinds } from '@kubelab/supervisor/kinds';
+import { optionalKinds, type ScalableKind, scalableKinds } from '@kubelab/supervisor/kinds';
 import type { InstanceSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
-import { nodeSettingsOf } from './node-settings.js';
+import { validateNodeSettings } from './node-settings.js';
 
 /** The fields that stand for the options of `kubelab up` with the same names. */
 export const optionFields = [
@@ -45,29 +45,29 @@ export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: stri
 export function parseClusterConfig(text: string, folder: string): ClusterConfig {
   const [root, second] = yamlNodes(text);
   if (root === undefined) throw new UserFileError({}, "the file is empty; add a setting such as 'nodes: 3'");
-  if (second !== undefined) throw mistake(second, 'the file must contain a single YAML document');
-  return clusterConfigOf(root, folder);
+  if (second !== undefined) throw errorAt(second, 'the file must contain a single YAML document');
+  return parseClusterNode(root, folder);
 }
 
-export function clusterConfigOf(root: YamlNode, folder: string): ClusterConfig {
+export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig {
   for (const [name, wanted] of Object.entries(header)) {
     const given = root.is === 'map' ? root.fields.get(name)?.node : undefined;
     if (given !== undefined && textOf(given, name) !== wanted)
-      throw mistake(given, `${name} must be ${wanted}; this file is for another program`);
+      throw errorAt(given, `${name} must be ${wanted}; this file is for another program`);
   }
   const known = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
   const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...known]);
   const instances: Record<string, InstanceSettings[]> = {};
   for (const scaling of scalableKinds) {
     const node = fields.get(scaling.field)?.node;
-    if (node !== undefined) instances[scaling.kind] = instancesOf(node, scaling, folder);
+    if (node !== undefined) instances[scaling.kind] = parseInstances(node, scaling, folder);
   }
   const without = itemsOf(fields.get('without')?.node, 'without').map((item) => {
     const kind = textOf(item, 'a kind');
     if (!optionalKinds.some((optional) => optional === kind))
-      throw mistake(item, `only ${optionalKinds.join(', ')} can be omitted, not '${kind}'`);
+      throw errorAt(item, `only ${optionalKinds.join(', ')} can be omitted, not '${kind}'`);
     if ((instances[kind]?.length ?? 0) > 0)
-      throw mistake(item, `the file also asks for instances of ${kind}, so it cannot be omitted`);
+      throw errorAt(item, `the file also asks for instances of ${kind}, so it cannot be omitted`);
     return kind;
   });
   const options = [...fields]
@@ -83,22 +83,24 @@ export function clusterConfigOf(root: YamlNode, folder: string): ClusterConfig {
   return { instances, without, options };
 }
 
-function instancesOf(
+function parseInstances(
   node: YamlNode,
-  { field, min, max, takes }: Scaling,
+  { field, min, max, takes }: ScalableKind,
   folder: string,
 ): InstanceSettings[] {
   const isList = node.is === 'list' && takes !== undefined;
   const count = isList ? node.items.length : node.is === 'scalar' ? node.value : undefined;
   if (typeof count !== 'number' || !Number.isInteger(count) || count < min || count > max) {
     const orList = takes === undefined ? '' : ', or a list of that length';
-    throw mistake(node, `${field} must be a number from ${min} to ${max}${orList}`);
+    throw errorAt(node, `${field} must be a number from ${min} to ${max}${orList}`);
   }
   if (!isList) return Array.from({ length: count }, () => ({}));
-  return node.items.map((item) => (takes === 'node' ? nodeOf(item) : programOf(item, folder)));
+  return node.items.map((item) =>
+    takes === 'node' ? parseNodeSettings(item) : parseProgramSettings(item, folder),
+  );
 }
 
-function nodeOf(node: YamlNode): InstanceSettings {
+function parseNodeSettings(node: YamlNode): InstanceSettings {
   const fields = fieldsOf(node, 'a node', ['cpu', 'memory', 'zone', 'labels', 'taints']);
   const text = (name: string) => {
     const field = fields.get(name);
@@ -113,7 +115,9 @@ function nodeOf(node: YamlNode): InstanceSettings {
     labels: Object.fromEntries(labels.map(([key, field]) => [key, labelValueOf(field.node, key)])),
     taints: itemsOf(fields.get('taints')?.node, 'taints').map((item) => textOf(item, 'a taint')),
   };
-  return nodeSettingsOf(settings, (name, reason) => mistake(fields.get(name) ?? node, `${name}: ${reason}`));
+  return validateNodeSettings(settings, (name, reason) =>
+    errorAt(fields.get(name) ?? node, `${name}: ${reason}`),
+  );
 }
 
 function labelValueOf(node: YamlNode, key: string): string {
@@ -123,40 +127,40 @@ function labelValueOf(node: YamlNode, key: string): string {
 /** Refuses unquoted numbers, because YAML would silently turn 1.10 into 1.1, and 010 into 8. */
 function exactTextOf(node: YamlNode, what: string): string {
   if (node.is === 'scalar' && typeof node.value === 'number')
-    throw mistake(node, `${what} must be in quotes`);
+    throw errorAt(node, `${what} must be in quotes`);
   return textOf(node, what);
 }
 
-function programOf(node: YamlNode, folder: string): InstanceSettings {
+function parseProgramSettings(node: YamlNode, folder: string): InstanceSettings {
   const fields = fieldsOf(node, 'an instance', ['program', 'args']);
   const program = fields.get('program');
   const args = itemsOf(fields.get('args')?.node, 'args').map((item) => exactTextOf(item, 'an argument'));
   if (program !== undefined)
     return { program: { path: resolve(folder, textOf(program.node, 'program')), args } };
-  if (args.length > 0) throw mistake(node, 'args needs a program');
+  if (args.length > 0) throw errorAt(node, 'args needs a program');
   return {};
 }
 
-const mistake = ({ line }: { readonly line: number }, reason: string) => new UserFileError({ line }, reason);
+const errorAt = ({ line }: { readonly line: number }, reason: string) => new UserFileError({ line }, reason);
 
 const isEmpty = (node: YamlNode): boolean => node.is === 'scalar' && node.value === null;
 
 function fieldsOf(node: YamlNode | undefined, what: string, known?: readonly string[]): YamlMap['fields'] {
   if (node === undefined || isEmpty(node)) return new Map();
-  if (node.is !== 'map') throw mistake(node, `${what} must be a map of fields`);
+  if (node.is !== 'map') throw errorAt(node, `${what} must be a map of fields`);
   for (const [name, field] of node.fields)
     if (known !== undefined && !known.includes(name))
-      throw mistake(field, `${what} has no field '${name}'; valid fields: ${known.join(', ')}`);
+      throw errorAt(field, `${what} has no field '${name}'; valid fields: ${known.join(', ')}`);
   return node.fields;
 }
 
 function itemsOf(node: YamlNode | undefined, what: string): readonly YamlNode[] {
   if (node === undefined || isEmpty(node)) return [];
-  if (node.is !== 'list') throw mistake(node, `${what} must be a list`);
+  if (node.is !== 'list') throw errorAt(node, `${what} must be a list`);
   return node.items;
 }
 
 function textOf(node: YamlNode, what: string): string {
-  if (node.is !== 'scalar' || node.value === null) throw mistake(node, `${what} must be a single value`);
+  if (node.is !== 'scalar' || node.value === null) throw errorAt(node, `${what} must be a single value`);
   return node.word ?? String(node.value);
 }

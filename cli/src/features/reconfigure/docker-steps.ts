@@ -20,10 +20,10 @@ import {
 } from '@kubelab/supervisor/cluster';
 import {
   type FileTopology,
-  fileTopologyRecord,
+  fileTopologyPath,
   fileTopologyVariable,
-  instancesIn,
-  topologyIn,
+  pickInstances,
+  topologyFromEnv,
   topologyOfFile,
 } from '@kubelab/supervisor/containers';
 import { NoSupervisor } from '@kubelab/supervisor/control';
@@ -31,25 +31,25 @@ import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { isListening, isRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { giveToOwnerOf } from '../../host/owner.adapter.js';
+import { copyOwnership } from '../../host/owner.adapter.js';
 import { mountPoint } from '../../host/shared-directory.js';
 import { CheckoutFiles } from '../compose/checkout-files.js';
 import {
-  type DockerNote,
-  emptyNote,
   machineCopyInContainer,
-  noteFile,
-  readNote,
-  writeNote,
+  noPendingWork,
+  type PendingDockerWork,
+  pendingWorkPath,
+  readPendingWork,
+  writePendingWork,
 } from '../compose/docker-note.js';
 import {
   dockerCommands,
   isLeaving,
   joiningServices,
-  projectIn,
+  parseComposeProject,
   withDifference,
 } from '../compose/docker-plan.js';
-import { serviceNames, servicesIn, topologyFile } from '../compose/topology-file.js';
+import { parseTopologyServices, serviceNames, topologyFile } from '../compose/topology-file.js';
 
 const pollMs = 200;
 const supervisorStartMsMax = 120_000;
@@ -60,13 +60,13 @@ const leavingMsMax = 20_000;
 type Host = Pick<CommandHost, 'world' | 'env' | 'terminal'>;
 
 /** Paths in the container of the command line. */
-export interface Places {
+export interface ContainerPaths {
   readonly checkout: string;
   readonly machineCopy: string;
   readonly mountInfo: string;
 }
 
-const inContainer: Places = {
+const inContainer: ContainerPaths = {
   checkout: mountPoint,
   machineCopy: machineCopyInContainer,
   mountInfo: '/proc/self/mountinfo',
@@ -76,7 +76,7 @@ const inContainer: Places = {
 export async function dockerStepsFor(
   host: Host,
   known: KnownCluster,
-  places = inContainer,
+  paths = inContainer,
 ): Promise<DockerSteps> {
   const { world, env } = host;
   const { published, dataDirectory } = known.cluster;
@@ -88,25 +88,29 @@ export async function dockerStepsFor(
     throw new UsageError(
       "this command has to create and remove Docker containers, so run it with './kubelab'",
     );
-  const file = topologyIn(env, fileTopologyVariable);
+  const file = topologyFromEnv(env, fileTopologyVariable);
   if (file === undefined)
     throw new UsageError(
       "this Compose file is from an earlier version that cannot add or remove components. Regenerate it with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
     );
-  const copiedAuthority = await textOf(world, `${clusterPaths(places.machineCopy).pki}/ca.crt`);
+  const copiedAuthority = await readTextOrEmpty(world, `${clusterPaths(paths.machineCopy).pki}/ca.crt`);
   const differing = [
-    ['COMPOSE_FILE', await textOf(world, fileTopologyRecord(dataDirectory)), env[fileTopologyVariable]],
+    [
+      'COMPOSE_FILE',
+      await readTextOrEmpty(world, fileTopologyPath(dataDirectory)),
+      env[fileTopologyVariable],
+    ],
     ['KUBELAB_PORT_PREFIX', published?.prefix, env.KUBELAB_PORT_PREFIX ?? ''],
     ['KUBELAB_DATA', known.tls.caPem, copiedAuthority],
-  ].flatMap(([name, ofCluster, here]) => (ofCluster === here ? [] : [name]));
+  ].flatMap(([name, expected, actual]) => (expected === actual ? [] : [name]));
   if (differing.length > 0)
     throw new UsageError(
       `the cluster was started with a different ${differing.join(' and ')}, or with different files. Set the variables as for 'docker compose up', or run 'docker compose up -d' first`,
     );
-  return new DockerSteps(host, known, file, places);
+  return new DockerSteps(host, known, file, paths);
 }
 
-async function textOf({ disk }: World, path: string): Promise<string> {
+async function readTextOrEmpty({ disk }: World, path: string): Promise<string> {
   return (await disk.exists(path)) ? new TextDecoder().decode(await disk.readFile(path)) : '';
 }
 
@@ -115,15 +119,15 @@ export class DockerSteps {
   readonly #host: Host;
   readonly #known: KnownCluster;
   readonly #file: FileTopology;
-  readonly #places: Places;
+  readonly #paths: ContainerPaths;
   readonly #checkout: CheckoutFiles;
 
-  constructor(host: Host, known: KnownCluster, file: FileTopology, places: Places) {
+  constructor(host: Host, known: KnownCluster, file: FileTopology, paths: ContainerPaths) {
     this.#host = host;
     this.#known = known;
     this.#file = file;
-    this.#places = places;
-    this.#checkout = new CheckoutFiles(host, places.checkout, known.cluster.published?.prefix ?? '');
+    this.#paths = paths;
+    this.#checkout = new CheckoutFiles(host, paths.checkout, known.cluster.published?.prefix ?? '');
   }
 
   /**
@@ -131,18 +135,18 @@ export class DockerSteps {
    * first, because this command can be killed at any moment.
    */
   async noting(request: () => Promise<readonly string[]>): Promise<readonly string[]> {
-    const earlier = await readNote(this.#host.world, this.#places.machineCopy);
-    if (earlier === undefined) await this.#writeNote(emptyNote);
+    const earlier = await readPendingWork(this.#host.world, this.#paths.machineCopy);
+    if (earlier === undefined) await this.#writePendingWork(noPendingWork);
     try {
       return await request();
     } catch (error) {
       // The change may have been stored although its response was lost.
-      if (error instanceof NoSupervisor) await this.#isSupervisorBack(unresponsiveMsMax);
-      const [before, { own = {} }] = [this.#known.cluster.own, await this.#stored()];
-      const started = Object.keys(own).filter((name) => own[name]?.phase && !before?.[name]?.phase);
+      if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
+      const [before, { own: settings = {} }] = [this.#known.cluster.own, await this.#readStoredCluster()];
+      const started = Object.keys(settings).filter((name) => settings[name]?.phase && !before?.[name]?.phase);
       if (error instanceof NoSupervisor && started.length > 0) return started;
-      if (earlier === undefined && isDeepStrictEqual(await this.#stored(), this.#known.cluster))
-        await this.#removeNote();
+      if (earlier === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#known.cluster))
+        await this.#removePendingWork();
       throw error;
     }
   }
@@ -154,7 +158,7 @@ export class DockerSteps {
         return await call();
       } catch (error) {
         const mayRetry = error instanceof NoSupervisor && attempt < attemptsMax;
-        if (!mayRetry || !(await this.#isSupervisorBack(unresponsiveMsMax))) throw error;
+        if (!mayRetry || !(await this.#waitForSupervisor(unresponsiveMsMax))) throw error;
       }
     }
   }
@@ -162,9 +166,9 @@ export class DockerSteps {
   /** Has Docker start the instances that join, also those of an earlier command. */
   async accepted(resume: string): Promise<boolean> {
     // Waits until a replaced member has left the store: it must not start empty while its vote counts.
-    const isReplacing = async () => phasesOf(await this.#stored()).includes('replacing');
+    const isReplacing = async () => phasesOf(await this.#readStoredCluster()).includes('replacing');
     await this.#waitFor(async () => !(await isReplacing()), leavingMsMax);
-    return this.#handOver(await this.#update(joiningServices), resume);
+    return this.#writeSteps(await this.#update(joiningServices), resume);
   }
 
   /**
@@ -173,64 +177,71 @@ export class DockerSteps {
    */
   async interrupted(resume: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);
-    const { active, removed: remove } = servicesIn(this.#file, await this.#checkout.readTopologyFile());
+    const { active, removed: remove } = parseTopologyServices(
+      this.#file,
+      await this.#checkout.readTopologyFile(),
+    );
     if (!(await isListening(this.#host.world, this.#known)))
-      return this.#handOver({ start: [], remove }, resume, { startsAll: true });
-    const given = serviceNames(topologyOfFile(this.#file));
-    const added = active.filter((name) => start.includes(name) || !given.includes(name));
-    return this.#handOver({ start: [supervisorContainer.host, ...added], remove }, resume);
+      return this.#writeSteps({ start: [], remove }, resume, { startsAll: true });
+    const baseServices = serviceNames(topologyOfFile(this.#file));
+    const added = active.filter((name) => start.includes(name) || !baseServices.includes(name));
+    return this.#writeSteps({ start: [supervisorContainer.host, ...added], remove }, resume);
   }
 
   /** Call this first after the wrapper has run the steps. */
   async resumed(): Promise<void> {
-    await this.#writeNote(emptyNote);
-    if (!(await this.#isSupervisorBack(supervisorStartMsMax))) throw new NoSupervisor(this.#known.cluster);
+    await this.#writePendingWork(noPendingWork);
+    if (!(await this.#waitForSupervisor(supervisorStartMsMax))) throw new NoSupervisor(this.#known.cluster);
   }
 
   /** Has Docker remove the containers of instances that have left. */
   async finished(resume: string): Promise<boolean> {
-    if (await this.#handOver(await this.#update(() => []), resume)) return true;
+    if (await this.#writeSteps(await this.#update(() => []), resume)) return true;
     const advice = await this.#checkout.advice();
     if (advice !== undefined) this.#host.terminal.progress(advice);
-    if (phasesOf(await this.#stored()).includes('leaving'))
+    if (phasesOf(await this.#readStoredCluster()).includes('leaving'))
       this.#host.terminal.progress(
         "the containers of removed components remain until you run './kubelab finish'",
       );
-    else await this.#removeNote();
+    else await this.#removePendingWork();
     return false;
   }
 
   /** Brings the host's files up to date, and returns the work left for Docker. */
-  async #update(toStart: (cluster: ClusterOptions) => readonly string[]): Promise<DockerNote> {
+  async #update(toStart: (cluster: ClusterOptions) => readonly string[]): Promise<PendingDockerWork> {
     const { world } = this.#host;
-    const { machineCopy } = this.#places;
-    const cluster = await this.#stored();
-    const before = servicesIn(this.#file, await this.#checkout.readTopologyFile());
-    const now = serviceNames(topologyOfFile({ ...this.#file, ...instancesIn(cluster) }));
-    const { start, remove } = (await readNote(world, machineCopy)) ?? emptyNote;
+    const { machineCopy } = this.#paths;
+    const cluster = await this.#readStoredCluster();
+    const before = parseTopologyServices(this.#file, await this.#checkout.readTopologyFile());
+    const now = serviceNames(topologyOfFile({ ...this.#file, ...pickInstances(cluster) }));
+    const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const wanted = start.filter((name) => !isLeaving(cluster, name));
-    const note = withDifference(
+    const pending = withDifference(
       { start: [...wanted, ...toStart(cluster)], remove },
       { before: before.active, now },
     );
-    await this.#writeNote(note);
+    await this.#writePendingWork(pending);
     await this.#checkout.writeTopologyFile(topologyFile(this.#file, cluster, before));
     const copy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
-    await writeCluster(world, { ...copy, ...instancesIn(cluster), dataDirectory: machineCopy });
-    await giveToOwnerOf(machineCopy, [clusterPaths(machineCopy).clusterFile]);
-    return note;
+    await writeCluster(world, { ...copy, ...pickInstances(cluster), dataDirectory: machineCopy });
+    await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);
+    return pending;
   }
 
-  async #handOver(note: DockerNote, resume: string, { startsAll = false } = {}): Promise<boolean> {
+  async #writeSteps(
+    pending: PendingDockerWork,
+    resume: string,
+    { startsAll = false } = {},
+  ): Promise<boolean> {
     const { world, env, terminal } = this.#host;
     const commands = [
-      ...dockerCommands(note, projectIn(await textOf(world, this.#places.mountInfo))),
+      ...dockerCommands(pending, parseComposeProject(await readTextOrEmpty(world, this.#paths.mountInfo))),
       ...(startsAll ? ['compose up --detach'] : []),
     ];
     if (commands.length === 0) return false;
-    if (note.remove.length > 0) terminal.progress(`Docker removes ${note.remove.join(', ')}`);
-    if (note.start.length > 0) terminal.progress(`Docker starts ${note.start.join(', ')}`);
+    if (pending.remove.length > 0) terminal.progress(`Docker removes ${pending.remove.join(', ')}`);
+    if (pending.start.length > 0) terminal.progress(`Docker starts ${pending.start.join(', ')}`);
     if (startsAll) terminal.progress('Docker starts the cluster');
     const files = await this.#checkout.neededInShell();
     const steps = [...(files === undefined ? [] : [`files ${files}`]), ...commands, `resume ${resume}`];
@@ -238,28 +249,28 @@ export class DockerSteps {
     return true;
   }
 
-  async #stored(): Promise<ClusterOptions> {
+  async #readStoredCluster(): Promise<ClusterOptions> {
     const { cluster } = this.#known;
     return (await readCluster(this.#host.world, cluster.dataDirectory)) ?? cluster;
   }
 
-  async #writeNote(note: DockerNote): Promise<void> {
-    const { machineCopy } = this.#places;
-    await writeNote(this.#host.world, machineCopy, note);
-    await giveToOwnerOf(machineCopy, [noteFile(machineCopy)]);
+  async #writePendingWork(pending: PendingDockerWork): Promise<void> {
+    const { machineCopy } = this.#paths;
+    await writePendingWork(this.#host.world, machineCopy, pending);
+    await copyOwnership(machineCopy, [pendingWorkPath(machineCopy)]);
   }
 
-  #removeNote(): Promise<void> {
-    return this.#host.world.disk.remove(noteFile(this.#places.machineCopy));
+  #removePendingWork(): Promise<void> {
+    return this.#host.world.disk.remove(pendingWorkPath(this.#paths.machineCopy));
   }
 
-  #isSupervisorBack(withinMs: number): Promise<boolean> {
+  #waitForSupervisor(withinMs: number): Promise<boolean> {
     return this.#waitFor(() => isRunning(this.#host.world, this.#known), withinMs);
   }
 
-  async #waitFor(holds: () => Promise<boolean>, withinMs: number): Promise<boolean> {
+  async #waitFor(condition: () => Promise<boolean>, withinMs: number): Promise<boolean> {
     const { clock, timers } = this.#host.world;
-    for (const untilMs = clock.monotonicMs() + withinMs; !(await holds()); await timers.sleep(pollMs))
+    for (const untilMs = clock.monotonicMs() + withinMs; !(await condition()); await timers.sleep(pollMs))
       if (clock.monotonicMs() > untilMs) return false;
     return true;
   }

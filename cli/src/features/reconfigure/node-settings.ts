@@ -7,7 +7,7 @@ const zoneLabel = 'topology.kubernetes.io/zone';
 const memoryBytesMin = 2 ** 20;
 
 /** The settings of a node as users write them. */
-export interface NodeWishes {
+export interface NodeSettingsInput {
   readonly cpu?: string | undefined;
   readonly memory?: string | undefined;
   readonly zone?: string | undefined;
@@ -15,31 +15,31 @@ export interface NodeWishes {
   readonly taints?: readonly string[] | undefined;
 }
 
-/** Validates the settings. `refuse` creates the error for an invalid field. */
-export function nodeSettingsOf(
-  { cpu, memory, zone, labels = {}, taints = [] }: NodeWishes,
-  refuse: (field: keyof NodeWishes, reason: string) => Error,
+/** Validates the settings. `createError` creates the error for an invalid field. */
+export function validateNodeSettings(
+  { cpu, memory, zone, labels = {}, taints = [] }: NodeSettingsInput,
+  createError: (field: keyof NodeSettingsInput, reason: string) => Error,
 ): NodeSettings {
   if (cpu !== undefined && quantityValue(cpu) < 0.001)
-    throw refuse('cpu', `'${cpu}' is not a valid CPU quantity; use a value such as 2 or 500m`);
+    throw createError('cpu', `'${cpu}' is not a valid CPU quantity; use a value such as 2 or 500m`);
   if (memory !== undefined && quantityValue(memory) < memoryBytesMin)
-    throw refuse(
+    throw createError(
       'memory',
       `'${memory}' is not a valid memory quantity of at least 1Mi; use a value such as 4Gi or 512Mi`,
     );
   const [zoneProblem] = labelValueDetails(zone ?? '');
-  if (zoneProblem !== undefined) throw refuse('zone', `'${zone}': ${zoneProblem}`);
+  if (zoneProblem !== undefined) throw createError('zone', `'${zone}': ${zoneProblem}`);
   for (const [key, value] of Object.entries(labels)) {
     const [problem] = [...qualifiedNameDetails(key), ...labelValueDetails(value)];
-    if (problem !== undefined) throw refuse('labels', `'${key}=${value}': ${problem}`);
-    if (key === 'kubernetes.io/hostname') throw refuse('labels', `${key} is always the node's name`);
+    if (problem !== undefined) throw createError('labels', `'${key}=${value}': ${problem}`);
+    if (key === 'kubernetes.io/hostname') throw createError('labels', `${key} is always the node's name`);
   }
   const seen = new Set<string>();
   for (const text of taints) {
     const taint = parseTaint(text);
-    if (typeof taint === 'string') throw refuse('taints', taint);
+    if (typeof taint === 'string') throw createError('taints', taint);
     if (seen.has(`${taint.key}:${taint.effect}`))
-      throw refuse('taints', `two taints have the key ${taint.key} and the effect ${taint.effect}`);
+      throw createError('taints', `two taints have the key ${taint.key} and the effect ${taint.effect}`);
     seen.add(`${taint.key}:${taint.effect}`);
   }
   const allLabels = zone === undefined ? labels : { ...labels, [zoneLabel]: zone };

@@ -34,19 +34,19 @@ export async function checkProgram(
   kind: string,
   { path }: Program,
 ): Promise<void> {
-  const problem = misplacement(kind, path) ?? (await defect(path, containers === true));
+  const problem = kindMismatch(kind, path) ?? (await fileProblem(path, containers === true));
   if (problem !== undefined) throw new UsageError(problem, 2);
 }
 
-function misplacement(kind: string, path: string): string | undefined {
-  const [name, place] = kubernetesPrograms.find(([start]) => basename(path).startsWith(start)) ?? [];
-  if (name === undefined || place === kind || isNodeScript(path)) return undefined;
-  return place === undefined
+function kindMismatch(kind: string, path: string): string | undefined {
+  const [name, expectedKind] = kubernetesPrograms.find(([start]) => basename(path).startsWith(start)) ?? [];
+  if (name === undefined || expectedKind === kind || isNodeScript(path)) return undefined;
+  return expectedKind === undefined
     ? `${name} cannot run in the place of a ${kind}`
-    : `${name} is not a ${kind}; add it with 'kubelab add ${place}'`;
+    : `${name} is not a ${kind}; add it with 'kubelab add ${expectedKind}'`;
 }
 
-async function defect(path: string, inContainer: boolean): Promise<string | undefined> {
+async function fileProblem(path: string, inContainer: boolean): Promise<string | undefined> {
   const file = await inspectFile(path);
   if (file === 'missing')
     return `there is no program ${path}; --program takes the path of a file, and does not search PATH`;

@@ -1,8 +1,8 @@
 import type { Change } from '@kubelab/supervisor/control';
-import { scalingOf } from '@kubelab/supervisor/kinds';
+import { findScalableKind } from '@kubelab/supervisor/kinds';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
-import { nodeSettingsOf } from './node-settings.js';
+import { validateNodeSettings } from './node-settings.js';
 import { programPath } from './program.js';
 
 export interface AddFlags {
@@ -28,10 +28,10 @@ export function additionOf(
   host: Pick<CommandHost, 'resolvePath'>,
   { word, args, flags }: AddArguments,
 ): Change {
-  const { kind = word, takes } = scalingOf(word) ?? {};
-  const ofNode = nodeOptions.find((option) => flags[option] !== undefined);
-  if (ofNode !== undefined && takes !== 'node')
-    throw new UsageError(`--${ofNode} applies only to 'add node'`, 2);
+  const { kind = word, takes } = findScalableKind(word) ?? {};
+  const nodeOption = nodeOptions.find((option) => flags[option] !== undefined);
+  if (nodeOption !== undefined && takes !== 'node')
+    throw new UsageError(`--${nodeOption} applies only to 'add node'`, 2);
   if (flags.program !== undefined && takes !== 'program')
     throw new UsageError("--program applies only to 'add scheduler' and 'add controller-manager'", 2);
   if (flags.program !== undefined)
@@ -43,15 +43,15 @@ export function additionOf(
     );
   const settings = {
     ...flags,
-    labels: Object.fromEntries(flags.label?.map(labelOf) ?? []),
+    labels: Object.fromEntries(flags.label?.map(parseLabel) ?? []),
     taints: flags.taint,
   };
-  const refuse = (field: string, reason: string) =>
+  const createError = (field: string, reason: string) =>
     new UsageError(`--${field.replace(/s$/, '')}: ${reason}`, 2);
-  return { action: 'add', kind, own: nodeSettingsOf(settings, refuse) };
+  return { action: 'add', kind, own: validateNodeSettings(settings, createError) };
 }
 
-function labelOf(text: string): [string, string] {
+function parseLabel(text: string): [string, string] {
   const at = text.indexOf('=');
   if (at < 0) throw new UsageError(`--label must be KEY=VALUE, not '${text}'`, 2);
   return [text.slice(0, at), text.slice(at + 1)];

@@ -5,12 +5,12 @@ import {
   NoSupervisor,
   type SupervisorClient,
 } from '@kubelab/supervisor/control';
-import { scalingOf } from '@kubelab/supervisor/kinds';
-import { begin } from '@kubelab/supervisor/reconfigure';
+import { findScalableKind } from '@kubelab/supervisor/kinds';
+import { beginChange } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
 import { withCommandLock } from '../../cluster/command-lock.js';
-import { withOwnCommands } from '../../cluster/data-directory.js';
+import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import type { CommandLock } from '../../cluster/lock-contract.js';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -25,7 +25,7 @@ const reportAfterMs = 3_000;
 const exitsMax = 3;
 
 /** The remaining work of a command. In docker compose, `kubelab finish` resumes it after Docker's steps. */
-export interface Job {
+export interface ChangeState {
   /** `finish` stands for all changes that are in progress. */
   readonly action: Change['action'] | 'finish';
   readonly names: readonly string[];
@@ -42,11 +42,11 @@ export interface Session {
   readonly lock: CommandLock;
 }
 
-interface Following extends Session {
-  readonly action: Job['action'];
+interface FollowContext extends Session {
+  readonly action: ChangeState['action'];
 }
 
-export async function inSession(
+export async function withChangeSession(
   host: CommandHost,
   dataDirectory: string,
   words: readonly string[],
@@ -72,7 +72,7 @@ export async function inSession(
   return 0;
 }
 
-export function jobIn(text = ''): Job | undefined {
+export function parseChangeState(text = ''): ChangeState | undefined {
   const [first, second, ...names] = text.split('.');
   const action = (['add', 'remove', 'replace', 'finish'] as const).find((known) => known === first);
   const stage = (['follow', 'leave', 'followed'] as const).find((known) => known === second);
@@ -84,7 +84,9 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
   if (change.own.program !== undefined) await checkProgram(cluster, change.kind, change.own.program);
   if (cluster.containers === true) return;
   const present = components(cluster).map(({ name }) => name);
-  const added = components(begin(cluster, change).cluster).filter(({ name }) => !present.includes(name));
+  const added = components(beginChange(cluster, change).cluster).filter(
+    ({ name }) => !present.includes(name),
+  );
   for (const { name, ports } of added)
     for (const port of ports)
       if (await isPortInUse({ host: '127.0.0.1', port }))
@@ -93,8 +95,8 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
         );
 }
 
-export async function follow(following: Following, name: string): Promise<void> {
-  const { host, dataDirectory, client, action, docker } = following;
+export async function follow(context: FollowContext, name: string): Promise<void> {
+  const { host, dataDirectory, client, action, docker } = context;
   const { clock, timers } = host.world;
   let [shown, sinceMs] = [0, clock.monotonicMs()];
   let shownReason: string | undefined;
@@ -115,18 +117,18 @@ export async function follow(following: Following, name: string): Promise<void> 
     if (done) return;
     if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= reportAfterMs) {
       // The remedy may be another command, such as `remove --force` or `restore`.
-      await following.lock.release();
+      await context.lock.release();
       if (waitsFor !== shownReason)
         host.terminal.progress(
-          withOwnCommands(
+          adaptQuotedCommands(
             host,
             dataDirectory,
             `  waiting: ${waitsFor}${docker === undefined ? '' : logsAdvice(waitsFor)}`,
           ),
         );
       [shownReason, sinceMs] = [waitsFor, clock.monotonicMs()];
-      const isRemovable = scalingOf(instanceNamed(name)?.description.kind ?? '') !== undefined;
-      if (action === 'add' && isRemovable) await removeIfBroken(following, name);
+      const isRemovable = findScalableKind(instanceNamed(name)?.description.kind ?? '') !== undefined;
+      if (action === 'add' && isRemovable) await removeIfBroken(context, name);
     }
     await timers.sleep(pollMs);
   }
@@ -139,14 +141,14 @@ function logsAdvice(waitsFor: string): string {
 }
 
 /** Removes a new component that cannot start. It would keep the cluster unready, even after a restart. */
-async function removeIfBroken(following: Following, name: string): Promise<void> {
+async function removeIfBroken(context: FollowContext, name: string): Promise<void> {
   // A timeout is ignored: the next poll retries, and `follow` notices if the supervisor has exited.
-  const { components = [] } = (await following.client.status().catch(() => undefined)) ?? {};
+  const { components = [] } = (await context.client.status().catch(() => undefined)) ?? {};
   const status = components.find((component) => component.name === name);
   if (status === undefined || status.ready || status.restarts < exitsMax || status.lastError === null) return;
   const change = { action: 'remove', name, force: true } as const;
-  await following.client.reshape(change);
-  await follow({ ...following, action: change.action }, name);
-  const rest = following.docker === undefined ? '' : "\n'./kubelab finish' removes its container";
-  throw new UsageError(`${name} cannot start, so it was removed again: ${status.lastError}${rest}`);
+  await context.client.reshape(change);
+  await follow({ ...context, action: change.action }, name);
+  const finishHint = context.docker === undefined ? '' : "\n'./kubelab finish' removes its container";
+  throw new UsageError(`${name} cannot start, so it was removed again: ${status.lastError}${finishHint}`);
 }

@@ -1,7 +1,7 @@
 import { type ClusterOptions, defaultNodes, nodesMax } from '@kubelab/supervisor/cluster';
 import {
   namesIn,
-  resized,
+  resizedNumbers,
   type TopologyOptions,
   withNumbers,
   withoutKinds,
@@ -48,7 +48,7 @@ export async function chooseTopology(
     const isPlain = topology.numbers?.kubelet === undefined || nodes > nodesMax;
     topology = isPlain
       ? { ...topology, nodes }
-      : withNumbers(topology, 'kubelet', resized(topology, 'kubelet', nodes));
+      : withNumbers(topology, 'kubelet', resizedNumbers(topology, 'kubelet', nodes));
   }
   return withoutKinds(topology, without);
 }

@@ -1,8 +1,8 @@
 import { defaultMembers, defaultNodes } from '@kubelab/supervisor/cluster';
 import { optionalKinds, scalableKinds } from '@kubelab/supervisor/kinds';
 import {
-  numbersIn,
-  resized,
+  instanceNumbers,
+  resizedNumbers,
   type TopologyOptions,
   withKind,
   withNumbers,
@@ -25,7 +25,7 @@ export function withConfig<T extends TopologyOptions>(cluster: T, config: Cluste
     .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
-    const wanted = config.instances[kind] ?? numbersIn(defaults, kind).map(() => ({}));
+    const wanted = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
     next = withInstances(next, kind, { wanted, hasRun });
   }
   return withoutKinds(next, config.without);
@@ -36,8 +36,8 @@ function withInstances<T extends TopologyOptions>(
   kind: string,
   { wanted, hasRun }: { readonly wanted: readonly InstanceSettings[]; readonly hasRun: boolean },
 ): T {
-  const before = hasRun ? numbersIn(cluster, kind) : [];
-  const numbers = resized(cluster, kind, wanted.length).sort((a, b) => a - b);
+  const before = hasRun ? instanceNumbers(cluster, kind) : [];
+  const numbers = resizedNumbers(cluster, kind, wanted.length).sort((a, b) => a - b);
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
   const leaving = hasState ? before.filter((number) => !numbers.includes(number)) : [];
   const name = (number: number) => nameOf(descriptionOf(kind), number);

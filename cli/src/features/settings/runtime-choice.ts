@@ -1,11 +1,11 @@
 import type { ClusterOptions, RuntimeName } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 
-type Choice = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint' | 'ociRuntime'>;
-type Chosen = Choice & Pick<ClusterOptions, 'placement'> & { readonly runtime: RuntimeName };
+type RuntimeOptions = Pick<ClusterOptions, 'runtime' | 'containerRuntimeEndpoint' | 'ociRuntime'>;
+type ResolvedRuntime = RuntimeOptions & Pick<ClusterOptions, 'placement'> & { readonly runtime: RuntimeName };
 
 /** How this machine runs containers, or the requirements that it does not meet. */
-export type Containers =
+export type ContainerSupport =
   | Pick<ClusterOptions, 'placement' | 'ociRuntime'>
   | { readonly missing: readonly string[] };
 
@@ -13,14 +13,14 @@ export type Containers =
  * Returns the runtime for `kubelab up`. New clusters have containers if they work on this machine, and
  * processes elsewhere. Rejects with UsageError if the user asked for something that is not possible.
  */
-export async function runtimeFor(
-  requested: Choice,
-  cluster: { readonly before: Choice | undefined; readonly nodes: number },
+export async function resolveRuntime(
+  requested: RuntimeOptions,
+  cluster: { readonly before: RuntimeOptions | undefined; readonly nodes: number },
   machine: {
-    containers(chosen: Choice): Promise<Containers>;
+    containers(chosen: RuntimeOptions): Promise<ContainerSupport>;
     onUnavailable(feature: string): void;
   },
-): Promise<Chosen> {
+): Promise<ResolvedRuntime> {
   const chosen = chooseRuntime(requested, cluster.before);
   if (chosen.runtime === 'process') return { runtime: 'process' };
   // A cluster with only hollow nodes runs no pods, so it needs no containers.
@@ -43,7 +43,7 @@ export async function runtimeFor(
  * because addresses differ between runtimes and are part of certificates and stored Services. Pods of
  * containerd and CRI-O have a network of their own, so their cluster has the addresses of `namespace`.
  */
-export function chooseRuntime(requested: Choice, before: Choice | undefined): Choice {
+export function chooseRuntime(requested: RuntimeOptions, before: RuntimeOptions | undefined): RuntimeOptions {
   const { containerRuntimeEndpoint: endpoint = before?.containerRuntimeEndpoint } = requested;
   if (endpoint !== undefined && requested.runtime === 'process')
     throw new UsageError('--container-runtime-endpoint cannot be used with --runtime process', 2);
@@ -71,4 +71,4 @@ export function chooseRuntime(requested: Choice, before: Choice | undefined): Ch
 }
 
 /** A cluster that was made with a CRI endpoint may change that endpoint. Other clusters cannot add one. */
-const hasEndpoint = (before: Choice | undefined) => before?.containerRuntimeEndpoint !== undefined;
+const hasEndpoint = (before: RuntimeOptions | undefined) => before?.containerRuntimeEndpoint !== undefined;

@@ -1,7 +1,7 @@
-import { type Checkpoint, compare, varying } from './compare.js';
+import { type Checkpoint, compare, varyingFields } from './compare.js';
 import type { Difference, Entry, Plan, Run, Stage } from './contract.js';
-import type { Ignore } from './ignores.js';
-import { Names } from './names.js';
+import type { IgnoreRule } from './ignores.js';
+import { StableNames } from './names.js';
 import { State } from './state.js';
 
 const isCount = (difference: Difference) => difference.in === 'creations' || difference.in === 'deletions';
@@ -20,14 +20,14 @@ function isRolloutHistory(difference: Difference): boolean {
 export class Baseline {
   readonly stages: readonly Stage[];
   readonly runs: readonly Run[];
-  readonly names: Names;
-  readonly #ignores: readonly Ignore[];
+  readonly names: StableNames;
+  readonly #ignores: readonly IgnoreRule[];
   readonly #checkpoints = new Map<number, Checkpoint[]>();
 
-  constructor(stages: readonly Stage[], runs: readonly Run[], ignores: readonly Ignore[]) {
+  constructor(stages: readonly Stage[], runs: readonly Run[], ignores: readonly IgnoreRule[]) {
     this.stages = stages;
     this.runs = runs;
-    this.names = new Names(runs[0]?.entries, runs[1]?.entries);
+    this.names = new StableNames(runs[0]?.entries, runs[1]?.entries);
     this.#ignores = ignores;
   }
 
@@ -79,7 +79,9 @@ export class Baseline {
 
   varying(): string[] {
     return [
-      ...new Set(this.stages.flatMap(({ step }) => varying(this.checkpoints(step).map(({ now }) => now)))),
+      ...new Set(
+        this.stages.flatMap(({ step }) => varyingFields(this.checkpoints(step).map(({ now }) => now))),
+      ),
     ];
   }
 

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { isOutOfReach, readProc } from '../test-run/process-table.adapter.js';
+import { isProcessInaccessible, readProc } from '../test-run/process-table.adapter.js';
 
 /**
  * Whether a thread of the process or of a descendant runs, or waits for a CPU or the disk. This distinguishes
@@ -18,7 +18,7 @@ function threadsOf(pid: number): string[] {
   try {
     return readdirSync(`/proc/${pid}/task`);
   } catch (error) {
-    if (isOutOfReach(error)) return [];
+    if (isProcessInaccessible(error)) return [];
     throw error;
   }
 }

@@ -37,7 +37,7 @@ export function compare(references: readonly Checkpoint[], actual: Checkpoint): 
   return [
     ...labels.flatMap((label) => compareCounts(expected, actual.now, label)),
     ...comparable.flatMap((label) => compareFields(expected, actual.now, label)),
-    ...compareMatches(references, actual, comparable),
+    ...compareRandomValues(references, actual, comparable),
   ];
 }
 
@@ -94,7 +94,7 @@ function excerpt(value: string | undefined, other = ''): string {
   return `${start > 0 ? '...' : ''}${value.slice(start, end)}${end < value.length ? '...' : ''}`;
 }
 
-interface Place {
+interface FieldLocation {
   readonly moment: keyof Checkpoint;
   readonly object: string;
   readonly path: string;
@@ -104,25 +104,26 @@ interface Place {
  * A random value, such as a password, must appear in the same fields as without faults, and must not change
  * in a stage in which it stays the same without faults.
  */
-function compareMatches(
+function compareRandomValues(
   references: readonly Checkpoint[],
   actual: Checkpoint,
   labels: readonly string[],
 ): Difference[] {
-  const valueAt = (run: Checkpoint, { moment, object, path }: Place) => run[moment].fields(object).get(path);
-  const places = (['before', 'now'] as const).flatMap((moment) =>
+  const valueAt = (run: Checkpoint, { moment, object, path }: FieldLocation) =>
+    run[moment].fields(object).get(path);
+  const locations = (['before', 'now'] as const).flatMap((moment) =>
     labels.flatMap((object) => pathsOf([actual[moment]], object).map((path) => ({ moment, object, path }))),
   );
-  const firstPlaces = new Map<string, Place>();
+  const firstLocations = new Map<string, FieldLocation>();
   const differences: Difference[] = [];
-  for (const place of places) {
-    const values = references.map((run) => valueAt(run, place) ?? '');
+  for (const location of locations) {
+    const values = references.map((run) => valueAt(run, location) ?? '');
     if (isConstant(values) || !values.every((value) => distinctive.test(value))) continue;
     const key = values.join('\n');
-    const first = firstPlaces.get(key) ?? place;
-    firstPlaces.set(key, first);
-    if (place.moment === 'before' || valueAt(actual, first) === valueAt(actual, place)) continue;
-    const { object, path } = place;
+    const first = firstLocations.get(key) ?? location;
+    firstLocations.set(key, first);
+    if (location.moment === 'before' || valueAt(actual, first) === valueAt(actual, location)) continue;
+    const { object, path } = location;
     const text =
       first.moment === 'before'
         ? 'has a new value; without faults it keeps the value from the previous step'
@@ -133,7 +134,7 @@ function compareMatches(
 }
 
 /** Names the counts and fields in which the states differ from each other. */
-export function varying(states: readonly State[]): string[] {
+export function varyingFields(states: readonly State[]): string[] {
   return labelsOf(states).flatMap((label) => {
     const count = countNames.find((name) => !isConstant(states.map((state) => state.counts(label)[name])));
     if (count === 'existence') return [`${label} (existence)`];

@@ -15,23 +15,23 @@ export interface Stage {
 }
 
 /** An object as it was created. Parts that it lacks are empty. */
-export interface Identity {
+export interface ObjectIdentity {
   /** `secrets`, `deployments.apps` */
   readonly resource: string;
   readonly namespace: string;
   readonly name: string;
   readonly generateName: string;
-  readonly owner?: Identity | undefined;
+  readonly owner?: ObjectIdentity | undefined;
 }
 
 export type ChangeType = 'ADDED' | 'MODIFIED' | 'DELETED';
 
-export type Happening =
+export type RunEvent =
   /** A change in the store, by anybody. */
   | {
       readonly is: 'change';
       readonly type: ChangeType;
-      readonly target: Identity;
+      readonly target: ObjectIdentity;
       readonly object: KubeObject;
       readonly revision: number;
     }
@@ -39,12 +39,12 @@ export type Happening =
   | {
       readonly is: 'write';
       readonly action: string;
-      readonly target: Identity;
+      readonly target: ObjectIdentity;
       readonly code: number;
       readonly hadEffect: boolean;
     }
   /** A change that a watch of the operator selects, whether or not a fault holds it. */
-  | { readonly is: 'event'; readonly action: ChangeType; readonly target: Identity }
+  | { readonly is: 'event'; readonly action: ChangeType; readonly target: ObjectIdentity }
   | {
       readonly is: 'read';
       readonly verb: 'list' | 'watch';
@@ -52,11 +52,11 @@ export type Happening =
       readonly allowsStale: boolean;
     }
   /** The scenario has applied, patched or deleted the object. */
-  | { readonly is: 'input'; readonly target: Identity }
+  | { readonly is: 'input'; readonly target: ObjectIdentity }
   | { readonly is: 'step' | 'fault' | 'note'; readonly text: string };
 
 /** `step` names the stage. It is -1 for the objects that the cluster begins with. */
-export type Entry = Happening & { readonly step: number };
+export type Entry = RunEvent & { readonly step: number };
 
 /** The nth write or event of a stage that has this action and object. Triggers never depend on timing. */
 export interface Trigger {

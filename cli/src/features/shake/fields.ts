@@ -27,8 +27,13 @@ function itemName(item: unknown): string {
 
 /** Returns the paths whose values differ between two versions of an object. */
 export function changedPaths(before: unknown, after: unknown, ignored: readonly RegExp[]): string[] {
-  const [was, is] = [valuesByPath(leavesOf(before, ignored)), valuesByPath(leavesOf(after, ignored))];
-  return [...new Set([...was.keys(), ...is.keys()])].filter((path) => was.get(path) !== is.get(path));
+  const [oldValues, newValues] = [
+    valuesByPath(leavesOf(before, ignored)),
+    valuesByPath(leavesOf(after, ignored)),
+  ];
+  return [...new Set([...oldValues.keys(), ...newValues.keys()])].filter(
+    (path) => oldValues.get(path) !== newValues.get(path),
+  );
 }
 
 /** Joins the values of each path as JSON: `"a", "b"`. */

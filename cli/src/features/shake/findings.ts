@@ -23,20 +23,20 @@ const bySeverity: readonly Difference['in'][] = [
  * because less severe ones tend to follow from it: a missing object also changes its owner's status.
  */
 export function symptomOf(differences: readonly Difference[]): string {
-  const sort = bySeverity.find((name) => differences.some((difference) => difference.in === name));
+  const category = bySeverity.find((name) => differences.some((difference) => difference.in === name));
   const places = differences
-    .filter((difference) => difference.in === sort)
+    .filter((difference) => difference.in === category)
     // Masks words with digits, so that replicas and revisions of one object share a symptom.
     .map(({ object, path }) => `${object}${path}`.replace(/\w+/g, (word) => (/\d/.test(word) ? '0' : word)));
-  return [sort, ...new Set(places.sort())].join('\n');
+  return [category, ...new Set(places.sort())].join('\n');
 }
 
 /**
  * Joins groups of failures that damage the same object or field, or whose faults hit the same write. One bug
  * often has several symptoms: of three objects, one or two are missing, depending on when the operator died.
  */
-export function byCause(groups: readonly (readonly Failure[])[]): Failure[][] {
-  const marksOf = ({ plan, run }: Failure) => [
+export function groupByCause(groups: readonly (readonly Failure[])[]): Failure[][] {
+  const causeKeysOf = ({ plan, run }: Failure) => [
     ...symptomOf(run.differences)
       .split('\n')
       .slice(1)
@@ -45,8 +45,8 @@ export function byCause(groups: readonly (readonly Failure[])[]): Failure[][] {
   ];
   let causes: Failure[][] = [];
   for (const group of groups) {
-    const marks = new Set(group.flatMap(marksOf));
-    const related = causes.filter((cause) => cause.flatMap(marksOf).some((mark) => marks.has(mark)));
+    const causeKeys = new Set(group.flatMap(causeKeysOf));
+    const related = causes.filter((cause) => cause.flatMap(causeKeysOf).some((key) => causeKeys.has(key)));
     causes = [...causes.filter((cause) => !related.includes(cause)), [...related.flat(), ...group]];
   }
   return causes;
@@ -65,25 +65,25 @@ export function byLength(a: Failure, b: Failure): number {
 }
 
 /** Maximum number of lines between two steps or faults. Beyond it, lines in the middle are omitted. */
-const passageLinesMax = 12;
+const sectionLinesMax = 12;
 
 /** Returns the steps, and from the stage of the fault on also the operator's writes. */
 export function timelineOf({ entries, lastStep }: Run): string[] {
   const firstStep = entries.find((entry) => entry.is === 'fault')?.step ?? lastStep;
   const timeline: string[] = [];
-  const passage: string[] = [];
-  const endPassage = () => {
-    const surplus = passage.length - passageLinesMax;
-    if (surplus > 1) passage.splice(passageLinesMax / 2, surplus, `(${surplus} more)`);
-    timeline.push(...passage.splice(0).map((line) => `    ${line}`));
+  const section: string[] = [];
+  const endSection = () => {
+    const surplus = section.length - sectionLinesMax;
+    if (surplus > 1) section.splice(sectionLinesMax / 2, surplus, `(${surplus} more)`);
+    timeline.push(...section.splice(0).map((line) => `    ${line}`));
   };
   for (const entry of entries) {
     if (entry.is === 'step' || entry.is === 'fault') {
-      endPassage();
+      endSection();
       timeline.push(entry.is === 'step' ? `step ${entry.step}: ${entry.text}` : `  ! ${entry.text}`);
-    } else if (entry.step >= firstStep) passage.push(...linesOf(entry));
+    } else if (entry.step >= firstStep) section.push(...linesOf(entry));
   }
-  endPassage();
+  endSection();
   return timeline;
 }
 

@@ -1,8 +1,8 @@
 import { isObject, type KubeObject } from '@kubelab/api';
-import type { Identity } from './contract.js';
+import type { ObjectIdentity } from './contract.js';
 
 /** Objects, or a field of them with all below it, that count neither as a difference nor as activity. */
-export interface Ignore {
+export interface IgnoreRule {
   readonly resource: RegExp;
   readonly name: RegExp;
   readonly path: RegExp | undefined;
@@ -13,7 +13,7 @@ export function escapeRegExp(text: string): string {
 }
 
 /** Parses `RESOURCE[/NAME][:.PATH]`, in which `*` matches anything. Returns undefined for other forms. */
-export function parseIgnore(text: string): Ignore | undefined {
+export function parseIgnore(text: string): IgnoreRule | undefined {
   const [, resource, name = '*', path] =
     /^([a-z0-9.*-]+)(?:\/([^/\s:]+(?::[^/\s:.][^/\s:]*)*))?(?::(\..+))?$/.exec(text) ?? [];
   if (resource === undefined) return undefined;
@@ -30,7 +30,7 @@ export function parseIgnore(text: string): Ignore | undefined {
  * Bookkeeping, and values that the cluster picks, which would look constant if the baseline runs agreed by
  * chance.
  */
-export const builtInIgnores: readonly Ignore[] = [
+export const builtInIgnores: readonly IgnoreRule[] = [
   'events',
   'ipaddresses.networking.k8s.io',
   '*:.metadata.managedFields',
@@ -45,7 +45,10 @@ export const builtInIgnores: readonly Ignore[] = [
 ].flatMap((text) => parseIgnore(text) ?? []);
 
 /** Returns the patterns of the object's ignored fields, or `all`. */
-export function ignoredOf(ignores: readonly Ignore[], target: Identity): readonly RegExp[] | 'all' {
+export function ignoredFieldsOf(
+  ignores: readonly IgnoreRule[],
+  target: ObjectIdentity,
+): readonly RegExp[] | 'all' {
   const paths = ignores
     .filter(
       ({ resource, name }) => resource.test(target.resource) && name.test(target.name || target.generateName),

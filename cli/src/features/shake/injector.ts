@@ -1,7 +1,7 @@
 import type { ApiFaultControl, ApiFaultHandle, ObservedRequest } from '@kubelab/apiserver';
 import type { ApiFault } from '@kubelab/chaos';
-import type { ChangeType, Identity, Plan } from './contract.js';
-import { keyOf, type Names } from './names.js';
+import type { ChangeType, ObjectIdentity, Plan } from './contract.js';
+import { keyOf, type StableNames } from './names.js';
 import type { Operator } from './operator.js';
 import { actionOf, type Recorder } from './recorder.js';
 
@@ -15,7 +15,7 @@ export interface InjectorDependencies {
   readonly user: string;
   readonly recorder: Recorder;
   readonly operator: Operator;
-  readonly names: Names;
+  readonly names: StableNames;
   /** Resources that the operator must be watching before it can count as settled. */
   readonly awaited: Set<string>;
 }
@@ -85,7 +85,7 @@ export class Injector {
     return true;
   }
 
-  beforeRequest(request: ObservedRequest, target: Identity): void {
+  beforeRequest(request: ObservedRequest, target: ObjectIdentity): void {
     const action = actionOf(request);
     if (this.plan.kind !== 'fail' || request.dryRun || !this.#matches(action, target)) return;
     if (this.#occurrences + 1 !== this.plan.trigger.occurrence) return;
@@ -97,7 +97,7 @@ export class Injector {
   }
 
   /** Called between a write and its response. */
-  async afterWrite(request: ObservedRequest, target: Identity): Promise<'lose' | undefined> {
+  async afterWrite(request: ObservedRequest, target: ObjectIdentity): Promise<'lose' | undefined> {
     if (!this.#reachesTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
     if (this.plan.kind === 'kill') {
       this.#begin('the operator is killed before it receives the response');
@@ -109,7 +109,7 @@ export class Injector {
     return 'lose';
   }
 
-  beforeEvent(type: ChangeType, target: Identity): void {
+  beforeEvent(type: ChangeType, target: ObjectIdentity): void {
     if (this.plan.kind !== 'miss' || !this.#reachesTrigger(type, target)) return;
     this.#heldResource = target.resource;
     this.#beginLasting(`the watch misses ${type} ${keyOf(target)} and all that follows`);
@@ -130,7 +130,7 @@ export class Injector {
     return !this.#hasBegun && this.#dependencies.recorder.step === this.plan.step;
   }
 
-  #matches(action: string, target: Identity): boolean {
+  #matches(action: string, target: ObjectIdentity): boolean {
     const { plan } = this;
     return (
       this.#isDue() &&
@@ -140,7 +140,7 @@ export class Injector {
     );
   }
 
-  #reachesTrigger(action: string, target: Identity): boolean {
+  #reachesTrigger(action: string, target: ObjectIdentity): boolean {
     if (!this.#matches(action, target)) return false;
     this.#occurrences += 1;
     return 'trigger' in this.plan && this.#occurrences === this.plan.trigger.occurrence;

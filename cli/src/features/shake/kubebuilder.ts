@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import { isObject, type KubeObject, parseDocuments } from '@kubelab/api';
 import { type Disk, DiskError, parseUserFile, readUserBytes } from '@kubelab/world';
-import { isDefinition } from 'kubelab/for-commands';
+import { isCrd } from 'kubelab/for-commands';
 
 export interface Paths {
   readonly crds: readonly string[];
@@ -17,21 +17,23 @@ export async function findScaffold(disk: Disk, paths: Paths) {
   const manifests = new Set<string>();
   const patches: KubeObject[] = [];
   for (const path of paths.manifests)
-    manifests.add((await hasKustomized(disk, path, 'manifests.yaml')) ? join(path, 'manifests.yaml') : path);
+    manifests.add(
+      (await isKustomizationWith(disk, path, 'manifests.yaml')) ? join(path, 'manifests.yaml') : path,
+    );
   for (const path of paths.crds) {
     const folder = basename(path) === 'bases' ? dirname(path) : path;
     const webhooks = join(folder, '../webhook/manifests.yaml');
-    if (!(await hasKustomized(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhooks)))
+    if (!(await isKustomizationWith(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhooks)))
       continue;
     // With conversion alone, the file is missing or empty.
-    if ((await disk.exists(webhooks)) && (await documentsIn(disk, webhooks)).some(isObject))
+    if ((await disk.exists(webhooks)) && (await readDocuments(disk, webhooks)).some(isObject))
       manifests.add(webhooks);
-    patches.push(...(await patchesIn(disk, folder)));
+    patches.push(...(await readCrdPatches(disk, folder)));
   }
   return { manifests: [...manifests], patches };
 }
 
-async function hasKustomized(disk: Disk, folder: string, name: string): Promise<boolean> {
+async function isKustomizationWith(disk: Disk, folder: string, name: string): Promise<boolean> {
   try {
     const names = await disk.list(folder);
     return names.includes('kustomization.yaml') && names.includes(name);
@@ -42,13 +44,13 @@ async function hasKustomized(disk: Disk, folder: string, name: string): Promise<
   }
 }
 
-async function documentsIn(disk: Disk, file: string): Promise<readonly unknown[]> {
+async function readDocuments(disk: Disk, file: string): Promise<readonly unknown[]> {
   return parseUserFile(file, await readUserBytes(disk, file), (text) => parseDocuments(text));
 }
 
 /** Only the kustomization shows which patches count: older projects have one for each kind, commented out. */
-async function patchesIn(disk: Disk, folder: string): Promise<KubeObject[]> {
-  const [kustomization] = await documentsIn(disk, join(folder, 'kustomization.yaml'));
+async function readCrdPatches(disk: Disk, folder: string): Promise<KubeObject[]> {
+  const [kustomization] = await readDocuments(disk, join(folder, 'kustomization.yaml'));
   const listed: unknown[] = isObject(kustomization)
     ? [kustomization.patches, kustomization.patchesStrategicMerge]
     : [];
@@ -56,7 +58,7 @@ async function patchesIn(disk: Disk, folder: string): Promise<KubeObject[]> {
   for (const item of listed.flat()) {
     const path = isObject(item) ? item.path : item;
     if (typeof path === 'string' && !path.includes('\n'))
-      patches.push(...(await documentsIn(disk, join(folder, path))).filter(isDefinition));
+      patches.push(...(await readDocuments(disk, join(folder, path))).filter(isCrd));
   }
   return patches;
 }

@@ -1,7 +1,7 @@
-import type { Entry, Identity } from './contract.js';
+import type { Entry, ObjectIdentity } from './contract.js';
 
 /** `secrets/default/a-ca`, or `nodes/node-1` without a namespace. */
-export function keyOf({ resource, namespace, name }: Omit<Identity, 'generateName'>): string {
+export function keyOf({ resource, namespace, name }: Omit<ObjectIdentity, 'generateName'>): string {
   return [resource, namespace, name].filter((part) => part !== '').join('/');
 }
 
@@ -21,12 +21,12 @@ function prefixesOf(text: string): string[] {
   return [...text.matchAll(/[-./:[]/g)].map(({ index }) => text.slice(0, index + 1));
 }
 
-function withoutSuffix(target: Identity): string {
+function withoutSuffix(target: ObjectIdentity): string {
   return keyOf(target.generateName === '' ? target : { ...target, name: `${target.generateName}*` });
 }
 
 /** Gives objects labels that are the same in every run, although their names are generated or random. */
-export class Names {
+export class StableNames {
   readonly #stable: ReadonlySet<string>;
   readonly #prefixes: readonly string[];
 
@@ -40,14 +40,14 @@ export class Names {
   }
 
   /** `pods/default/web-*` */
-  label(target: Identity): string {
+  label(target: ObjectIdentity): string {
     const key = withoutSuffix(target);
     const prefix = this.#stable.has(key) ? undefined : this.#prefixes.find((start) => key.startsWith(start));
     return prefix === undefined ? key : `${prefix}*`;
   }
 
   /** `pods/default/web-* of jobs.batch/default/web` */
-  labelWithOwner(target: Identity): string {
+  labelWithOwner(target: ObjectIdentity): string {
     const label = this.label(target);
     return label.endsWith('*') && target.owner !== undefined
       ? `${label} of ${this.label(target.owner)}`

@@ -10,7 +10,7 @@ export interface OperatorOptions extends Pick<ProcessTreeOptions, 'command' | 'e
 }
 
 /** Settings of the operator that differ from cluster to cluster. */
-export interface Surroundings {
+export interface OperatorEnvironment {
   /** Values for texts such as `{webhook-port}` in its arguments. */
   readonly placeholders?: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
@@ -28,10 +28,10 @@ export class Operator {
   readonly #options: OperatorOptions;
   #tree: ProcessTree | undefined;
   #exited: Promise<void> = Promise.resolve();
-  readonly #unfinished = { stdout: '', stderr: '' };
+  readonly #partialLines = { stdout: '', stderr: '' };
 
-  constructor(options: OperatorOptions, kubeconfig: string, { placeholders, env }: Surroundings) {
-    const values: Surroundings['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
+  constructor(options: OperatorOptions, kubeconfig: string, { placeholders, env }: OperatorEnvironment) {
+    const values: OperatorEnvironment['placeholders'] = { '{kubeconfig}': kubeconfig, ...placeholders };
     // Unsets these variables. If kubelab runs in a pod, clients would otherwise use that pod's cluster.
     const inCluster = { KUBERNETES_SERVICE_HOST: undefined, KUBERNETES_SERVICE_PORT: undefined };
     this.#options = {
@@ -53,7 +53,8 @@ export class Operator {
     const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
     const tree = await startProcessTree({
       ...this.#options,
-      onOutput: (bytes, stream) => this.#print(stream, decoders[stream].decode(bytes, { stream: true })),
+      onOutput: (bytes, stream) =>
+        this.#recordOutput(stream, decoders[stream].decode(bytes, { stream: true })),
     });
     this.#tree = tree;
     void tree.exited.then((code) => {
@@ -67,14 +68,14 @@ export class Operator {
     this.#tree = undefined;
     this.exitCode = undefined;
     await this.#exited;
-    for (const stream of ['stdout', 'stderr'] as const) this.#print(stream, '\n');
+    for (const stream of ['stdout', 'stderr'] as const) this.#recordOutput(stream, '\n');
   }
 
-  #print(stream: 'stdout' | 'stderr', text: string): void {
-    const lines = `${this.#unfinished[stream]}${text}`
+  #recordOutput(stream: 'stdout' | 'stderr', text: string): void {
+    const lines = `${this.#partialLines[stream]}${text}`
       .split(/\r?\n/)
       .map((line) => line.slice(0, lineLengthMax));
-    this.#unfinished[stream] = lines.pop() ?? '';
+    this.#partialLines[stream] = lines.pop() ?? '';
     for (const line of lines.filter((complete) => complete !== '')) {
       this.#options.onLine?.(line);
       if (this.output.push(line) > outputLinesMax) this.output.shift();

@@ -1,6 +1,6 @@
 import type { Baseline } from './baseline.js';
 import { type Entry, type Plan, planKinds, type Trigger } from './contract.js';
-import type { Names } from './names.js';
+import type { StableNames } from './names.js';
 import { planText } from './plan-text.js';
 
 /** Derives the plans from the runs without faults. The result interleaves fault kinds and steps. */
@@ -30,12 +30,13 @@ function interleave(queues: readonly (readonly Plan[])[]): Plan[] {
 export function triggersOf(
   entries: readonly Entry[],
   step: number,
-  sort: 'write' | 'event',
-  names: Names,
+  entryType: 'write' | 'event',
+  names: StableNames,
 ): Trigger[] {
   const counts = new Map<string, number>();
   return entries.flatMap((entry) => {
-    if (entry.step !== step || entry.is !== sort || (entry.is === 'write' && !entry.hadEffect)) return [];
+    if (entry.step !== step || entry.is !== entryType || (entry.is === 'write' && !entry.hadEffect))
+      return [];
     const object = names.label(entry.target);
     const key = `${entry.action} ${object}`;
     const occurrence = (counts.get(key) ?? 0) + 1;

@@ -1,9 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
 import type { ObservedEvent, ObservedRequest, ObservedResponse } from '@kubelab/apiserver';
-import type { Difference, Entry, Happening, Identity } from './contract.js';
+import type { Difference, Entry, ObjectIdentity, RunEvent } from './contract.js';
 import { changedPaths } from './fields.js';
-import { type Ignore, ignoredOf, isHeartbeat, leaseResource } from './ignores.js';
-import { keyOf, type Names } from './names.js';
+import { type IgnoreRule, ignoredFieldsOf, isHeartbeat, leaseResource } from './ignores.js';
+import { keyOf, type StableNames } from './names.js';
 import { resourceOf, type StoreChange } from './store-changes.js';
 
 /** A run with more entries is reported as never settling. */
@@ -28,26 +28,29 @@ function isWrite({ verb, dryRun }: ObservedRequest): boolean {
 export class Recorder {
   readonly entries: Entry[] = [];
   /** The Leases of leader elections that the operator has written, by key. */
-  readonly leases = new Map<string, Identity>();
+  readonly leases = new Map<string, ObjectIdentity>();
   step = -1;
   /** Grows with each activity. */
   activity = 0;
   /** The number of changes in this stage. */
   changes = 0;
-  readonly #ignores: readonly Ignore[];
+  readonly #ignores: readonly IgnoreRule[];
   readonly #nowMs: () => number;
   /** The last version of each object, also of deleted ones, by key. */
   readonly #objects = new Map<string, KubeObject>();
-  readonly #identitiesByUid = new Map<string, Identity>();
+  readonly #identitiesByUid = new Map<string, ObjectIdentity>();
   /** The last time of each distinct request since the last change. */
   readonly #requestsMs = new Map<string, number>();
   readonly #revisionsBefore = new WeakMap<ObservedRequest, number>();
   readonly #reportedEvents = new Set<string>();
-  readonly #repeats = new Map<string, { count: number; readonly target: Identity; readonly how: string }>();
+  readonly #repeats = new Map<
+    string,
+    { count: number; readonly target: ObjectIdentity; readonly how: string }
+  >();
   #repeatsHighest = 0;
   #revision = 0;
 
-  constructor(ignores: readonly Ignore[], nowMs: () => number) {
+  constructor(ignores: readonly IgnoreRule[], nowMs: () => number) {
     this.#ignores = ignores;
     this.#nowMs = nowMs;
   }
@@ -61,8 +64,8 @@ export class Recorder {
   }
 
   /** Adds an entry that counts as activity. */
-  add(event: Happening): void {
-    this.#note(event);
+  add(event: RunEvent): void {
+    this.#addEntry(event);
     this.activity += 1;
     this.#requestsMs.clear();
   }
@@ -70,7 +73,7 @@ export class Recorder {
   change({ type, resource, object, revision }: StoreChange): void {
     this.#revision = revision;
     const target = this.identityOf(resource, object);
-    const ignored = ignoredOf(this.#ignores, target);
+    const ignored = ignoredFieldsOf(this.#ignores, target);
     if (ignored === 'all') return;
     const before = this.#objects.get(keyOf(target));
     this.#objects.set(keyOf(target), object);
@@ -79,14 +82,14 @@ export class Recorder {
     if (paths?.length === 0) return;
     this.add({ is: 'change', type, target, object, revision });
     this.changes += 1;
-    this.#repeat(
+    this.#countRepeat(
       target,
       paths === undefined ? 'is created or deleted' : `changes in ${paths.slice(0, 3).join(', ')}`,
     );
   }
 
   /** Returns the request's object, or undefined if that is ignored. */
-  request(request: ObservedRequest): Identity | undefined {
+  request(request: ObservedRequest): ObjectIdentity | undefined {
     this.#revisionsBefore.set(request, this.#revision);
     const target = this.#targetOf(request, undefined);
     if (target === undefined) return undefined;
@@ -97,16 +100,16 @@ export class Recorder {
     if (lastMs === undefined) {
       this.activity += 1;
       if (verb === 'list' || verb === 'watch')
-        this.#note({ is: 'read', verb, resource: target.resource, allowsStale });
+        this.#addEntry({ is: 'read', verb, resource: target.resource, allowsStale });
     } else if (isWrite(request) && this.#nowMs() - lastMs < busyLoopMs) {
       this.activity += 1;
-      this.#repeat(target, 'is written without effect');
+      this.#countRepeat(target, 'is written without effect');
     }
     return target;
   }
 
   /** Returns the object of a write that had an effect. */
-  answer(request: ObservedRequest, { code, object }: ObservedResponse): Identity | undefined {
+  answer(request: ObservedRequest, { code, object }: ObservedResponse): ObjectIdentity | undefined {
     if (!isWrite(request)) return undefined;
     if (resourceOf(request) === leaseResource && object !== undefined && isHeartbeat(leaseResource, object)) {
       const lease = this.identityOf(leaseResource, object);
@@ -118,20 +121,20 @@ export class Recorder {
     // A deletion always counts as an effect: removing the last finalizer returns the old resourceVersion.
     const mayDelete = request.verb === 'delete' || object?.metadata.deletionTimestamp !== undefined;
     const hadEffect = code < 300 && (object === undefined || mayDelete || isNewer);
-    this.#note({ is: 'write', action: actionOf(request), target, code, hadEffect });
+    this.#addEntry({ is: 'write', action: actionOf(request), target, code, hadEffect });
     return hadEffect ? target : undefined;
   }
 
   /** Returns the event's object, unless it is ignored or another watch has had the same event. */
-  event(watch: ObservedRequest, { type, object, revision }: ObservedEvent): Identity | undefined {
+  event(watch: ObservedRequest, { type, object, revision }: ObservedEvent): ObjectIdentity | undefined {
     const target = this.#targetOf(watch, object);
     if (target === undefined || this.#reportedEvents.has(`${revision} ${keyOf(target)}`)) return undefined;
     this.#reportedEvents.add(`${revision} ${keyOf(target)}`);
-    this.#note({ is: 'event', action: type, target });
+    this.#addEntry({ is: 'event', action: type, target });
     return target;
   }
 
-  identityOf(resource: string, { metadata }: KubeObject): Identity {
+  identityOf(resource: string, { metadata }: KubeObject): ObjectIdentity {
     const { uid, namespace = '', name, generateName = '', ownerReferences } = metadata;
     const known = this.#identitiesByUid.get(uid ?? '');
     if (known !== undefined) return known;
@@ -151,7 +154,7 @@ export class Recorder {
   }
 
   /** Describes the busiest object of a stage that does not settle. */
-  unrest(names: Names): Difference {
+  unrest(names: StableNames): Difference {
     const [busiest] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
     const object = busiest === undefined ? '' : names.label(busiest.target);
     const cause =
@@ -161,17 +164,17 @@ export class Recorder {
     return { in: 'rest', object, path: '', text: `the operator does not settle: ${cause}` };
   }
 
-  #note(event: Happening): void {
+  #addEntry(event: RunEvent): void {
     this.entries.push({ step: this.step, ...event });
   }
 
-  #repeat(target: Identity, how: string): void {
+  #countRepeat(target: ObjectIdentity, how: string): void {
     const count = (this.#repeats.get(keyOf(target))?.count ?? 0) + 1;
     this.#repeats.set(keyOf(target), { count, target, how });
     this.#repeatsHighest = Math.max(this.#repeatsHighest, count);
   }
 
-  #targetOf(request: ObservedRequest, given: KubeObject | undefined): Identity | undefined {
+  #targetOf(request: ObservedRequest, given: KubeObject | undefined): ObjectIdentity | undefined {
     const { name } = request;
     const resource = resourceOf(request);
     const namespace = resource === 'namespaces' ? '' : request.namespace;
@@ -182,6 +185,6 @@ export class Recorder {
     if (object === undefined ? isElection : isHeartbeat(resource, object)) return undefined;
     const target =
       object === undefined ? { resource, namespace, name, generateName } : this.identityOf(resource, object);
-    return ignoredOf(this.#ignores, target) === 'all' ? undefined : target;
+    return ignoredFieldsOf(this.#ignores, target) === 'all' ? undefined : target;
   }
 }

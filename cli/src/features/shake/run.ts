@@ -9,26 +9,26 @@ import { type Cluster, ManifestError } from 'kubelab';
 import { apiFaultsOf, hasServiceAccount, internalsOf } from 'kubelab/for-commands';
 import type { Baseline } from './baseline.js';
 import type { Difference, Run, Stage } from './contract.js';
-import type { Ignore } from './ignores.js';
+import type { IgnoreRule } from './ignores.js';
 import { anyRequest, Injector } from './injector.js';
-import { Operator, type OperatorOptions, type Surroundings } from './operator.js';
+import { Operator, type OperatorEnvironment, type OperatorOptions } from './operator.js';
 import { actionOf, Recorder } from './recorder.js';
 import { withOutput } from './report.js';
 import type { RunRequest } from './search.js';
-import { changesOf, check } from './steps.js';
+import { check, stepOperations } from './steps.js';
 import { followStore } from './store-changes.js';
 
-export interface Site extends Surroundings {
+export interface OperatorCluster extends OperatorEnvironment {
   readonly cluster: Cluster;
 }
 
 export interface RunSettings {
   readonly world: World;
   readonly signal: AbortSignal;
-  startSite(): Promise<Site>;
+  startSite(): Promise<OperatorCluster>;
   readonly operator: OperatorOptions;
   readonly identity: { readonly user: string; readonly groups: readonly string[] };
-  readonly ignores: readonly Ignore[];
+  readonly ignores: readonly IgnoreRule[];
   /** A stage in the expected state ends after this time without activity. */
   readonly quietMs: number;
   /** A stage in any other state ends after this time without activity. */
@@ -64,14 +64,14 @@ class Differs extends Error {
 /** Rejects with UsageError if the operator does not start, and with the signal's reason if that aborts. */
 export async function runInNewCluster(settings: RunSettings, request: RunRequest): Promise<Run> {
   settings.signal.throwIfAborted();
-  const { cluster, ...surroundings } = await settings.startSite();
+  const { cluster, ...environment } = await settings.startSite();
   try {
     const { path } = await cluster.kubeconfigFor(settings.identity);
     return await new ScenarioRun(
       settings,
       request,
       cluster,
-      new Operator(settings.operator, path, surroundings),
+      new Operator(settings.operator, path, environment),
     ).run();
   } finally {
     await cluster.stop();
@@ -131,7 +131,7 @@ class ScenarioRun {
         failed: (error) => this.#stopped.abort(error),
       });
       for (const stage of this.#baseline.stages) {
-        await this.#stage(stage);
+        await this.#runStage(stage);
         if (this.#isComplete(stage.step)) break;
       }
     } catch (error) {
@@ -186,19 +186,19 @@ class ScenarioRun {
     return !hasFired || (plan.kind === 'miss' && plan.until > plan.step && step >= plan.until);
   }
 
-  async #stage({ step, text, steps }: Stage): Promise<void> {
+  async #runStage({ step, text, steps }: Stage): Promise<void> {
     this.#recorder.begin(step, text);
     this.#exits = 0;
     this.#unchangedMs = 0;
     this.#seen.changes = 0;
     await this.#injector?.beforeStage();
     while (!this.#hasEverConnected) await this.#tick();
-    for (const next of steps) await this.#step(next);
+    for (const next of steps) await this.#runStep(next);
     await this.#settle();
     if (await this.#injector?.afterStage()) await this.#settle();
   }
 
-  async #step(step: Step): Promise<void> {
+  async #runStep(step: Step): Promise<void> {
     try {
       if (step.do === 'expect') await this.#expect(step);
       else if (step.do === 'sleep') {
@@ -223,8 +223,8 @@ class ScenarioRun {
     };
     const makesServiceAccounts =
       this.#injector?.isActive !== true && (await hasServiceAccount(client, 'kube-public'));
-    for (const change of changesOf({ client, until, makesServiceAccounts }, step))
-      this.#recorder.add({ is: 'input', target: await this.#pastWebhooks(change) });
+    for (const change of stepOperations({ client, until, makesServiceAccounts }, step))
+      this.#recorder.add({ is: 'input', target: await this.#retryOnWebhookFailure(change) });
   }
 
   /**
@@ -232,20 +232,21 @@ class ScenarioRun {
    * be down, or deny it because its cache is behind. The failure counts once the operator is running and
    * idle.
    */
-  async #pastWebhooks<T>(request: () => Promise<T>): Promise<T> {
+  async #retryOnWebhookFailure<T>(request: () => Promise<T>): Promise<T> {
     const startMs = this.#nowMs();
-    for (let isFirst = true; ; isFirst = false) {
+    for (let isFirstAttempt = true; ; isFirstAttempt = false) {
       try {
         return await request();
       } catch (error) {
         const message = error instanceof ApiError || error instanceof ManifestError ? error.message : '';
-        const mayPass =
+        const isRetryable =
           webhookFailure.test(message) || (this.#injector?.hasFired && webhookDenial.test(message));
         const isLate =
           this.#startingSinceMs === undefined && this.#nowMs() - startMs > this.#settings.timeoutMs;
-        if (!mayPass || isLate || (!isFirst && this.#hasTimedOut())) throw error;
+        if (!isRetryable || isLate || (!isFirstAttempt && this.#hasTimedOut())) throw error;
       }
-      if (isFirst) this.#recorder.add({ is: 'note', text: 'a webhook failed the step, so it is retried' });
+      if (isFirstAttempt)
+        this.#recorder.add({ is: 'note', text: 'a webhook failed the step, so it is retried' });
       if (this.#injector?.outlastsStage) this.#injector.release();
       for (let ticks = 0; ticks < ticksPerRepetition; ticks += 1) await this.#tick();
     }
@@ -261,7 +262,7 @@ class ScenarioRun {
     let heldSinceMs: number | undefined;
     while (this.#injector?.outlastsStage !== true) {
       await this.#tick();
-      const { holds, saw } = await this.#pastWebhooks(() => check(this.#client, step.expectation));
+      const { holds, saw } = await this.#retryOnWebhookFailure(() => check(this.#client, step.expectation));
       if (holds) {
         heldSinceMs ??= this.#nowMs();
         if (this.#nowMs() - heldSinceMs >= forMs) return;
@@ -269,7 +270,7 @@ class ScenarioRun {
       }
       const isOverdue = this.#injector !== undefined || this.#nowMs() - startMs >= withinMs;
       if (heldSinceMs !== undefined || (isOverdue && this.#hasTimedOut())) throw this.#stepFailure(step, saw);
-      this.#requireRest(startMs + withinMs);
+      this.#failIfUnsettled(startMs + withinMs);
     }
   }
 
@@ -284,7 +285,7 @@ class ScenarioRun {
     let comparedAt: number | undefined;
     for (;;) {
       await this.#tick();
-      this.#requireRest(startMs);
+      this.#failIfUnsettled(startMs);
       if (this.#idleMs < this.#quietMs()) continue;
       if (this.#injector?.outlastsStage) return;
       if (this.#hasTimedOut()) break;
@@ -329,7 +330,7 @@ class ScenarioRun {
     return this.#injector === undefined ? [] : this.#baseline.differences(entries, step, this.#injector.plan);
   }
 
-  #requireRest(sinceMs: number): void {
+  #failIfUnsettled(sinceMs: number): void {
     const isActive = this.#idleMs === 0 && this.#startingSinceMs === undefined;
     if (isActive && this.#nowMs() - sinceMs > this.#settings.timeoutMs)
       throw new Differs([this.#recorder.unrest(this.#baseline.names)]);
@@ -350,9 +351,9 @@ class ScenarioRun {
     }
     if (activity !== this.#seen.activity || this.#startingSinceMs !== undefined) this.#idleMs = 0;
     else {
-      const passedMs = this.#operator.isBusy() ? busyTickMs : tickMs;
-      this.#idleMs += passedMs;
-      this.#unchangedMs += passedMs;
+      const elapsedMs = this.#operator.isBusy() ? busyTickMs : tickMs;
+      this.#idleMs += elapsedMs;
+      this.#unchangedMs += elapsedMs;
     }
     this.#seen = { activity, changes };
   }
@@ -363,9 +364,9 @@ class ScenarioRun {
     if (!injector?.isActive || injector.outlastsStage || this.#startingSinceMs !== undefined) return;
     const { quietMs, patienceMs } = this.#settings;
     const idleMs = this.#recorder.activity === this.#seen.activity ? this.#idleMs : 0;
-    const restMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
+    const requiredIdleMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
     if (this.#awaited.size === 0) this.#faultMs += this.#operator.isBusy() ? busyTickMs : tickMs;
-    if (idleMs >= (this.#awaited.size === 0 ? restMs : patienceMs) || this.#faultMs >= 2 * patienceMs)
+    if (idleMs >= (this.#awaited.size === 0 ? requiredIdleMs : patienceMs) || this.#faultMs >= 2 * patienceMs)
       injector.release();
   }
 

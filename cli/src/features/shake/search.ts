@@ -2,8 +2,15 @@ import { UsageError } from '@kubelab/terminal';
 import { counted } from '../../host/words.js';
 import { Baseline } from './baseline.js';
 import type { Finding, Outcome, Plan, PlanKind, PlanResult, Report, Run, Stage } from './contract.js';
-import { byCause, byLength, commonDifferences, type Failure, symptomOf, timelineOf } from './findings.js';
-import type { Ignore } from './ignores.js';
+import {
+  byLength,
+  commonDifferences,
+  type Failure,
+  groupByCause,
+  symptomOf,
+  timelineOf,
+} from './findings.js';
+import type { IgnoreRule } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
 import { outcomeWords, withOutput } from './report.js';
@@ -19,7 +26,7 @@ export interface RunRequest {
 export interface SearchOptions {
   readonly title: string;
   readonly stages: readonly Stage[];
-  readonly ignores: readonly Ignore[];
+  readonly ignores: readonly IgnoreRule[];
   readonly kinds: readonly PlanKind[];
   /** Replaces the derived plans. */
   readonly plans: readonly Plan[] | undefined;
@@ -89,7 +96,7 @@ class Search {
       ),
       findings:
         unsettledRun === undefined
-          ? byCause([...this.#failures.values()]).flatMap((group) =>
+          ? groupByCause([...this.#failures.values()]).flatMap((group) =>
               group
                 .toSorted(byLength)
                 .slice(0, 1)
@@ -124,9 +131,9 @@ class Search {
     this.#tools.progress(`Running ${counted(this.#plans.length, 'plan')}, each in a new cluster`);
     const queue = [...this.#plans];
     // All jobs end before an error is passed on, so that none leaves its cluster behind.
-    const ends = await Promise.allSettled(Array.from({ length: jobs }, () => this.#work(queue)));
-    for (const end of ends) if (end.status === 'rejected') throw end.reason;
-    if (shrinks) for (const group of byCause([...this.#failures.values()])) await this.#shrink(group);
+    const results = await Promise.allSettled(Array.from({ length: jobs }, () => this.#runWorker(queue)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    if (shrinks) for (const group of groupByCause([...this.#failures.values()])) await this.#shrink(group);
   }
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
@@ -139,7 +146,7 @@ class Search {
     return new Baseline(baseline.stages, [...baseline.runs, run], this.#options.ignores);
   }
 
-  async #work(queue: Plan[]): Promise<void> {
+  async #runWorker(queue: Plan[]): Promise<void> {
     const share = () => (this.#options.shrinks && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
     try {
       for (let plan = queue.shift(); plan !== undefined && this.#hasTime(share()); plan = queue.shift()) {
@@ -161,10 +168,11 @@ class Search {
     const first = await this.#tools.run({ baseline: this.#baseline, plan });
     const [difference] = first.differences;
     if (difference === undefined) return withoutDifference(first);
-    if (first.hasFired && this.#failures.has(symptomOf(first.differences))) return this.#differs(plan, first);
+    if (first.hasFired && this.#failures.has(symptomOf(first.differences)))
+      return this.#recordFailure(plan, first);
     // Adds a third baseline run, because two runs can agree by chance on a value that varies.
-    this.#thirdRun ??= this.#withRun(this.#baseline).then((wider) => {
-      if (failedRun(wider) === undefined) this.#baseline = wider;
+    this.#thirdRun ??= this.#withRun(this.#baseline).then((extended) => {
+      if (failedRun(extended) === undefined) this.#baseline = extended;
     });
     await this.#thirdRun;
     const second = await this.#tools.run({
@@ -175,14 +183,14 @@ class Search {
     if (!first.hasFired && second.differences.length === 0) return withoutDifference(second);
     if (!first.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
     const differences = second.hasFired ? commonDifferences(first.differences, second.differences) : [];
-    if (differences.length > 0) return this.#differs(plan, { ...second, differences });
+    if (differences.length > 0) return this.#recordFailure(plan, { ...second, differences });
     return [
       'inconclusive',
       `the state differed once, but not when retried with a longer wait: ${difference.text}`,
     ];
   }
 
-  #differs(plan: Plan, run: Run): [Outcome, reason: string] {
+  #recordFailure(plan: Plan, run: Run): [Outcome, reason: string] {
     const symptom = symptomOf(run.differences);
     const failure = { plan, run, steps: stepsOf(this.#baseline, run) };
     this.#failures.set(symptom, [...(this.#failures.get(symptom) ?? []), failure]);

@@ -1,9 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
 import { valueAt } from '@kubelab/world/helpers';
-import type { Entry, Identity } from './contract.js';
+import type { Entry, ObjectIdentity } from './contract.js';
 import { type Leaf, leavesOf, valuesByPath } from './fields.js';
-import { escapeRegExp, type Ignore, ignoredOf } from './ignores.js';
-import { keyOf, type Names } from './names.js';
+import { escapeRegExp, type IgnoreRule, ignoredFieldsOf } from './ignores.js';
+import { keyOf, type StableNames } from './names.js';
 
 export interface Counts {
   existence: number;
@@ -14,7 +14,7 @@ export interface Counts {
 type Change = Entry & { is: 'change' };
 
 interface Group extends Counts {
-  readonly members: Map<string, { readonly target: Identity; readonly object: KubeObject }>;
+  readonly members: Map<string, { readonly target: ObjectIdentity; readonly object: KubeObject }>;
   fields?: ReadonlyMap<string, string>;
 }
 
@@ -35,9 +35,9 @@ export class State {
   readonly #groups = new Map<string, Group>();
   readonly #placeholders = new Map<string, string>();
   readonly #generatedNames: RegExp | undefined;
-  readonly #ignores: readonly Ignore[];
+  readonly #ignores: readonly IgnoreRule[];
 
-  constructor(entries: readonly Entry[], step: number, names: Names, ignores: readonly Ignore[]) {
+  constructor(entries: readonly Entry[], step: number, names: StableNames, ignores: readonly IgnoreRule[]) {
     this.#ignores = ignores;
     const generated = new Set<string>();
     for (const entry of entries) {
@@ -88,8 +88,8 @@ export class State {
     group.existence = group.members.size;
   }
 
-  #leaves(target: Identity, object: KubeObject): Leaf[] {
-    const ignored = ignoredOf(this.#ignores, target);
+  #leaves(target: ObjectIdentity, object: KubeObject): Leaf[] {
+    const ignored = ignoredFieldsOf(this.#ignores, target);
     if (ignored === 'all') return [];
     return leavesOf(object, ignored).map((leaf) => [
       this.#withPlaceholders(leaf[0]),
@@ -97,7 +97,7 @@ export class State {
     ]);
   }
 
-  #value({ resource }: Identity, object: KubeObject, [path, value]: Leaf): unknown {
+  #value({ resource }: ObjectIdentity, object: KubeObject, [path, value]: Leaf): unknown {
     if (path.endsWith('.observedGeneration'))
       return value === object.metadata.generation ? '<current generation>' : '<another generation>';
     if (typeof value !== 'string') return value;
@@ -119,7 +119,7 @@ export class State {
   }
 }
 
-function addressOf({ resource }: Identity, object: KubeObject): unknown {
+function addressOf({ resource }: ObjectIdentity, object: KubeObject): unknown {
   if (resource === 'pods') return valueAt(object, 'status', 'podIP');
   return resource === 'services' ? valueAt(object, 'spec', 'clusterIP') : undefined;
 }

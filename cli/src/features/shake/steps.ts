@@ -1,22 +1,22 @@
-import { findKind, isCalled, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
+import { findKind, isKindNamed, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import {
+  type ConditionResult,
+  checkField,
+  checkPods,
   type Expectation,
-  fieldMeets,
   type ObjectName,
-  podsMeet,
-  type Seen,
   type Step,
 } from '@kubelab/chaos-engine/scenario';
 import { type Client, findCustomKind, isNotFound } from '@kubelab/client';
 import { type ApplyTools, applyAll, kindOf } from 'kubelab/for-commands';
-import type { Identity } from './contract.js';
+import type { ObjectIdentity } from './contract.js';
 import { resourceOf } from './store-changes.js';
 
 /**
  * Returns a function for each object that the step applies, patches or deletes. It returns that object, or
  * rejects with ApiError or ManifestError.
  */
-export function changesOf(tools: ApplyTools, step: Step): (() => Promise<Identity>)[] {
+export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<ObjectIdentity>)[] {
   const { client } = tools;
   if (step.do === 'apply')
     return step.objects.map((object) => async () => {
@@ -25,7 +25,7 @@ export function changesOf(tools: ApplyTools, step: Step): (() => Promise<Identit
     });
   const names = step.do === 'delete' ? step.targets : step.do === 'patch' ? [step.target] : [];
   return names.map((name) => async () => {
-    const { kind, target } = await find(client, name);
+    const { kind, target } = await resolveTarget(client, name);
     if (step.do === 'patch')
       await client.for(kind).patch(target, 'merge', step.merge, { fieldManager: 'kubelab' });
     else await client.for(kind).delete(target, { propagationPolicy: 'Background' });
@@ -34,20 +34,20 @@ export function changesOf(tools: ApplyTools, step: Step): (() => Promise<Identit
 }
 
 /** Rejects with ApiError. */
-export async function check(client: Client, { condition }: Expectation): Promise<Seen> {
-  if (condition.is === 'pods') return podsMeet(condition, client);
+export async function check(client: Client, { condition }: Expectation): Promise<ConditionResult> {
+  if (condition.is === 'pods') return checkPods(condition, client);
   if (condition.is !== 'object') throw new Error(`stagesOf() must refuse the condition '${condition.is}'`);
-  const { kind, target } = await find(client, condition.name);
+  const { kind, target } = await resolveTarget(client, condition.name);
   try {
-    return fieldMeets(condition, await client.for<KubeObject>(kind).get(target.namespace, target.name));
+    return checkField(condition, await client.for<KubeObject>(kind).get(target.namespace, target.name));
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    return fieldMeets(condition, undefined);
+    return checkField(condition, undefined);
   }
 }
 
-async function find(client: Client, { kind: named, namespace, name }: ObjectName) {
-  const kind = findKind(named) ?? (await findCustomKind(client, (custom) => isCalled(custom, named.kind)));
+async function resolveTarget(client: Client, { kind: named, namespace, name }: ObjectName) {
+  const kind = findKind(named) ?? (await findCustomKind(client, (custom) => isKindNamed(custom, named.kind)));
   if (kind === undefined)
     throw statusErrors.badRequest(`the cluster has no kind '${named.kind}'; pass its CRD with --crds`);
   return { kind, target: { namespace: kind.namespaced ? namespace : undefined, name } };
@@ -56,6 +56,6 @@ async function find(client: Client, { kind: named, namespace, name }: ObjectName
 function identityOf(
   kind: KindInfo,
   { namespace = 'default', name }: { namespace?: string | undefined; name: string },
-): Identity {
+): ObjectIdentity {
   return { resource: resourceOf(kind), namespace: kind.namespaced ? namespace : '', name, generateName: '' };
 }

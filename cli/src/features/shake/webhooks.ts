@@ -8,10 +8,10 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { type StartOptions, startCluster } from 'kubelab';
-import { isDefinition, readDefinitions, readManifests } from 'kubelab/for-commands';
+import { isCrd, readCrds, readManifests } from 'kubelab/for-commands';
 import { isPortInUse } from '../machine/port.adapter.js';
 import { findScaffold, type Paths } from './kubebuilder.js';
-import type { Site } from './run.js';
+import type { OperatorCluster } from './run.js';
 
 export const portPlaceholder = '{webhook-port}';
 const host = '127.0.0.1';
@@ -24,7 +24,7 @@ const certificateFolder = 'k8s-webhook-server/serving-certs';
  */
 const webhookPorts = { first: 61_000, count: 4_000 };
 
-interface Objects {
+interface InitialObjects {
   readonly crds: readonly KubeObject[];
   readonly manifests: readonly KubeObject[];
 }
@@ -36,7 +36,7 @@ const isAdmission = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConf
 
 /** Returns the webhooks of an object that name a Service, and for which the user has made no certificate. */
 function operatorWebhooks(object: KubeObject): object[] {
-  const all: unknown[] = isDefinition(object)
+  const all: unknown[] = isCrd(object)
     ? [fieldAt(object, 'spec', 'conversion', 'webhook')]
     : [isAdmission(object) ? fieldAt(object, 'webhooks') : []].flat();
   return all.filter(isObject).filter(({ clientConfig }) => {
@@ -50,9 +50,9 @@ export async function readWithWebhooks(
   { disk }: World,
   paths: Paths,
   warn: (text: string) => void,
-): Promise<Objects | undefined> {
+): Promise<InitialObjects | undefined> {
   const scaffold = await findScaffold(disk, paths);
-  const crds = (await readDefinitions(disk, paths.crds, warn)).map(({ object }) => object);
+  const crds = (await readCrds(disk, paths.crds, warn)).map(({ object }) => object);
   for (const patch of scaffold.patches) {
     const spec = fieldAt(
       crds.find(({ metadata }) => metadata.name === patch.metadata.name),
@@ -69,10 +69,10 @@ export async function readWithWebhooks(
 }
 
 /** Returns a function that starts a cluster. With `picksPorts`, each cluster's webhooks have another port. */
-export async function sitesWithWebhooks(
+export async function createWebhookClusterStarter(
   { disk, clock, random }: World,
-  { options, objects, picksPorts }: { options: StartOptions; objects: Objects; picksPorts: boolean },
-): Promise<() => Promise<Site>> {
+  { options, objects, picksPorts }: { options: StartOptions; objects: InitialObjects; picksPorts: boolean },
+): Promise<() => Promise<OperatorCluster>> {
   const validity = () => ({ nowMs: clock.nowMs(), days: 30, serialNumber: random.bytes(16) });
   const authority = await createAuthority('kubelab-shake', validity());
   const subject = { commonName: 'operator', organizations: [], hosts: [host, 'localhost'] };

@@ -60,9 +60,9 @@ export async function readSiteFiles(disk: Disk, root: string, custom: CustomFold
     [builtIn('exercises'), exercise, 'examples/exercises'],
     [custom.exercises, exercise, 'own/exercises'],
   ] as const;
-  for (const [folder, format, place] of folders)
+  for (const [folder, format, destination] of folders)
     for (const [path, text] of folder === undefined ? [] : await readFolder(disk, folder, format))
-      files.set(posix.join(place, path), text);
+      files.set(posix.join(destination, path), text);
   if ([...files.values()].reduce((sum, text) => sum + Buffer.byteLength(text), 0) > filesBytesMax)
     throw new UsageError(
       `the labs and exercises of a site must not exceed ${filesBytesMax / 2 ** 20} MiB in total`,

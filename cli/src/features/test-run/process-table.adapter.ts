@@ -23,7 +23,7 @@ interface ProcessRow {
 /** Returns the living processes that have one of the traits, and their descendants. Not for Windows. */
 export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
   const isLinux = process.platform === 'linux';
-  const rows = isLinux ? rowsOfProc() : rowsOfPs();
+  const rows = isLinux ? listFromProc() : listFromPs();
   const tree = new Set(rows.filter((row) => pids.includes(row.pid) || row.group === group));
   for (const row of isLinux ? possibleOrphans(rows) : [])
     if (readProc(row.pid, 'environ')?.includes(`${variable}=`) === true) tree.add(row);
@@ -41,7 +41,7 @@ function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
   return rows.filter(({ parent, startTicks }) => adopters.has(parent) && startTicks > selfStartTicks);
 }
 
-function rowsOfProc(): ProcessRow[] {
+function listFromProc(): ProcessRow[] {
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return pids.flatMap((pid) => {
     const stat = readProc(pid, 'stat');
@@ -53,7 +53,7 @@ function rowsOfProc(): ProcessRow[] {
   });
 }
 
-function rowsOfPs(): ProcessRow[] {
+function listFromPs(): ProcessRow[] {
   const columns = ['pid=', 'ppid=', 'pgid=', 'stat='].flatMap((column) => ['-o', column]);
   const text = execFileSync('/bin/ps', ['-A', ...columns], { encoding: 'utf8' });
   return [...text.matchAll(/^ *(\d+) +(\d+) +(\d+) +[^Z ]/gm)].map(([, pid, parent, group]) => ({
@@ -68,13 +68,13 @@ export function readProc(pid: number, file: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'latin1');
   } catch (error) {
-    if (isOutOfReach(error)) return undefined;
+    if (isProcessInaccessible(error)) return undefined;
     throw error;
   }
 }
 
 /** Whether the error says that a process has exited, or belongs to another user. */
-export function isOutOfReach(error: unknown): boolean {
+export function isProcessInaccessible(error: unknown): boolean {
   const code = codeOf(error);
   return ['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(code);
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '@kubelab/terminal';
-import { findTree, isOutOfReach } from './process-table.adapter.js';
+import { findTree, isProcessInaccessible } from './process-table.adapter.js';
 
 export interface ProcessTreeOptions {
   /** The program and its arguments. No shell reads them. */
@@ -83,14 +83,14 @@ class SpawnedTree implements ProcessTree {
   readonly exited: Promise<number>;
   readonly #closed: Promise<unknown>;
   readonly #child: ChildProcess;
-  readonly #variable: string;
+  readonly #markerVariable: string;
   readonly #group: number | undefined;
-  #exited: Promise<void> | undefined;
+  #ending: Promise<void> | undefined;
 
   constructor(child: ChildProcess, variable: string, group: number | undefined) {
     this.pid = child.pid;
     this.#child = child;
-    this.#variable = variable;
+    this.#markerVariable = variable;
     this.#group = group;
     this.exited = new Promise((resolve) => {
       child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOfSignal(signal)));
@@ -101,21 +101,25 @@ class SpawnedTree implements ProcessTree {
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (liveTrees.has(this)) send(this.#living([]), signal);
+    if (liveTrees.has(this)) sendSignal(this.#runningPids([]), signal);
   }
 
   end(graceMs: number): Promise<void> {
-    this.#exited ??= this.#end(graceMs);
-    return this.#exited;
+    this.#ending ??= this.#end(graceMs);
+    return this.#ending;
   }
 
   async #end(graceMs: number): Promise<void> {
     const killAtMs = performance.now() + graceMs;
-    let living = this.#living([]);
-    if (graceMs > 0) send(living, 'SIGTERM');
-    for (let kills = 0; living.length > 0 && kills < killWaitMsMax / pollMs; living = this.#living(living)) {
+    let running = this.#runningPids([]);
+    if (graceMs > 0) sendSignal(running, 'SIGTERM');
+    for (
+      let kills = 0;
+      running.length > 0 && kills < killWaitMsMax / pollMs;
+      running = this.#runningPids(running)
+    ) {
       if (performance.now() >= killAtMs) {
-        send(living, 'SIGKILL');
+        sendSignal(running, 'SIGKILL');
         kills += 1;
       }
       await sleep(pollMs);
@@ -128,22 +132,22 @@ class SpawnedTree implements ProcessTree {
   }
 
   /** `known` were found a moment ago. They still count if they have lost their parent meanwhile. */
-  #living(known: readonly number[]): number[] {
+  #runningPids(known: readonly number[]): number[] {
     const { pid, exitCode, signalCode } = this.#child;
     const root = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
     if (process.platform === 'win32') return root;
-    const rows = findTree({ pids: [...root, ...known], group: this.#group, variable: this.#variable });
+    const rows = findTree({ pids: [...root, ...known], group: this.#group, variable: this.#markerVariable });
     return rows.map((row) => row.pid);
   }
 }
 
-function send(pids: readonly number[], signal: NodeJS.Signals): void {
+function sendSignal(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
       if (process.platform === 'win32') spawnSync('taskkill', ['/pid', String(pid), '/t', '/f']);
       else process.kill(pid, signal);
     } catch (error) {
-      if (!isOutOfReach(error)) throw error;
+      if (!isProcessInaccessible(error)) throw error;
     }
   }
 }

@@ -16,11 +16,11 @@ import { type ClusterOptions, local, nodePortAddress, placementOf } from '@kubel
 import type { Traceparent, Tracer } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
-import { firstByte } from './first-byte.adapter.js';
+import { receivesFirstByte } from './first-byte.adapter.js';
 
 const pollMs = 100;
 const firstByteMs = 1_000;
-export interface Applying {
+export interface ApplyContext {
   readonly host: CommandHost;
   readonly cluster: ClusterOptions;
   readonly client: Client;
@@ -36,7 +36,11 @@ export interface Target {
   readonly label: string;
 }
 
-export async function targetOf(client: Client, object: KubeObject, fallback: string): Promise<Target> {
+export async function targetOf(
+  client: Client,
+  object: KubeObject,
+  defaultNamespace: string,
+): Promise<Target> {
   const [version = '', group = ''] = (object.apiVersion ?? '').split('/').reverse();
   const wanted = { group, version, kind: object.kind ?? '' };
   const isWanted = (kind: KindInfo) =>
@@ -46,7 +50,7 @@ export async function targetOf(client: Client, object: KubeObject, fallback: str
     throw new UsageError(
       `no kind ${object.kind} of ${object.apiVersion} is known; apply its CustomResourceDefinition first`,
     );
-  const namespace = kind.namespaced ? (object.metadata.namespace ?? fallback) : undefined;
+  const namespace = kind.namespaced ? (object.metadata.namespace ?? defaultNamespace) : undefined;
   const label = `${kind.singular}/${object.metadata.name}`;
   return { kind, namespace, object: { ...object, metadata: { ...object.metadata, namespace } }, label };
 }
@@ -56,7 +60,7 @@ export async function targetOf(client: Client, object: KubeObject, fallback: str
  * safe because applying is idempotent.
  */
 export async function applyOne(
-  { host, client, tracer, root, untilMs }: Applying,
+  { host, client, tracer, root, untilMs }: ApplyContext,
   target: Target,
 ): Promise<void> {
   const span = tracer.start('apply', 'client', root);
@@ -84,21 +88,23 @@ export async function applyOne(
 }
 
 /** Waits until all objects are ready. Returns those that are not ready at the timeout. */
-export async function untilServed(applying: Applying, targets: readonly Target[]): Promise<string[]> {
-  const { host, untilMs } = applying;
-  let left = [...targets];
+export async function waitUntilServing(context: ApplyContext, targets: readonly Target[]): Promise<string[]> {
+  const { host, untilMs } = context;
+  let pending = [...targets];
   for (;;) {
-    const still: Target[] = [];
-    for (const target of left) if (!(await isServed(applying, target, left.length === 1))) still.push(target);
-    left = still;
-    if (left.length === 0 || host.world.clock.monotonicMs() >= untilMs) return left.map(({ label }) => label);
+    const stillPending: Target[] = [];
+    for (const target of pending)
+      if (!(await isServed(context, target, pending.length === 1))) stillPending.push(target);
+    pending = stillPending;
+    if (pending.length === 0 || host.world.clock.monotonicMs() >= untilMs)
+      return pending.map(({ label }) => label);
     await host.world.timers.sleep(pollMs);
   }
 }
 
 /** Returns where this command reaches a Service. A ClusterIP only exists in the network of the nodes. */
 function addressOfService(
-  { host, cluster }: Applying,
+  { host, cluster }: ApplyContext,
   ip: string,
   { port, nodePort }: { readonly port: number; readonly nodePort?: number | undefined },
 ) {
@@ -109,20 +115,21 @@ function addressOfService(
 }
 
 async function isServed(
-  applying: Applying,
+  context: ApplyContext,
   { kind, namespace, object }: Target,
   isLastTarget: boolean,
 ): Promise<boolean> {
-  const { client } = applying;
+  const { client } = context;
   try {
-    const now = await client.for<KubeObject>(kind).get(namespace, object.metadata.name);
-    if (kind !== serviceKind) return isReady(now);
+    const current = await client.for<KubeObject>(kind).get(namespace, object.metadata.name);
+    if (kind !== serviceKind) return isReady(current);
     const { spec } = await client.for<Service>(serviceKind).get(namespace, object.metadata.name);
     const [port] = (spec?.ports ?? []).filter(({ protocol }) => (protocol ?? 'TCP') === 'TCP');
     const ip = spec?.clusterIP ?? 'None';
     if (port === undefined || ip === 'None' || ip === '') return true;
-    const address = addressOfService(applying, ip, port);
-    if (address !== undefined) return firstByte(address, isLastTarget ? firstByteMs : firstByteMs / 2);
+    const address = addressOfService(context, ip, port);
+    if (address !== undefined)
+      return receivesFirstByte(address, isLastTarget ? firstByteMs : firstByteMs / 2);
     // Only the nodes reach the Service's own address, so a ready endpoint counts instead.
     const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);
     return subsets.some(({ addresses = [] }) => addresses.length > 0);

@@ -8,7 +8,7 @@ import type { CommandHost } from '../../host/command-host.js';
 /** An apply cannot be repeated, so a complete trace is worth a longer wait. */
 const applyTimeouts: QueryOptions = { timeoutMs: 5_000, connectedTimeoutMs: 10_000 };
 
-export interface Collected {
+export interface CollectedSpans {
   readonly spans: readonly SpanRecord[];
   /** The components that did not respond. */
   readonly silent: readonly string[];
@@ -20,7 +20,7 @@ export async function collectSpans(
   cluster: KnownCluster,
   traceId: string,
   localSpans: readonly SpanRecord[] = [],
-): Promise<Collected> {
+): Promise<CollectedSpans> {
   const { spans, silent } = await collectTraces(host, cluster, [traceId], applyTimeouts);
   const byId = new Map([...localSpans, ...spans].map((span) => [span.spanId, span]));
   return { spans: [...byId.values()].sort((a, b) => a.startMs - b.startMs), silent };
@@ -35,7 +35,7 @@ export async function collectTraces(
     isQueried = () => true,
     ...timeouts
   }: QueryOptions & { isQueried?: (spec: ComponentSpec) => boolean } = {},
-): Promise<Collected> {
+): Promise<CollectedSpans> {
   const specs = traceIds.length === 0 ? [] : components(known.cluster).filter(isQueried);
   const { values, missing } = await withQueries(host.wireContext('kubelab-trace'), known, (queries) =>
     queries.all(

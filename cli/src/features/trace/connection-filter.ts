@@ -4,13 +4,13 @@ import {
   type ConnectionRecord,
   hasFailed,
   lastHop,
-  stationsOf,
+  routeNamesOf,
   systemServices,
 } from '@kubelab/telemetry/connections';
 import type { NamedObject } from '../../cluster/named-object.js';
 import { hidesRoutine, type TraceFilter } from './message-filter.js';
 
-export const unseenConnections =
+export const unrecordedConnectionsHint =
   'Connections that the kernel handles by itself are not recorded: those to a Service without endpoints, ' +
   "those to a pod's own address, and, with --proxy-mode nftables, all connections to a cluster IP. " +
   '--about pod/NAME shows all open connections of a pod';
@@ -27,13 +27,13 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
   if (isUpdate && outcome === 'open' && lastHop(connection).stall === undefined) return false;
   // The DNS server's own message has the query.
   if (service === systemServices.dns && !hasFailed(connection) && hidesDns(filter)) return false;
-  const [client = '', ...later] = stationsOf(connection);
-  const passed = hops.map(({ by }) => by);
+  const [client = '', ...later] = routeNamesOf(connection);
+  const proxies = hops.map(({ by }) => by);
   const addresses = hops.map(({ source }) => source.replace(/^\[|\]?:\d+$/g, ''));
   const backends = hops.flatMap(({ attempts }) => attempts.flatMap(({ name, address }) => [name, address]));
   return (
-    [client, ...passed, ...addresses].some((name) => isNamed(name, filter.from)) &&
-    [...later, ...passed, ...backends, service].some((name) => isNamed(name, filter.to)) &&
+    [client, ...proxies, ...addresses].some((name) => isNamed(name, filter.from)) &&
+    [...later, ...proxies, ...backends, service].some((name) => isNamed(name, filter.to)) &&
     (filter.kind === undefined || isOfKind(kind, filter.kind)) &&
     (filter.about === undefined || isAbout(connection, filter.about))
   );

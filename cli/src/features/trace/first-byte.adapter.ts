@@ -2,12 +2,12 @@ import { connect } from 'node:net';
 import type { Address } from '@kubelab/world';
 
 /** Sends an HTTP request and reports whether any byte is returned in time. */
-export function firstByte({ host, port }: Address, timeoutMs: number): Promise<boolean> {
+export function receivesFirstByte({ host, port }: Address, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: timeoutMs });
-    const done = (came: boolean) => {
+    const done = (hasData: boolean) => {
       socket.destroy();
-      resolve(came);
+      resolve(hasData);
     };
     socket.once('connect', () =>
       socket.write(`GET / HTTP/1.1\r\nhost: ${host}\r\nconnection: close\r\n\r\n`),

@@ -28,18 +28,18 @@ function reporterOf({ direction, from, to }: MessageRecord): string {
 }
 
 function inCausalOrder(records: MessageRecord[]): MessageRecord[] {
-  const moments = groupBy(
+  const sameTimeGroups = groupBy(
     records.sort((a, b) => a.timeMs - b.timeMs),
     ({ timeMs }) => timeMs,
   );
-  return moments.flatMap((moment) => (moment.length === 1 ? moment : orderMoment(moment)));
+  return sameTimeGroups.flatMap((group) => (group.length === 1 ? group : orderWithinMillisecond(group)));
 }
 
 /**
  * A request and its reply often fall into one millisecond. There, each component's records keep their order,
  * and a message is received after it is sent. Together, these rules put a reply after its request.
  */
-function orderMoment(records: readonly MessageRecord[]): MessageRecord[] {
+function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecord[] {
   const unsent = new MessageCounts();
   const inFlight = new MessageCounts();
   for (const record of records) if (record.direction === 'send') unsent.add(record);

@@ -4,7 +4,7 @@ import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
 import { changesOf } from '@kubelab/telemetry/contents';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
 import type { StoredState } from './object-states.js';
-import { aboutOf, isContinued } from './trace-way.js';
+import { isContinued, spanSubject } from './trace-way.js';
 
 export const changesShownMax = 4;
 export const indent = ' '.repeat(23);
@@ -41,9 +41,9 @@ export function historyOf(
     const { revision, version, trace, change, followsGap = false } = state;
     const type = change?.type ?? (version === 1 ? 'created' : 'updated');
     const before = type === 'created' ? undefined : states[at - 1];
-    const write = writeOf(state, spans);
+    const write = writeSpanOf(state, spans);
     const causes = write === undefined ? [] : causesOf(write, byId);
-    const guess = writerByFields(state, followsGap ? undefined : before);
+    const guess = inferWriter(state, followsGap ? undefined : before);
     const user = change?.user ?? causes[0]?.attributes['enduser.id'];
     return {
       revision,
@@ -66,7 +66,7 @@ export function historyOf(
  * Returns the span of the store transaction. A state from the store has that span's own context; a change
  * from the history has the context of its parent, the request.
  */
-export function writeOf(
+export function writeSpanOf(
   { revision, trace }: StoredState,
   spans: readonly SpanRecord[],
 ): SpanRecord | undefined {
@@ -94,7 +94,7 @@ function differences(before: StoredState, state: StoredState, hideValues: boolea
  * Infers the writer and time of a write from the managedFields entries that are new or have a new time. Other
  * managers that lose fields to the write keep their time, so they are not mistaken for the writer.
  */
-function writerByFields(
+function inferWriter(
   { object, version }: StoredState,
   before: StoredState | undefined,
 ): { readonly entries: readonly ManagedFieldsEntry[]; readonly timeMs: number | null } {
@@ -103,9 +103,9 @@ function writerByFields(
   if (version === 1)
     return { entries: entriesOf(object), timeMs: timeOf(object.metadata?.creationTimestamp) };
   if (before === undefined) return { entries: [], timeMs: null };
-  const dated = (entry: ManagedFieldsEntry) => `${managerText(entry)} ${entry.operation} ${entry.time}`;
-  const earlier = new Set(entriesOf(before.object).map(dated));
-  const entries = entriesOf(object).filter((entry) => !earlier.has(dated(entry)));
+  const entryKey = (entry: ManagedFieldsEntry) => `${managerText(entry)} ${entry.operation} ${entry.time}`;
+  const earlier = new Set(entriesOf(before.object).map(entryKey));
+  const entries = entriesOf(object).filter((entry) => !earlier.has(entryKey(entry)));
   return { entries, timeMs: timeOf(entries[0]?.time) };
 }
 
@@ -137,7 +137,7 @@ function reasonOf(causes: readonly SpanRecord[]): string | undefined {
     return `${request.instance}: ${request.name} by ${String(request.attributes['enduser.id'])}`;
   const event = causes.slice(causes.indexOf(actor)).find(({ name }) => name.startsWith('watch '));
   if (event === undefined) return decisionText(actor);
-  return `${actor.instance}: ${actor.name}, after ${event.name.slice('watch '.length)} ${aboutOf(event)} changed`;
+  return `${actor.instance}: ${actor.name}, after ${event.name.slice('watch '.length)} ${spanSubject(event)} changed`;
 }
 
 function firstCauseOf(causes: readonly SpanRecord[]): string | undefined {
@@ -146,5 +146,5 @@ function firstCauseOf(causes: readonly SpanRecord[]): string | undefined {
 }
 
 function decisionText(span: SpanRecord): string {
-  return `${span.instance}: ${span.name} ${aboutOf(span)}`.trimEnd();
+  return `${span.instance}: ${span.name} ${spanSubject(span)}`.trimEnd();
 }

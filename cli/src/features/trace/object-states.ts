@@ -25,7 +25,7 @@ export interface StoredState {
 }
 
 /** The states of one key that the store retains. */
-export class StoredKey {
+export class KeyRevisionReader {
   /** Why the last read has returned nothing. */
   problem: string | undefined;
   readonly #store: Pick<Store, 'range'>;
@@ -67,7 +67,7 @@ export class StoredKey {
 }
 
 /** A write, or a run of heartbeats. */
-interface Link {
+interface RevisionLink {
   readonly revision: number;
   /** The revision that it replaced; 0 for a creation. */
   readonly previous: number | 'unknown' | 'renewal';
@@ -81,7 +81,7 @@ export interface Sources {
   readonly kept: ObjectRevisions;
   /** The result of `store.read()`. */
   readonly current: KeyValue | null | undefined;
-  readonly store: Pick<StoredKey, 'read' | 'problem'> | undefined;
+  readonly store: Pick<KeyRevisionReader, 'read' | 'problem'> | undefined;
 }
 
 export interface ObjectStates {
@@ -108,7 +108,7 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
   const after = followsGap ? 'later writes are missing' : undefined;
   return {
     states,
-    before: states[0]?.version === 1 ? undefined : whyNotEarlier(sources),
+    before: states[0]?.version === 1 ? undefined : missingHistoryReason(sources),
     after: isDeletionMissing
       ? 'the object no longer exists, but no apiserver has reported its deletion'
       : after,
@@ -123,24 +123,24 @@ export function isUpToDate({ records }: ObjectRevisions, current: Sources['curre
   return last !== undefined && (last.previous === undefined || last.revision >= current.modRevision);
 }
 
-function whyNotEarlier({ kept, store }: Sources): string {
+function missingHistoryReason({ kept, store }: Sources): string {
   if (kept.hasOlder) return 'only the latest revisions are shown';
   if (kept.records.length > 0) return 'earlier revisions are no longer stored';
   return store?.problem ?? `only the latest ${storedMax} revisions are shown`;
 }
 
-async function linksOf({ kept, current, store }: Sources): Promise<Link[]> {
-  const links = kept.records.map((record): Link => {
+async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[]> {
+  const links = kept.records.map((record): RevisionLink => {
     const version = { created: 1, updated: null, deleted: 0 }[record.type];
     const previous = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
     return { revision: record.revision, previous, version, record };
   });
   // The store is not read for Leases, because their many renewals would bury the real changes.
   if (store === undefined || current === undefined || kept.records[0]?.resource === 'leases') return links;
-  let left = storedMax;
+  let remainingReads = storedMax;
   /** Inserts the state and those before it, back to one that is known. */
   const insert = async (first: KeyValue | null | undefined, at: number) => {
-    for (let kv = first; kv && left > 0; left -= 1) {
+    for (let kv = first; kv && remainingReads > 0; remainingReads -= 1) {
       const { modRevision: revision, version } = kv;
       const known = links.findLast((link) => link.revision === revision);
       if (known !== undefined) {
@@ -163,13 +163,13 @@ async function linksOf({ kept, current, store }: Sources): Promise<Link[]> {
   return links;
 }
 
-function follows({ previous }: Link, before: Link | undefined): boolean {
+function follows({ previous }: RevisionLink, before: RevisionLink | undefined): boolean {
   if (previous === 0) return before?.version === 0;
   return previous === 'renewal' || previous === before?.revision;
 }
 
 /** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
-function countVersions(links: readonly Link[]): void {
+function countVersions(links: readonly RevisionLink[]): void {
   const pairs = links.flatMap((link, at) => {
     const before = links[at - 1];
     return link.previous === before?.revision ? [{ before, link, writes: link.record?.heartbeats ?? 1 }] : [];
@@ -179,7 +179,7 @@ function countVersions(links: readonly Link[]): void {
     if (link.version) before.version ??= link.version - writes;
 }
 
-function stateOf({ revision, version, record, kv }: Link): StoredState {
+function stateOf({ revision, version, record, kv }: RevisionLink): StoredState {
   if (record !== undefined) {
     const { object = {}, ...change } = record;
     return { revision, version, object, trace: change.trace, change };

@@ -1,24 +1,30 @@
 import { findResourceByName } from '@kubelab/api';
-import type { ChangeList, ObjectPlace, ObjectRevisions, SpanList } from '@kubelab/history/changes';
+import type { ChangeList, ObjectLocation, ObjectRevisions, SpanList } from '@kubelab/history/changes';
 import { keyOf } from '@kubelab/history/object-key';
 import { connectStore } from '@kubelab/store';
 import { addressesOf, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
 import type { HistoryClient } from '../../cluster/history-client.js';
-import { namedObject, parseObjectName } from '../../cluster/named-object.js';
+import { parseObjectName, resolveNamedObject } from '../../cluster/named-object.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
 import { collectTraces } from './collect-spans.js';
-import { writeOf } from './object-history.js';
-import { isUpToDate, type ObjectStates, StoredKey, type StoredState, statesOf } from './object-states.js';
+import { writeSpanOf } from './object-history.js';
+import {
+  isUpToDate,
+  KeyRevisionReader,
+  type ObjectStates,
+  type StoredState,
+  statesOf,
+} from './object-states.js';
 
 /** The maximum number of revisions to request from history-0. */
 const revisionsMax = 100;
 /** Limit of traces that are collected from the components, and of those whose spans are printed. */
 export const tracesMax = 5;
 /** Apiservers report their writes within 200 ms. */
-const reportMs = 500;
+const reportDelayMs = 500;
 
 export interface TraceObjectOptions {
   /** The object as KIND/NAME. */
@@ -28,7 +34,7 @@ export interface TraceObjectOptions {
   readonly output: 'text' | 'json';
 }
 
-interface Inquiry {
+interface TimelineRequest {
   readonly host: CommandHost;
   readonly cluster: KnownCluster;
   readonly options: TraceObjectOptions;
@@ -37,14 +43,14 @@ interface Inquiry {
 }
 
 interface Timeline extends ObjectStates {
-  readonly place: ObjectPlace;
+  readonly place: ObjectLocation;
   readonly spans: readonly SpanRecord[];
 }
 
-export async function timelineOf(inquiry: Inquiry): Promise<Timeline> {
-  const { host } = inquiry;
-  const { place, singular } = await withWaitNotice(host, 'the kind of the object', placeOf(inquiry));
-  const found = await withWaitNotice(host, 'the revisions', readStates(inquiry, place));
+export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
+  const { host } = request;
+  const { place, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
+  const found = await withWaitNotice(host, 'the revisions', readStates(request, place));
   if (found.states.length === 0) {
     const scope = place.namespace === '' ? '' : ` in namespace ${place.namespace}`;
     throw new UsageError(
@@ -53,11 +59,15 @@ export async function timelineOf(inquiry: Inquiry): Promise<Timeline> {
         : `etcd is not responding, and no change of ${singular} "${place.name}"${scope} is recorded`,
     );
   }
-  return { ...found, place, spans: await withWaitNotice(host, 'the spans', spansOf(inquiry, found.states)) };
+  return {
+    ...found,
+    place,
+    spans: await withWaitNotice(host, 'the spans', readSpans(request, found.states)),
+  };
 }
 
 /** The history can resolve a custom kind even while the API is down, or after its CRD was deleted. */
-async function placeOf({ host, cluster, options, history }: Inquiry) {
+async function resolveObject({ host, cluster, options, history }: TimelineRequest) {
   const { word, name } = parseObjectName(options.object);
   const recorded = findResourceByName(word)
     ? undefined
@@ -71,12 +81,12 @@ async function placeOf({ host, cluster, options, history }: Inquiry) {
     return { place: { group, resource, namespace, name }, singular: kind.toLowerCase() };
   }
   const named = { text: options.object, namespace: options.namespace };
-  const { kind, namespace } = await namedObject(host.wireContext('kubelab-trace'), cluster, named);
+  const { kind, namespace } = await resolveNamedObject(host.wireContext('kubelab-trace'), cluster, named);
   const { group } = kind.storedAs ?? kind;
   return { place: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
 }
 
-async function readStates({ host, cluster, history }: Inquiry, place: ObjectPlace) {
+async function readStates({ host, cluster, history }: TimelineRequest, place: ObjectLocation) {
   const query = async () =>
     (await history?.query<ObjectRevisions>('revisions', { ...place, limit: revisionsMax })) ?? {
       records: [],
@@ -85,11 +95,11 @@ async function readStates({ host, cluster, history }: Inquiry, place: ObjectPlac
   const addresses = addressesOf(cluster.cluster, 'etcd-raft');
   const connection = connectStore(host.wireContext('kubelab-trace'), { addresses, tls: cluster.tls });
   try {
-    const store = new StoredKey(connection, keyOf(place), host.world);
+    const store = new KeyRevisionReader(connection, keyOf(place), host.world);
     const current = await store.read();
     let kept = await query();
     if (history !== undefined && !isUpToDate(kept, current)) {
-      await host.world.timers.sleep(reportMs);
+      await host.world.timers.sleep(reportDelayMs);
       kept = await query();
     }
     return { ...(await statesOf({ kept, current, store })), isStoreRead: current !== undefined };
@@ -99,9 +109,9 @@ async function readStates({ host, cluster, history }: Inquiry, place: ObjectPlac
 }
 
 /** The components are only queried for the latest traces that history-0 lacks. */
-async function spansOf({ host, cluster, history }: Inquiry, states: readonly StoredState[]) {
+async function readSpans({ host, cluster, history }: TimelineRequest, states: readonly StoredState[]) {
   const recorded = history === undefined ? [] : await recordedSpans(history, traceIdsOf(states));
-  const missingIds = traceIdsOf(states.filter((state) => writeOf(state, recorded) === undefined));
+  const missingIds = traceIdsOf(states.filter((state) => writeSpanOf(state, recorded) === undefined));
   const collected = await collectTraces(host, cluster, missingIds.slice(0, tracesMax), {
     isQueried: ({ kind }) => kind !== 'history',
   });

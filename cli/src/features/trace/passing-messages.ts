@@ -5,7 +5,7 @@ const routesMax = 1_000;
 const shownMax = 6;
 
 /** Remembers who sends which kinds of messages, to give a hint when the user's filter matches nothing. */
-export class PassingMessages {
+export class SeenMessageKinds {
   readonly #kinds = new Map<string, Set<string>>();
   #size = 0;
 
@@ -55,6 +55,6 @@ function kindOf(name: string): string {
 
 function shortList(all: readonly string[]): string {
   const unique = [...new Set(all)];
-  const left = unique.length - shownMax;
-  return `${unique.slice(0, shownMax).join(', ')}${left > 0 ? ` and ${left} more` : ''}`;
+  const omitted = unique.length - shownMax;
+  return `${unique.slice(0, shownMax).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
 }

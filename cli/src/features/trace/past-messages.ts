@@ -5,7 +5,7 @@ import { describeMissing, type MissingComponent, noBytes, type QueryWork } from 
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 import { mergeLogs } from './merge-logs.js';
 import { matches, type TraceFilter } from './message-filter.js';
-import { records } from './message-records.js';
+import { parseMessageRecords } from './message-records.js';
 
 export interface PastMessages {
   /** Oldest first. They include messages that do not match the filter. */
@@ -48,7 +48,7 @@ function readLog(kind: string | undefined): QueryWork<MessageLog> {
     const batches: MessageRecord[][] = [];
     for await (const message of client.openStream('debug.messages', { head, payload: noBytes }, call)) {
       if (message.payload.length > 0) return JSON.parse(decoder.decode(message.payload));
-      batches.push(records(message.head));
+      batches.push(parseMessageRecords(message.head));
     }
     return { records: batches.flat(), sinceMs: batches[0]?.[0]?.timeMs ?? 0, hasDropped: true };
   };

@@ -1,5 +1,5 @@
 import type { PodCut } from '@kubelab/chaos';
-import { endText, flowText, involves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
+import { flowEndText, flowText, involves, type PodFlow, podFlows } from '@kubelab/history/pod-flows';
 import type { ObservedPod } from '@kubelab/history/sockets';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { shortKey, socketText } from '@kubelab/telemetry/connections';
@@ -8,7 +8,7 @@ import { bytesText } from '@kubelab/world/helpers';
 /** A flow that is busy or stalled is printed again at this interval. */
 const repeatMs = 10_000;
 
-interface Fact {
+interface TrafficState {
   readonly state: 'listening' | 'open' | 'stalled' | 'cut' | 'closed' | 'healed' | 'not observed';
   /** The pod, or `CLIENT > SERVER:PORT`. */
   readonly subject: string;
@@ -18,7 +18,7 @@ interface Fact {
 }
 
 /** A line of `trace --about pod/NAME` that comes from sockets or faults, and not from a message. */
-export type TrafficRecord = MessageRecord & { readonly traffic: Fact };
+export type TrafficRecord = MessageRecord & { readonly traffic: TrafficState };
 
 interface TrafficEvidence {
   readonly timeMs: number;
@@ -33,7 +33,7 @@ export function isTraffic(record: MessageRecord): record is TrafficRecord {
 /** Reports how the sockets of one pod, and the faults that cut it off, change over time. */
 export class PodTraffic {
   readonly #key: string;
-  readonly #printed = new Map<string, { readonly fact: Fact; readonly timeMs: number }>();
+  readonly #printed = new Map<string, { readonly fact: TrafficState; readonly timeMs: number }>();
 
   /** `key` is `NAMESPACE/NAME`. */
   constructor(key: string) {
@@ -44,7 +44,7 @@ export class PodTraffic {
     const { timeMs, pods } = evidence;
     const observed = pods.find(({ pod }) => pod === this.#key);
     const current = this.#factsOf(evidence, observed);
-    const changes: Fact[] = [];
+    const changes: TrafficState[] = [];
     for (const [id, { fact }] of this.#printed) {
       if (current.has(id)) continue;
       this.#printed.delete(id);
@@ -62,8 +62,8 @@ export class PodTraffic {
     return changes.map((traffic) => ({
       timeMs,
       direction: 'send',
-      from: traffic.flow ? endText(traffic.flow.client) : traffic.subject,
-      to: traffic.flow ? endText(traffic.flow.server) : traffic.subject,
+      from: traffic.flow ? flowEndText(traffic.flow.client) : traffic.subject,
+      to: traffic.flow ? flowEndText(traffic.flow.server) : traffic.subject,
       kind: `sockets ${traffic.state}`,
       key: this.#key,
       bytes: 0,
@@ -72,9 +72,9 @@ export class PodTraffic {
     }));
   }
 
-  #factsOf({ pods, cuts }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, Fact> {
+  #factsOf({ pods, cuts }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
     const subject = shortKey(this.#key);
-    const facts = new Map<string, Fact>();
+    const facts = new Map<string, TrafficState>();
     if (observed !== undefined) {
       const sockets = observed.listening.map(
         (socket) => `${socketText(socket)}/${socket.protocol.toLowerCase()}`,
@@ -93,7 +93,7 @@ export class PodTraffic {
   }
 }
 
-function flowFact(flow: PodFlow, cuts: readonly PodCut[]): Fact {
+function flowFact(flow: PodFlow, cuts: readonly PodCut[]): TrafficState {
   const { client, server } = flow;
   const isBetweenPods = client.kind === 'pod' && server.kind === 'pod';
   const isIdle = flow.stalled > 0 || flow.receivedBytesPerSecond === 0;

@@ -42,7 +42,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
   const { clock, timers } = options.context.world;
   const traffic = new PodTraffic(pod);
   const warned = new Set<string>();
-  const missing = (text: string) => (error: unknown) => {
+  const warnOnce = (text: string) => (error: unknown) => {
     if (signal.aborted) return undefined;
     if (!(error instanceof WireError || error instanceof ApiError)) throw error;
     if (!warned.has(text)) warn(`${text}: ${error.message}`);
@@ -52,8 +52,8 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
   let cuts: readonly PodCut[] = [];
   while (!signal.aborted) {
     const [pods = [], latestCuts] = await Promise.all([
-      readSockets(options).catch(missing('pod sockets are unknown')),
-      readCuts(options).catch(missing('active faults are unknown')),
+      readSockets(options).catch(warnOnce('pod sockets are unknown')),
+      readCuts(options).catch(warnOnce('active faults are unknown')),
     ]);
     if (signal.aborted) return;
     cuts = latestCuts ?? cuts;

@@ -15,11 +15,11 @@ import type { CommandHost } from '../../host/command-host.js';
 import { incidentEntries } from '../incidents/recorded-incidents.js';
 import { withShortDeadline } from '../incidents/short-deadline.js';
 import { pause, readFeed } from './component-feed.js';
-import { records } from './message-records.js';
+import { parseMessageRecords } from './message-records.js';
 
 /** How long records wait, so that those of several components can be sorted by time. */
 const settleMs = 300;
-const heldMax = 100_000;
+const pendingMax = 100_000;
 /** The interval at which components and etcd members are polled for their status. */
 const statusPollMs = 500;
 const flushMs = 1_000;
@@ -69,7 +69,7 @@ export class Recorder {
   readonly #options: RecorderOptions;
   readonly #names: ReadonlySet<string>;
   readonly #counts = { message: 0, span: 0, status: 0, raft: 0, fault: 0, note: 0 };
-  #held: RecordingEntry[] = [];
+  #pending: RecordingEntry[] = [];
 
   constructor(options: RecorderOptions) {
     this.#options = options;
@@ -99,7 +99,7 @@ export class Recorder {
           take: (head) => this.#addSpans(head),
         }),
       ),
-      ...this.#chaos().map((client) =>
+      ...this.#chaosClients().map((client) =>
         readFeed(timers, client, { ...feed, method: 'chaos.follow', take: (head) => this.#addFault(head) }),
       ),
       this.#pollStates(),
@@ -110,8 +110,8 @@ export class Recorder {
   flush(all: boolean): void {
     const { host, startedAtMs, writer, stop } = this.#options;
     const settled = all ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;
-    const ready = this.#held.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
-    this.#held = this.#held.filter(({ t }) => t > settled);
+    const ready = this.#pending.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
+    this.#pending = this.#pending.filter(({ t }) => t > settled);
     for (const entry of ready) {
       if (!writer.add(entry)) continue;
       for (const kind of ['message', 'span', 'status', 'raft', 'fault', 'note'] as const)
@@ -128,16 +128,16 @@ export class Recorder {
 
   add(entry: RecordingEntry): void {
     if (entry.t < 0) return; // The entry is older than the recording.
-    this.#held.push(entry);
-    if (this.#held.length > heldMax) this.flush(true);
+    this.#pending.push(entry);
+    if (this.#pending.length > pendingMax) this.flush(true);
   }
 
-  #at(timeMs: number): number {
+  #offsetOf(timeMs: number): number {
     return timeMs - this.#options.startedAtMs;
   }
 
-  #now(): number {
-    return this.#at(this.#options.host.world.clock.nowMs());
+  #currentOffset(): number {
+    return this.#offsetOf(this.#options.host.world.clock.nowMs());
   }
 
   /**
@@ -145,17 +145,17 @@ export class Recorder {
    * cluster, otherwise from its receiver.
    */
   #addMessages(head: unknown): number {
-    const all = records(head);
+    const all = parseMessageRecords(head);
     for (const message of all) {
       if (message.direction === 'send' || !this.#names.has(message.from))
-        this.add({ t: this.#at(message.timeMs), message });
+        this.add({ t: this.#offsetOf(message.timeMs), message });
     }
     return Math.max(0, ...all.map(({ timeMs }) => timeMs));
   }
 
   #addSpans(head: unknown): number {
     const all = Array.isArray(head) ? head.filter(isSpan) : [];
-    for (const span of all) this.add({ t: this.#at(span.endMs), span });
+    for (const span of all) this.add({ t: this.#offsetOf(span.endMs), span });
     return Math.max(0, ...all.map(({ endMs }) => endMs));
   }
 
@@ -174,12 +174,12 @@ export class Recorder {
         ...(typeof healedAtMs === 'number' ? { healedAtMs } : {}),
         ...(typeof error === 'string' ? { error } : {}),
       };
-      this.add({ t: this.#now(), fault: record });
+      this.add({ t: this.#currentOffset(), fault: record });
     }
     return 0;
   }
 
-  #chaos(): WireClient[] {
+  #chaosClients(): WireClient[] {
     const client = this.#options.clients.get('chaos-0');
     return client === undefined ? [] : [client];
   }
@@ -187,8 +187,8 @@ export class Recorder {
   async #pollStates(): Promise<void> {
     const { host, stop, supervisor } = this.#options;
     while (!stop.signal.aborted) {
-      const t = this.#now();
-      const [status, raft] = await Promise.all([this.#status(supervisor), this.#raft()]);
+      const t = this.#currentOffset();
+      const [status, raft] = await Promise.all([this.#status(supervisor), this.#raftStatuses()]);
       this.add({ t, status });
       if (raft.length > 0) this.add({ t, raft });
       await pause(host.world.timers, statusPollMs, stop.signal);
@@ -206,7 +206,7 @@ export class Recorder {
     return Promise.all(this.#targets().map((target) => componentStatus(world, target, target.client)));
   }
 
-  async #raft(): Promise<RaftMemberStatus[]> {
+  async #raftStatuses(): Promise<RaftMemberStatus[]> {
     const members = this.#targets().filter(({ kind }) => kind === 'etcd-raft');
     const { values } = await queryComponents(this.#options.host.world, members, (client, call) =>
       client.request('debug.raft', { head: {}, payload: noBytes }, call),

@@ -3,7 +3,7 @@ import { type Recording, RecordingError, RecordingReader, recordingBytesMax } fr
 import { UsageError } from '@kubelab/terminal';
 import type { Disk, DiskFile } from '@kubelab/world';
 
-const readBytes = 2 ** 20;
+const chunkBytes = 2 ** 20;
 /**
  * After this flush, the data so far can be decompressed even if the file has no end
  * (https://zlib.net/manual.html).
@@ -24,10 +24,10 @@ export interface RecordingFile {
 
 export async function createRecordingFile(disk: Disk, path: string): Promise<RecordingFile> {
   const file = await disk.open(path, { create: true, truncate: true });
-  return path.endsWith('.gz') ? compressed(file) : plain(file);
+  return path.endsWith('.gz') ? gzipWriter(file) : plainWriter(file);
 }
 
-function plain(file: DiskFile): RecordingFile {
+function plainWriter(file: DiskFile): RecordingFile {
   let position = 0;
   let pending: string[] = [];
   const flush = async () => {
@@ -46,7 +46,7 @@ function plain(file: DiskFile): RecordingFile {
   };
 }
 
-function compressed(file: DiskFile): RecordingFile {
+function gzipWriter(file: DiskFile): RecordingFile {
   const gzip = createGzip();
   const compressedParts: Uint8Array[] = [];
   let position = 0;
@@ -81,7 +81,7 @@ export async function readRecordingFile(disk: Disk, path: string): Promise<Recor
   try {
     const entries: Recording['entries'][number][] = [];
     const decoder = new TextDecoder();
-    for await (const bytes of bytesOf(disk, path))
+    for await (const bytes of readContent(disk, path))
       for (const entry of reader.push(decoder.decode(bytes, { stream: true }))) entries.push(entry);
     const { entries: last, truncated } = reader.end();
     for (const entry of last) entries.push(entry);
@@ -94,20 +94,20 @@ export async function readRecordingFile(disk: Disk, path: string): Promise<Recor
   }
 }
 
-async function* bytesOf(disk: Disk, path: string): AsyncIterable<Uint8Array> {
+async function* readContent(disk: Disk, path: string): AsyncIterable<Uint8Array> {
   const file = await disk.open(path);
   try {
     const size = await file.size();
     if (size > recordingBytesMax)
       throw new UsageError(`${path} has ${size} bytes; a recording has at most ${recordingBytesMax}`);
-    yield* path.endsWith('.gz') ? unzipped(path, pieces(file, size)) : pieces(file, size);
+    yield* path.endsWith('.gz') ? unzipped(path, readChunks(file, size)) : readChunks(file, size);
   } finally {
     await file.close();
   }
 }
 
-async function* pieces(file: DiskFile, size: number): AsyncIterable<Uint8Array> {
-  for (let at = 0; at < size; at += readBytes) yield await file.read(at, readBytes);
+async function* readChunks(file: DiskFile, size: number): AsyncIterable<Uint8Array> {
+  for (let at = 0; at < size; at += chunkBytes) yield await file.read(at, chunkBytes);
 }
 
 async function* unzipped(path: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

@@ -16,7 +16,7 @@ const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
 /** Replication at most this long before or after a write belongs to it. */
 const nearMs = 100;
 /** Limit of remembered time buckets. With a write in each of them, this is a quarter of an hour. */
-const momentsMax = 10_000;
+const bucketsMax = 10_000;
 
 /**
  * Recognizes messages that an idle cluster sends all the time. Raft messages do not show what they replicate,
@@ -24,15 +24,15 @@ const momentsMax = 10_000;
  * way, reads of the store are attributed to kubelab's own requests.
  */
 export class RoutineMessages {
-  readonly #routineWrites = new Moments();
-  readonly #otherWrites = new Moments();
-  readonly #ownReads = new Moments();
-  readonly #otherReads = new Moments();
+  readonly #routineWrites = new TimeBuckets();
+  readonly #otherWrites = new TimeBuckets();
+  readonly #observerReads = new TimeBuckets();
+  readonly #otherReads = new TimeBuckets();
 
   /** Must be called for every message before hides() is called for one of the same time. */
   observe(record: MessageRecord): void {
     if (readRequests.test(record.kind)) {
-      if (isObservation(record)) this.#ownReads.add(record.timeMs);
+      if (isObservation(record)) this.#observerReads.add(record.timeMs);
       else if (!storeReads.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
     }
     if (!writes.includes(record.kind)) return;
@@ -55,7 +55,7 @@ export class RoutineMessages {
     // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
     if (storeReads.test(kind) && !isObservation(record))
-      return this.#ownReads.near(timeMs) && !this.#otherReads.near(timeMs);
+      return this.#observerReads.near(timeMs) && !this.#otherReads.near(timeMs);
     return replication.test(kind) && this.#routineWrites.near(timeMs) && !this.#otherWrites.near(timeMs);
   }
 }
@@ -67,17 +67,17 @@ function isObservation({ from, to, kind }: MessageRecord): boolean {
 }
 
 /** A set of times with a resolution of `nearMs`. */
-class Moments {
+class TimeBuckets {
   readonly #all = new Set<number>();
 
   add(timeMs: number): void {
     this.#all.add(Math.floor(timeMs / nearMs));
     const [oldest] = this.#all;
-    if (this.#all.size > momentsMax && oldest !== undefined) this.#all.delete(oldest);
+    if (this.#all.size > bucketsMax && oldest !== undefined) this.#all.delete(oldest);
   }
 
   near(timeMs: number): boolean {
-    const moment = Math.floor(timeMs / nearMs);
-    return [moment - 1, moment, moment + 1].some((nearby) => this.#all.has(nearby));
+    const bucket = Math.floor(timeMs / nearMs);
+    return [bucket - 1, bucket, bucket + 1].some((nearby) => this.#all.has(nearby));
   }
 }

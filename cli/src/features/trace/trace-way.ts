@@ -8,7 +8,7 @@ export const barWidth = 10;
  * A step on the path from the first cause to an effect, with the time until the next step began. For
  * the last step, its own duration.
  */
-export interface Step {
+export interface PathStep {
   readonly span: SpanRecord;
   readonly tookMs: number;
 }
@@ -36,7 +36,7 @@ function isWrite({ name, attributes }: SpanRecord): boolean {
  * step did something else long before the next step began, such as starting a container before reporting its
  * status, that becomes a step between them.
  */
-export function wayTo(spans: readonly SpanRecord[], effect: SpanRecord): Step[] {
+export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): PathStep[] {
   const byId = new Map(spans.map((span) => [span.spanId, span]));
   const causes: SpanRecord[] = [];
   for (let at: SpanRecord | undefined = effect; at !== undefined && !causes.includes(at); ) {
@@ -45,15 +45,15 @@ export function wayTo(spans: readonly SpanRecord[], effect: SpanRecord): Step[] 
   }
   const startMs = causes[0]?.startMs ?? 0;
   const stepMsMin = (effect.endMs - startMs) * stepShareMin;
-  const way = causes.flatMap((span, at) => {
+  const steps = causes.flatMap((span, at) => {
     const next = causes[at + 1];
     if (next === undefined) return [span];
     return isContinued(next)
-      ? [span, foreignStep(span, next)]
+      ? [span, untracedClientStep(span, next)]
       : [span, ...stepsBetween(spans, span, next, stepMsMin)];
   });
-  return way.map((span, at) => {
-    const untilMs = way[at + 1]?.startMs ?? span.endMs;
+  return steps.map((span, at) => {
+    const untilMs = steps[at + 1]?.startMs ?? span.endMs;
     return { span, tookMs: Math.max(0, untilMs - span.startMs) };
   });
 }
@@ -64,14 +64,14 @@ export function isContinued({ attributes }: SpanRecord): boolean {
 }
 
 /** Stands for the time of a client that reports no spans, such as a user's scheduler. */
-function foreignStep(cause: SpanRecord, request: SpanRecord): SpanRecord {
+function untracedClientStep(cause: SpanRecord, request: SpanRecord): SpanRecord {
   const user = String(request.attributes['enduser.id']);
   const startMs = Math.min(cause.endMs, request.startMs);
   return { ...request, name: 'choosing a node (inferred)', component: user, instance: user, startMs };
 }
 
 /** Spans that are not on the path: Raft is part of the store's step, and nothing waits for an Event. */
-const isAside = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
+const isOffPath = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
 
 /**
  * Returns what `cause` did in sequence before `next` began. Searches from the end, so
@@ -85,7 +85,7 @@ function stepsBetween(
 ): SpanRecord[] {
   const found: SpanRecord[] = [];
   const done = spans
-    .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= next.startMs && !isAside(span))
+    .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= next.startMs && !isOffPath(span))
     .toSorted((a, b) => b.endMs - a.endMs);
   let untilMs = next.startMs;
   for (const span of done) {
@@ -96,13 +96,13 @@ function stepsBetween(
   return found;
 }
 
-export function sharesOf(way: readonly Step[], totalMs: number): string {
-  const byWhom = new Map<string, number>();
-  for (const { span, tookMs } of way) {
+export function formatTimeShares(steps: readonly PathStep[], totalMs: number): string {
+  const msByComponent = new Map<string, number>();
+  for (const { span, tookMs } of steps) {
     const who = ownerOfTime(span);
-    byWhom.set(who, (byWhom.get(who) ?? 0) + tookMs);
+    msByComponent.set(who, (msByComponent.get(who) ?? 0) + tookMs);
   }
-  const shares = [...byWhom]
+  const shares = [...msByComponent]
     .map(([who, ms]) => ({ who, percent: Math.round((100 * ms) / Math.max(totalMs, 1)) }))
     .filter(({ percent }) => percent > 0)
     .toSorted((a, b) => b.percent - a.percent);
@@ -120,7 +120,7 @@ function ownerOfTime({ name, component }: SpanRecord): string {
 }
 
 /** Returns the subject of a span as users name it: `default/web`, not the API path or the store's key. */
-export function aboutOf({ name, attributes }: SpanRecord): string {
+export function spanSubject({ name, attributes }: SpanRecord): string {
   const text = (key: string) => (attributes[key] === undefined ? '' : String(attributes[key]));
   const object = text('k8s.object') || text('k8s.pod.name') || text('kubelab.service');
   if (object !== '') return object.replace(/^\//, '');

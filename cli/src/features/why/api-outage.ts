@@ -50,11 +50,11 @@ export async function probeApi(
 ): Promise<ApiState> {
   const apiservers = specs.filter(({ kind }) => kind === 'apiserver');
   const members = specs.filter(({ kind }) => kind === 'etcd-raft');
-  const named = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
+  const apiserverNamed = (wanted: string | undefined) => apiservers.find(({ name }) => name === wanted);
   const current = firstValue(apiservers.map((spec) => queries.one(spec, lastRenewal({}))));
   const queryTimeout = withQueryTimeout(world, () => current);
   const early = await Promise.race([current, world.timers.sleep(headStartMs)]);
-  if (early) return { apiserver: named(early.name) };
+  if (early) return { apiserver: apiserverNamed(early.name) };
 
   const explain = async (): Promise<ApiState> => {
     const [caches, roles] = await Promise.all([
@@ -62,23 +62,23 @@ export async function probeApi(
       queries.all(members, raftRole),
     ]);
     const [cache] = caches.values.toSorted((a, b) => b.value - a.value);
-    const ofEtcd = etcdProblem(roles);
+    const etcdIssue = etcdProblem(roles);
     const isConnected = apiservers.some((spec) => queries.target(spec).client.connected);
     const isLagging = cache !== undefined && world.clock.nowMs() - cache.value > cacheAgeMaxMs;
     // Without any sign of a failure, the read is probably just slow, and gets more time.
-    if (ofEtcd === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : current);
+    if (etcdIssue === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : current);
     const summary =
-      ofEtcd ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
+      etcdIssue ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
     return {
-      apiserver: named(cache?.name),
+      apiserver: apiserverNamed(cache?.name),
       outage: [summary, ...describeMissing([...roles.missing, ...caches.missing])].join('; '),
-      isEtcdUnavailable: ofEtcd !== undefined,
+      isEtcdUnavailable: etcdIssue !== undefined,
       cacheAsOfMs: cache?.value || undefined,
     };
   };
   const explained = explain();
   return Promise.race([
-    current.then((found) => (found ? { apiserver: named(found.name) } : explained)),
+    current.then((found) => (found ? { apiserver: apiserverNamed(found.name) } : explained)),
     explained,
   ]);
 }

@@ -24,7 +24,7 @@ export async function recordedDecision(
 }
 
 /** Explains why there is no decision for a pod that has no node. */
-export function noDecision(name: string, pod: DecisionsResponse['pod']): string {
+export function noDecisionMessage(name: string, pod: DecisionsResponse['pod']): string {
   const [namespace] = name.split('/');
   if (pod === null)
     return `there is no pod ${name}; \`kubelab kubectl get pods -n ${namespace}\` lists those that exist`;
@@ -129,12 +129,14 @@ async function querySchedulers<T>(
     );
   const missing = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
   const standbys = schedulers.filter((spec) => missing.every(({ name }) => name !== spec.name));
-  const ofStandbys = await queries.all(standbys, request(true));
-  const invalid = [...missing, ...ofStandbys.missing].find(({ error }) => error?.code === 'invalidArgument');
+  const standbyResults = await queries.all(standbys, request(true));
+  const invalid = [...missing, ...standbyResults.missing].find(
+    ({ error }) => error?.code === 'invalidArgument',
+  );
   if (invalid?.error) throw new UsageError(invalid.error.message);
   const states = [...describeMissing(missing), ...standbys.map(({ name }) => `${name} is on standby`)];
   const summary = `no active scheduler responds (${states.join('; ')})`;
-  const [first, ...others] = ofStandbys.values.map(({ value }) => value);
+  const [first, ...others] = standbyResults.values.map(({ value }) => value);
   if (first === undefined)
     throw new UsageError(`${summary}, so new pods stay Pending; 'kubelab status' shows their states`);
   terminal.progress(`${summary}; using a standby's cache`);

@@ -54,22 +54,22 @@ export async function diagnoseObject(
   ]);
   const findings = withDependencies(target, direct, dependencies.causes);
   const hasProblem = findings.some(isProblem);
-  const blamed = findings.flatMap(({ changes }) => changes);
+  const causingChanges = findings.flatMap(({ changes }) => changes);
   const isService = target.kind === 'Service';
   const owners = isService && hasProblem ? await Promise.all(pods.map((pod) => sourceOf(evidence, pod))) : [];
   const edited = [...direct.flatMap(({ links }) => links), ...owners.map(refOf)].filter(
     ({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node|Kubelet|Component|Fault)$/.test(kind),
   );
-  const unexplained = blamed.every(({ isCircumstantial }) => isCircumstantial)
-    ? configuration.filter((change) => !blamed.some((other) => isSameChange(change, other)))
+  const unexplained = causingChanges.every(({ isCircumstantial }) => isCircumstantial)
+    ? configuration.filter((change) => !causingChanges.some((other) => isSameChange(change, other)))
     : [];
-  const ofAllPorts = isService ? await evidence.traffic(`${target.namespace}/${target.name}`) : {};
-  const traffic = port ? trafficOfPort(ofAllPorts, port) : ofAllPorts;
+  const allTraffic = isService ? await evidence.traffic(`${target.namespace}/${target.name}`) : {};
+  const traffic = port ? trafficOfPort(allTraffic, port) : allTraffic;
   return {
     works: !hasProblem && lastKnown === undefined,
     lastKnown,
-    findings: lastKnown ? findings.map(unconfirmed) : findings,
-    lastChange: blamed.length > 0 ? undefined : await lastChange(evidence, edited),
+    findings: lastKnown ? findings.map(markUnconfirmed) : findings,
+    lastChange: causingChanges.length > 0 ? undefined : await lastChange(evidence, edited),
     configurationChanges: unexplained,
     failures: traffic.failures,
     notes: [
@@ -122,7 +122,7 @@ function withDependencies(
 }
 
 /** Old objects cannot show that something works now. */
-function unconfirmed(found: Finding): Finding {
+function markUnconfirmed(found: Finding): Finding {
   if (isProblem(found)) return found;
   const links = found.links.map((link, at) =>
     at === 0 ? { ...link, text: `is in an unknown state (last known: it ${link.text})` } : link,

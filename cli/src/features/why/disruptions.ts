@@ -51,11 +51,11 @@ export async function nodeDisruption(evidence: LiveEvidence, name: string): Prom
   const ref = { kind: 'Node', namespace: '', name };
   const node = await get(evidence, 'Node', ref);
   const notReady = node && nodeFailure(node);
-  const ofKubelet = componentFailure(evidence, name);
-  const whole = evidence.faults.find(
+  const kubeletFailure = componentFailure(evidence, name);
+  const nodeFault = evidence.faults.find(
     ({ nodes, fault }) => fault.kind !== 'partition' && nodes?.includes(name),
   );
-  const cause = whole ? faultFinding(whole) : ofKubelet;
+  const cause = nodeFault ? faultFinding(nodeFault) : kubeletFailure;
   if (cause !== undefined)
     return because(
       ref,
@@ -84,8 +84,8 @@ export async function podDisruption(
     const text = `on ${nodeName} ${impact === 'total' ? 'does not respond' : 'has a disrupted network'}`;
     return because(ref, text, faultFinding(record, impact === 'total' ? 'broken' : 'doubtful'));
   });
-  const ofNode = await nodeDisruption(evidence, nodeName);
-  if (ofNode !== undefined)
-    found.unshift(because(ref, `is on ${nodeName}`, { ...ofNode, state: 'doubtful' }));
+  const nodeFinding = await nodeDisruption(evidence, nodeName);
+  if (nodeFinding !== undefined)
+    found.unshift(because(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
   return worst(found);
 }

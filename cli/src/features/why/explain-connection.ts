@@ -1,7 +1,7 @@
 import type { EndpointSlice, KubeObject, Namespace, Node, Service } from '@kubelab/api';
 import { allowed, PolicyIndex, packetFilterCondition, type Verdict } from '@kubelab/network-policy';
 import type { LastKnown } from './object-source.js';
-import { findNamed, findSource, type SourceWorld } from './why-source.js';
+import { findNamed, findSource, type SourceObjects } from './why-source.js';
 import {
   addressDestination,
   type Destination,
@@ -24,7 +24,7 @@ export interface WhyConnectionOptions {
 }
 
 /** The objects that decide about connections. */
-export interface ConnectionWorld extends SourceWorld {
+export interface ConnectionObjects extends SourceObjects {
   readonly namespaces: readonly Namespace[];
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
@@ -32,7 +32,7 @@ export interface ConnectionWorld extends SourceWorld {
 }
 
 /** The result for one pod or address that the connection can reach. */
-export interface ConnectionAnswer extends Destination {
+export interface DestinationResult extends Destination {
   readonly open: boolean;
   readonly verdict: Verdict;
 }
@@ -46,7 +46,7 @@ export interface ConnectionReport {
   readonly lastKnown?: (LastKnown & { readonly wasOpen: boolean }) | undefined;
   /** The reason why there is nothing to connect to. */
   readonly problem: string | undefined;
-  readonly answers: readonly ConnectionAnswer[];
+  readonly answers: readonly DestinationResult[];
   /** Nodes that should block the connection, but cannot filter packets between pods. */
   readonly unfiltered: readonly string[];
   /** Observations that do not decide the result. */
@@ -55,38 +55,39 @@ export interface ConnectionReport {
 
 /** Pure. Throws UsageError if one of the named objects does not exist. */
 export function explainConnection(
-  world: ConnectionWorld,
+  objects: ConnectionObjects,
   { from, to, namespace, toNamespace }: WhyConnectionOptions,
 ): ConnectionReport {
-  const index = new PolicyIndex(world);
-  const source = findSource(world, index, { from, namespace });
+  const index = new PolicyIndex(objects);
+  const source = findSource(objects, index, { from, namespace });
   const targetNamespace = toNamespace ?? source.namespace;
   const usesDefaultTargets = to === undefined && source.usual !== undefined;
   const targets = usesDefaultTargets ? source.usual.targets : [parseTarget(to ?? '')];
   const found = targets.map((target) => {
     const isMissing =
-      usesDefaultTargets && !world.services.some((service) => isNamed(service, target.name, targetNamespace));
+      usesDefaultTargets &&
+      !objects.services.some((service) => isNamed(service, target.name, targetNamespace));
     if (isMissing) return { all: [], problem: `there is no Service ${target.name}` };
-    return destinationsOf(world, index, { target, namespace: targetNamespace });
+    return destinationsOf(objects, index, { target, namespace: targetNamespace });
   });
   const problems = found.flatMap(({ problem }) => problem ?? []);
   const unfiltered = new Set<string>();
   const isDirect = targets.some(({ kind }) => kind !== 'service');
   const results = found
     .flatMap(({ all }) => all)
-    .map((destination): ConnectionAnswer => {
+    .map((destination): DestinationResult => {
       const { protocol } = destination;
-      const pod = world.pods.find(
+      const pod = objects.pods.find(
         ({ metadata }) => `${metadata.namespace}/${metadata.name}` === destination.name,
       );
-      const at =
+      const policyTarget =
         pod === undefined
           ? index.targetAt(destination.address, destination.port)
           : { to: { pod }, port: destination.port };
-      const verdict = allowed(index, { from: { pod: source.pod }, ...at, protocol });
+      const verdict = allowed(index, { from: { pod: source.pod }, ...policyTarget, protocol });
       const node = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
       const isDropped = isDirect && !verdict.allowed;
-      if (isDropped && node !== undefined && !canFilter(world.nodes, node)) unfiltered.add(node);
+      if (isDropped && node !== undefined && !canFilter(objects.nodes, node)) unfiltered.add(node);
       return { ...destination, open: verdict.allowed && destination.problem === undefined, verdict };
     });
   return {
@@ -98,14 +99,14 @@ export function explainConnection(
         : `${to} in ${targetNamespace}`,
     open: source.problem === undefined && results.some(({ open }) => open),
     problem: problems.length > 0 ? problems.join('; ') : source.problem,
-    answers: withoutRepeats(results),
+    answers: deduplicate(results),
     unfiltered: [...unfiltered],
   };
 }
 
 /** Merges results that differ only in the address, as those for a dual-stack endpoint usually do. */
-function withoutRepeats(results: readonly ConnectionAnswer[]): ConnectionAnswer[] {
-  const textOf = ({ address: _, ...rest }: ConnectionAnswer) => JSON.stringify(rest);
+function deduplicate(results: readonly DestinationResult[]): DestinationResult[] {
+  const textOf = ({ address: _, ...rest }: DestinationResult) => JSON.stringify(rest);
   return [...new Map([...results].reverse().map((result) => [textOf(result), result])).values()].reverse();
 }
 
@@ -119,7 +120,7 @@ function canFilter(nodes: readonly Node[], name: string): boolean {
 }
 
 function destinationsOf(
-  { pods, services, slices }: ConnectionWorld,
+  { pods, services, slices }: ConnectionObjects,
   index: PolicyIndex,
   { target, namespace }: { readonly target: Target; readonly namespace: string },
 ): Destinations {

@@ -12,7 +12,7 @@ import {
   type Target,
   worst,
 } from '@kubelab/history-service/diagnosis';
-import { isOver } from '@kubelab/network-policy';
+import { isFinished } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
 import { ago, limited } from './notes.js';
 import { findingsOf, podsOf } from './object-findings.js';
@@ -23,7 +23,7 @@ const dependenciesMax = 20;
 /** Longer than the longest back-off of a crashing client. An older connection leads only to a note. */
 const inUseMs = 360_000;
 /** Failures of the cluster's own Services are reported as failed components. */
-const ofComponents: readonly string[] = Object.values(systemServices);
+const systemServiceKeys: readonly string[] = Object.values(systemServices);
 
 interface Edge {
   readonly client: Pod;
@@ -91,7 +91,7 @@ function edgeText({ server, timeMs }: Edge, nowMs: number): string {
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */
 async function edgesOf(evidence: LiveEvidence, all: readonly Pod[]): Promise<Edge[]> {
   const pods = new Map(
-    all.filter((pod) => !isOver(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
+    all.filter((pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp).map((pod) => [keyOf(pod), pod]),
   );
   const [first] = pods.values();
   if (first === undefined) return [];
@@ -112,7 +112,7 @@ async function edgesOf(evidence: LiveEvidence, all: readonly Pod[]): Promise<Edg
     if (edges.every((edge) => nameOf(edge.server) !== nameOf(server)))
       edges.push({ client: first, server, port: undefined, timeMs: undefined });
   }
-  return edges.filter(({ server }) => !ofComponents.includes(`${server.namespace}/${server.name}`));
+  return edges.filter(({ server }) => !systemServiceKeys.includes(`${server.namespace}/${server.name}`));
 }
 
 async function failureOf(

@@ -16,7 +16,7 @@ import type { LiveEvidence } from './read-evidence.js';
 /* Notes report facts without claiming that they cause anything. They never change the exit code. */
 
 const notesMax = 5;
-const restartMs = 300_000;
+const recentRestartMs = 300_000;
 
 export function limited(notes: readonly string[]): string[] {
   const more = notes.length - notesMax;
@@ -111,7 +111,7 @@ function statusFacts({ status = {} }: Pod, nowMs: number): string[] {
   return (status.containerStatuses ?? []).flatMap(({ name, restartCount, lastState }) => {
     const { finishedAt, exitCode, reason } = lastState?.terminated ?? {};
     const ageMs = nowMs - Date.parse(finishedAt ?? '');
-    return ageMs < restartMs
+    return ageMs < recentRestartMs
       ? `has had ${counted(restartCount, 'restart')} of container ${name}, which exited with code ${exitCode} (${reason}) ${ago(ageMs)}`
       : [];
   });

@@ -17,7 +17,7 @@ import {
   withStrandedClients,
   worst,
 } from '@kubelab/history-service/diagnosis';
-import { isOver } from '@kubelab/network-policy';
+import { isFinished } from '@kubelab/network-policy';
 import { kindFailure, nodeDisruption, podDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { podsBehind, type ServiceUse, serviceDisruptions } from './service-disruptions.js';
@@ -33,18 +33,18 @@ export async function findingsOf(
   target: Target,
   scope: Scope,
 ): Promise<readonly Finding[]> {
-  const ofObjects = await Promise.all(
+  const objectFindings = await Promise.all(
     (await diagnose(evidence, target, scope.port)).map((found) =>
-      withStrandedClients(evidence, withComponent(evidence, found), { target, pods: scope.pods }),
+      withStrandedClients(evidence, withComponentFailure(evidence, found), { target, pods: scope.pods }),
     ),
   );
-  return combine(ofObjects, await disruptionsOf(evidence, target, scope));
+  return combine(objectFindings, await disruptionsOf(evidence, target, scope));
 }
 
 /** A disruption replaces the findings that only describe its effects. Independent causes stay. */
-function combine(ofObjects: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
-  if (disruptions.length === 0) return ofObjects;
-  const independent = ofObjects.filter(
+function combine(objectFindings: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
+  if (disruptions.length === 0) return objectFindings;
+  const independent = objectFindings.filter(
     (found) => isProblem(found) && !found.isFault && found.symptom !== 'unexplained',
   );
   const isCertain = ({ state, changes }: Finding) =>
@@ -56,13 +56,13 @@ function combine(ofObjects: readonly Finding[], disruptions: readonly Finding[])
   ];
   const isBroken = ({ state }: Finding) => state === 'broken';
   // A possible disruption must not hide an observed failure.
-  if (all.some(isBroken) || !ofObjects.some(isBroken)) return all;
-  return ofObjects.some(({ isFault }) => isFault)
+  if (all.some(isBroken) || !objectFindings.some(isBroken)) return all;
+  return objectFindings.some(({ isFault }) => isFault)
     ? all.map((found) => (found.isFault ? { ...found, state: 'broken' } : found))
-    : [...ofObjects.filter(isBroken), ...all];
+    : [...objectFindings.filter(isBroken), ...all];
 }
 
-function withComponent(evidence: LiveEvidence, found: Finding): Finding {
+function withComponentFailure(evidence: LiveEvidence, found: Finding): Finding {
   const failure = found.waitsFor && kindFailure(evidence, found.waitsFor);
   return failure ? { ...failure, links: [...found.links, ...failure.links] } : found;
 }
@@ -75,8 +75,9 @@ export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Po
   }
   const found: Pod[] = [];
   for (const pod of await evidence.list('Pod', target.namespace)) {
-    const family = [refOf(pod), controllerOf(pod), refOf(await sourceOf(evidence, pod))];
-    if (family.some((member) => member?.kind === target.kind && member.name === target.name)) found.push(pod);
+    const podAndOwners = [refOf(pod), controllerOf(pod), refOf(await sourceOf(evidence, pod))];
+    if (podAndOwners.some((member) => member?.kind === target.kind && member.name === target.name))
+      found.push(pod);
   }
   return found;
 }
@@ -93,8 +94,10 @@ async function disruptionsOf(
     return service ? serviceDisruptions(evidence, service, use) : [];
   }
   // Only a StatefulSet waits for a terminating pod. Other controllers have replaced it.
-  const keepsOld = target.kind === 'Pod' || target.kind === 'StatefulSet';
-  const running = pods.filter((pod) => !isOver(pod) && (keepsOld || !pod.metadata.deletionTimestamp));
+  const includesTerminating = target.kind === 'Pod' || target.kind === 'StatefulSet';
+  const running = pods.filter(
+    (pod) => !isFinished(pod) && (includesTerminating || !pod.metadata.deletionTimestamp),
+  );
   const causes = (await Promise.all(running.map((pod) => podDisruption(evidence, pod, false)))).flatMap(
     (found) => found ?? [],
   );
@@ -125,8 +128,8 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
       ? await serviceDisruptions(evidence, service, { port: portOf(service, backend) })
       : [];
     // An ingress controller connects to the pods directly.
-    const ofPods = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
-    found.push(...ofPods.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
+    const podCauses = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
+    found.push(...podCauses.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
   }
   // One failed pod affects all ports of its Service in the same way.
   return [...new Map(found.map((item) => [JSON.stringify(item.links), item])).values()];

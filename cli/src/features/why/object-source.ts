@@ -54,7 +54,7 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
     const readCache = (request: ApiRequest) =>
       send({ ...request, query: { ...request.query, resourceVersion: '0' } });
     return {
-      transport: unary(outage === undefined ? send : readCache),
+      transport: unaryTransport(outage === undefined ? send : readCache),
       lastKnown: lastKnown(apiserver.name, cacheAsOfMs),
     };
   }
@@ -66,19 +66,19 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
       deadlineMs,
     );
     return {
-      transport: unary((request) => readHistory(sources, request)),
+      transport: unaryTransport((request) => readHistory(sources, request)),
       // An apiserver can stay in contact with history-0 long after it has lost etcd.
       lastKnown: lastKnown('history-0', state.isEtcdUnavailable ? lastWriteMs : asOfMs),
     };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const failure = new UsageError(`the last known objects cannot be read either: ${error.message}`);
-    return { transport: unary(() => Promise.reject(failure)), lastKnown: lastKnown() };
+    return { transport: unaryTransport(() => Promise.reject(failure)), lastKnown: lastKnown() };
   }
 }
 
 /** The command's ComponentQueries close the connections. */
-function unary(request: ApiTransport['request']): ApiTransport {
+function unaryTransport(request: ApiTransport['request']): ApiTransport {
   return { request, stream: () => Promise.reject(new Error('why opens no streams')), close: async () => {} };
 }
 
@@ -96,14 +96,14 @@ async function sendTo(
   throw statusErrors.serviceUnavailable(describeMissing([result]).join('; '));
 }
 
-interface Read {
+interface ReadRequest {
   readonly kind: KindInfo;
   readonly namespace: string;
   readonly name: string;
 }
 
 /** Throws ApiError unless the request is a get or list of a built-in kind. */
-function parseRead({ method, path }: ApiRequest): Read {
+function parseRead({ method, path }: ApiRequest): ReadRequest {
   const parts =
     /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/.exec(path) ?? [];
   const [, group = '', version = '', namespace = '', resource = '', name = ''] = parts;

@@ -9,9 +9,9 @@ import {
   socketsOf,
   worst,
 } from '@kubelab/history-service/diagnosis';
-import { hasOwnNetwork, isOver } from '@kubelab/network-policy';
+import { hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import { kindFailure, nodeDisruption } from './disruptions.js';
-import type { ConnectionAnswer, ConnectionReport } from './explain-connection.js';
+import type { ConnectionReport, DestinationResult } from './explain-connection.js';
 import { impactOn, separates } from './fault-scope.js';
 import { clusterNotes, historyNotes } from './notes.js';
 import type { LiveEvidence } from './read-evidence.js';
@@ -34,9 +34,11 @@ export async function observeConnection(
   service: string | undefined,
 ): Promise<ConnectionReport> {
   const from = (await evidence.list('Pod')).find((pod) => keyOf(pod) === report.from);
-  const answers: ConnectionAnswer[] = [];
+  const answers: DestinationResult[] = [];
   for (const result of report.answers) {
-    const problem = result.open ? await obstacleOf(evidence, { from, service }, result) : undefined;
+    const problem = result.open
+      ? await findConnectionProblem(evidence, { from, service }, result)
+      : undefined;
     answers.push(problem === undefined ? result : { ...result, open: false, problem });
   }
   const target = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === service);
@@ -45,21 +47,21 @@ export async function observeConnection(
     clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && kindFailure(evidence, 'kube-proxy');
   const lookup = from && target && (await lookupFailure(evidence, from, target));
   const reasons = (lookup?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
-  const lacksName = lookup?.state === 'broken';
-  const obstacles = [
+  const isDnsBroken = lookup?.state === 'broken';
+  const problems = [
     ...(lacksProxy ? ['no kube-proxy is running'] : []),
-    ...(lacksName
+    ...(isDnsBroken
       ? [`the name of the Service cannot be resolved, because ${reasons.join(', because ')}`]
       : []),
   ];
-  const isReported = lacksName && !lacksProxy && report.problem === undefined;
+  const isReported = isDnsBroken && !lacksProxy && report.problem === undefined;
   const { lastKnown } = evidence;
-  const isOpen = report.open && obstacles.length === 0 && answers.some(({ open }) => open);
+  const isOpen = report.open && problems.length === 0 && answers.some(({ open }) => open);
   return {
     ...report,
     open: isOpen && lastKnown === undefined,
     lastKnown: lastKnown && { ...lastKnown, wasOpen: isOpen },
-    problem: report.problem ?? obstacles[0],
+    problem: report.problem ?? problems[0],
     answers,
     notes: [
       ...(isReported ? [] : reasons),
@@ -79,15 +81,16 @@ async function lookupFailure(evidence: LiveEvidence, from: Pod, to: Service): Pr
   return worst(causes.filter((cause) => cause !== undefined));
 }
 
-async function obstacleOf(
+async function findConnectionProblem(
   evidence: LiveEvidence,
   { from, service }: Path,
-  result: ConnectionAnswer,
+  result: DestinationResult,
 ): Promise<string | undefined> {
   // The endpoints of a Service without a selector may have only an address.
   const to = (await evidence.list('Pod')).find(
     (pod) =>
-      keyOf(pod) === result.name || (result.name === pod.status?.podIP && hasOwnNetwork(pod) && !isOver(pod)),
+      keyOf(pod) === result.name ||
+      (result.name === pod.status?.podIP && hasOwnNetwork(pod) && !isFinished(pod)),
   );
   const nodes = await evidence.list('Node');
   const fault = evidence.faults.find((record) => {

@@ -9,8 +9,8 @@ import {
   type Evidence,
   type FailedConnection,
   gatherEvidence,
-  type Past,
   type Reachability,
+  type RecordedEvidence,
   type Traffic,
 } from '@kubelab/history-service/diagnosis';
 import { type ComponentSpec, components, type KnownCluster } from '@kubelab/supervisor/cluster';
@@ -66,7 +66,7 @@ export async function withSession<T>(
     const gaps: string[] = [];
     const probes = Promise.all([probeApi(host.world, queries, specs), activeFaults(queries, known, gaps)]);
     return withOptionalHistory(host, dataDirectory, async (history, withoutHistory) => {
-      const optional: Optional = (method, request) =>
+      const tryQuery: OptionalQuery = (method, request) =>
         history.query<never>(method, request, historyDeadlineMs).catch((error: unknown) => {
           if (!(error instanceof UsageError)) throw error;
           if (withoutHistory === undefined)
@@ -75,7 +75,7 @@ export async function withSession<T>(
         });
       const [[api, faults], reachability = { components: [] }] = await Promise.all([
         probes,
-        optional<Reachability>('reachability', {}),
+        tryQuery<Reachability>('reachability', {}),
       ]);
       if (api.apiserver === undefined && withoutHistory !== undefined)
         await requireRunning(host.world, known);
@@ -84,9 +84,9 @@ export async function withSession<T>(
       // The old value of a Secret could not mask its new value in a log line.
       const readsSecrets = lastKnown === undefined;
       const evidence = {
-        ...gatherEvidence(client, pastOf(optional), host.world.clock.nowMs(), { readsSecrets }),
+        ...gatherEvidence(client, historyReaders(tryQuery), host.world.clock.nowMs(), { readsSecrets }),
         ...reachability,
-        dependencies: dependencyReader(optional, gaps),
+        dependencies: dependencyReader(tryQuery, gaps),
         faults,
         gaps,
         withoutHistory,
@@ -105,7 +105,7 @@ async function withOptionalHistory<T>(
 ): Promise<T> {
   let hasConnected = false;
   let failure: NoHistoryError | undefined;
-  const remember = (error: unknown): never => {
+  const recordAndRethrow = (error: unknown): never => {
     if (error instanceof NoHistoryError) failure = error;
     throw error;
   };
@@ -113,7 +113,8 @@ async function withOptionalHistory<T>(
     return await withHistory(host, dataDirectory, ({ query }) => {
       hasConnected = true;
       return work({
-        query: (...request) => (failure ? Promise.reject(failure) : query<never>(...request).catch(remember)),
+        query: (...request) =>
+          failure ? Promise.reject(failure) : query<never>(...request).catch(recordAndRethrow),
       });
     });
   } catch (error) {
@@ -122,18 +123,18 @@ async function withOptionalHistory<T>(
   }
 }
 
-type Optional = <Response>(method: string, request: object) => Promise<Response | undefined>;
+type OptionalQuery = <Response>(method: string, request: object) => Promise<Response | undefined>;
 
-function pastOf(optional: Optional): Past {
+function historyReaders(tryQuery: OptionalQuery): RecordedEvidence {
   return {
-    edits: async (place) => (await optional<EditList>('edits', place))?.edits ?? [],
-    traffic: async (service) => (await optional<Traffic>('traffic', { service })) ?? {},
+    edits: async (place) => (await tryQuery<EditList>('edits', place))?.edits ?? [],
+    traffic: async (service) => (await tryQuery<Traffic>('traffic', { service })) ?? {},
     sockets: async (namespace) =>
-      (await optional<SocketsResponse>('sockets', { namespace: namespace || undefined }))?.pods ?? [],
-    failedConnections: async () => (await optional<FailedConnection[]>('failedConnections', {})) ?? [],
+      (await tryQuery<SocketsResponse>('sockets', { namespace: namespace || undefined }))?.pods ?? [],
+    failedConnections: async () => (await tryQuery<FailedConnection[]>('failedConnections', {})) ?? [],
     lastLogLine: async ({ metadata: { namespace, name } }, run) =>
       lastLine(
-        (await optional<LogResponse>('logs', { namespace, pod: name, ...run, limit: logLinesMax }))?.lines ??
+        (await tryQuery<LogResponse>('logs', { namespace, pod: name, ...run, limit: logLinesMax }))?.lines ??
           [],
       ),
   };
@@ -149,10 +150,10 @@ function lastLine(lines: readonly LogLine[]): string | undefined {
   return last && whole.trimEnd().split('\n').at(-1);
 }
 
-function dependencyReader(optional: Optional, gaps: string[]): LiveEvidence['dependencies'] {
+function dependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {
   const lists = new Map<string, Promise<DependencyList | undefined>>();
   return async (namespace) => {
-    if (!lists.has(namespace)) lists.set(namespace, optional('dependencies', { namespace }));
+    if (!lists.has(namespace)) lists.set(namespace, tryQuery('dependencies', { namespace }));
     const { dependencies = [], missing = [] } = (await lists.get(namespace)) ?? {};
     if (missing.length > 0) gaps.push(`The latest connections through ${missing.join(', ')} are unknown`);
     return dependencies;

@@ -16,7 +16,7 @@ import {
   trafficOfPort,
   worst,
 } from '@kubelab/history-service/diagnosis';
-import { addressesOf, isOver } from '@kubelab/network-policy';
+import { addressesOf, isFinished } from '@kubelab/network-policy';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
 import { componentFailure, faultFinding, instancesOf, kindFailure, podDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
@@ -45,7 +45,7 @@ export async function podsBehind(
       .filter(({ conditions }) => conditions?.ready !== false);
     const keys = new Set(endpoints.flatMap(({ targetRef, addresses }) => targetRef?.name ?? addresses));
     return pods.filter(
-      (pod) => !isOver(pod) && [pod.metadata.name, ...addressesOf(pod)].some((key) => keys.has(key)),
+      (pod) => !isFinished(pod) && [pod.metadata.name, ...addressesOf(pod)].some((key) => keys.has(key)),
     );
   };
   const ready = listedIn(await evidence.list('EndpointSlice', namespace));
@@ -69,21 +69,21 @@ export async function serviceDisruptions(
   const ref = refOf(service);
   if (service.spec?.type === 'ExternalName') return [];
   const { all, ready } = await podsBehind(evidence, service);
-  const hits = async (pods: readonly Pod[], includesPeers: boolean) =>
+  const podDisruptions = async (pods: readonly Pod[], includesPeers: boolean) =>
     (await Promise.all(pods.map((pod) => podDisruption(evidence, pod, includesPeers)))).flatMap(
       (found) => found ?? [],
     );
   if (readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace)) === 0) {
     const cause = worst(
-      await hits(
-        all.filter((pod) => !isOver(pod)),
+      await podDisruptions(
+        all.filter((pod) => !isFinished(pod)),
         false,
       ),
     );
     return cause ? [{ ...because(ref, 'has no ready pod', cause), state: 'broken', symptom: 'noPod' }] : [];
   }
-  const ofAllPorts = await evidence.traffic(keyOf(service));
-  const traffic = port ? trafficOfPort(ofAllPorts, port) : ofAllPorts;
+  const totalTraffic = await evidence.traffic(keyOf(service));
+  const traffic = port ? trafficOfPort(totalTraffic, port) : totalTraffic;
   const stalled = await stalledConnections(evidence, service, ready, port);
   const responding = await Promise.all(
     ready.map((pod) => respondsToClients(evidence, pod, nowMs - recentMs)),
@@ -91,18 +91,18 @@ export async function serviceDisruptions(
   const isServing =
     responding.includes(true) || acceptsConnections(traffic, { nowMs, sinceMs: nowMs - recentMs });
   const isFailing = stalled > 0 || nowMs - (traffic.failures?.toMs ?? 0) < recentMs;
-  const ofPath = pathDisruptions(evidence, service, { isServing, isInternal });
+  const pathFindings = pathDisruptions(evidence, service, { isServing, isInternal });
   const found: Finding[] = [];
-  const causes = await hits(ready, isFailing && !isServing);
+  const causes = await podDisruptions(ready, isFailing && !isServing);
   const cause = worst(causes);
   const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
-  const dead = causes.filter(({ state }) => state === 'broken').length;
-  if (cause !== undefined && dead > 0) {
+  const failedCount = causes.filter(({ state }) => state === 'broken').length;
+  if (cause !== undefined && failedCount > 0) {
     // A frozen pod's kernel still accepts connections, so only data from the pod would refute this.
-    const isTotal = dead === ready.length && !responding.includes(true);
+    const isTotal = failedCount === ready.length && !responding.includes(true);
     const text = isTotal
       ? 'does not respond'
-      : `sends traffic to failed pods: ${dead} of ${counted(ready.length, 'ready endpoint')}`;
+      : `sends traffic to failed pods: ${failedCount} of ${counted(ready.length, 'ready endpoint')}`;
     found.push(because(ref, `${text}${suffix}`, cause));
   } else if (cause !== undefined) {
     const isTotal = causes.length === ready.length && !isServing;
@@ -112,11 +112,11 @@ export async function serviceDisruptions(
       ...because(ref, `${isFailing ? observed : expected}${suffix}`, cause),
       state: isFailing ? 'broken' : 'doubtful',
     });
-  } else if (stalled > 0 && !isServing && ofPath.length === 0) {
+  } else if (stalled > 0 && !isServing && pathFindings.length === 0) {
     found.push({ ...finding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
   }
-  const ofClients = await diagnoseLostClients(evidence, service);
-  return [...found, ...ofPath, ...(ofClients ? [ofClients] : [])];
+  const lostClientsFinding = await diagnoseLostClients(evidence, service);
+  return [...found, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
 }
 
 /** Counts at the clients, because a dead server reports nothing. */

@@ -1,6 +1,6 @@
 import { type Event, eventKind, isObject, type Pod, podKind } from '@kubelab/api';
 import type { Change, ChangeList } from '@kubelab/history/changes';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import type { WhySession } from './read-evidence.js';
 
@@ -18,7 +18,7 @@ export async function readBindingEvidence(
   key: string,
 ): Promise<BindingEvidence | undefined> {
   const [namespace = '', name = ''] = key.split('/');
-  const pod = await client.for<Pod>(podKind).get(namespace, name).catch(ifNotFound);
+  const pod = await client.for<Pod>(podKind).get(namespace, name).catch(ignoreNotFound);
   if (pod === undefined) return undefined;
   const fieldSelector = `involvedObject.kind=Pod,involvedObject.name=${name},reason=Scheduled`;
   const { items: events } = await client.for<Event>(eventKind).list({ namespace, fieldSelector });
@@ -40,7 +40,7 @@ export async function readBindingEvidence(
  * Describes how a pod got its node. The history is queried first, because it has the authenticated user.
  * Clients choose the names in managedFields and Events themselves.
  */
-export function binderText({ pod, events, changes }: BindingEvidence): string {
+export function describeBinding({ pod, events, changes }: BindingEvidence): string {
   const { uid, namespace, name, managedFields = [] } = pod.metadata;
   const node = pod.spec?.nodeName;
   const bound = `pod ${namespace}/${name} was bound to ${node}`;
@@ -51,16 +51,17 @@ export function binderText({ pod, events, changes }: BindingEvidence): string {
     const client = binding.manager === '' ? '' : ` (client ${binding.manager})`;
     return `${bound} by the user ${binding.user}${client} at ${new Date(binding.timeMs).toISOString()}`;
   }
-  const owner = managedFields.find(({ fieldsV1 }) => {
+  const fieldOwner = managedFields.find(({ fieldsV1 }) => {
     const spec = fieldsV1?.['f:spec'];
     return isObject(spec) && 'f:nodeName' in spec;
   });
-  if (owner?.subresource === 'binding') return `${bound} by ${owner.manager}, according to its managedFields`;
-  if (owner !== undefined)
-    return `pod ${namespace}/${name} was assigned directly to ${node} (${owner.manager} wrote spec.nodeName), so no scheduler was asked`;
+  if (fieldOwner?.subresource === 'binding')
+    return `${bound} by ${fieldOwner.manager}, according to its managedFields`;
+  if (fieldOwner !== undefined)
+    return `pod ${namespace}/${name} was assigned directly to ${node} (${fieldOwner.manager} wrote spec.nodeName), so no scheduler was asked`;
   const event = events.find(({ involvedObject }) => involvedObject?.uid === uid);
   const reporter = event?.reportingComponent || event?.source?.component;
   if (reporter) return `${bound} by ${reporter}, according to its Event Scheduled`;
-  const lack = typeof changes === 'string' ? changes : 'the history has no record of the binding';
-  return `pod ${namespace}/${name} is on ${node}, but it is not known who put it there: ${lack}`;
+  const reason = typeof changes === 'string' ? changes : 'the history has no record of the binding';
+  return `pod ${namespace}/${name} is on ${node}, but it is not known who put it there: ${reason}`;
 }

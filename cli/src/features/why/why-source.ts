@@ -24,7 +24,7 @@ export interface Source {
   readonly usual?: { readonly name: string; readonly targets: readonly Target[] };
 }
 
-export interface SourceWorld {
+export interface SourceObjects {
   readonly pods: readonly Pod[];
   readonly policies: readonly NetworkPolicy[];
   readonly ingresses: readonly Ingress[];
@@ -47,24 +47,24 @@ function isPodNamed(pods: readonly Pod[], text: string): boolean {
  * Throws UsageError if it does not exist.
  */
 export function findSource(
-  world: SourceWorld,
+  objects: SourceObjects,
   index: PolicyIndex,
   { from, namespace }: { readonly from: string; readonly namespace: string },
 ): Source {
   const [name = '', first] = from.split('/').reverse();
-  if (isIngress(from) && !isPodNamed(world.pods, from)) {
-    const ingress = findNamed(world.ingresses, { what: 'ingress', name, namespace });
+  if (isIngress(from) && !isPodNamed(objects.pods, from)) {
+    const ingress = findNamed(objects.ingresses, { what: 'ingress', name, namespace });
     return {
       name: 'the ingress controller',
       // The pod stands for the controller, also while it does not run.
       pod: index.ingressServers[0]?.pod ?? ingressControllerAt(''),
       namespace,
-      problem: classProblem(ingress, world),
+      problem: classProblem(ingress, objects),
       usual: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
     };
   }
   const isKind = first === undefined || ['pod', 'pods', 'po'].includes(first);
-  const pod = findNamed(world.pods, { what: 'pod', name, namespace: isKind ? namespace : first });
+  const pod = findNamed(objects.pods, { what: 'pod', name, namespace: isKind ? namespace : first });
   const { phase = 'Pending' } = pod.status ?? {};
   return {
     name: `${pod.metadata.namespace}/${name}`,
@@ -76,7 +76,7 @@ export function findSource(
 
 function classProblem(
   ingress: Ingress,
-  { ingressClasses: classes, policies }: SourceWorld,
+  { ingressClasses: classes, policies }: SourceObjects,
 ): string | undefined {
   const { metadata, spec } = ingress;
   if (hasOtherController(ingress)) {

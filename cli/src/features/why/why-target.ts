@@ -22,7 +22,7 @@ export interface Target {
   readonly protocol: Protocol;
 }
 
-const form =
+const usage =
   '--to must be pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT, for UDP as in service/dns:53/udp';
 
 /** Throws UsageError with the expected syntax. */
@@ -32,14 +32,14 @@ export function parseTarget(text: string): Target {
   const protocol = suffix.toUpperCase() as Protocol;
   const address = host.replace(/^\[(.*)\]$/, '$1');
   if (isIP(address) !== 0) {
-    if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(form, 2);
+    if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(usage, 2);
     return { kind: 'address', name: address, port, protocol };
   }
   const [word = '', name = '', ...more] = host.split('/');
   const found = findResourceByName(word.toLowerCase());
   const kind = found === podKind ? 'pod' : found === serviceKind ? 'service' : undefined;
-  if (kind === undefined || name === '' || more.length > 0) throw new UsageError(form, 2);
-  if (kind === 'pod' && port === undefined) throw new UsageError(form, 2);
+  if (kind === undefined || name === '' || more.length > 0) throw new UsageError(usage, 2);
+  if (kind === 'pod' && port === undefined) throw new UsageError(usage, 2);
   return { kind, name, port, protocol };
 }
 
@@ -60,7 +60,7 @@ export interface Destinations {
   readonly problem: string | undefined;
 }
 
-const none = (problem: string): Destinations => ({ all: [], problem });
+const noDestinations = (problem: string): Destinations => ({ all: [], problem });
 
 export function podDestination(pod: Pod, { port = '', protocol }: Target): Destinations {
   const { namespace, name } = pod.metadata;
@@ -70,7 +70,8 @@ export function podDestination(pod: Pod, { port = '', protocol }: Target): Desti
     : declared.find(
         (declaredPort) => declaredPort.name === port && (declaredPort.protocol ?? 'TCP') === protocol,
       )?.containerPort;
-  if (number === undefined) return none(`no container of the pod has a port named ${port} (${protocol})`);
+  if (number === undefined)
+    return noDestinations(`no container of the pod has a port named ${port} (${protocol})`);
   const { phase = 'Pending', podIP: address = '' } = pod.status ?? {};
   const problem =
     phase === 'Running' && address !== '' ? undefined : `the pod is not running: its phase is ${phase}`;
@@ -94,7 +95,8 @@ export function serviceDestinations(
   slices: readonly EndpointSlice[],
   { port, protocol }: Target,
 ): Destinations {
-  if (spec.type === 'ExternalName') return none(`the Service is a DNS alias of ${spec.externalName}`);
+  if (spec.type === 'ExternalName')
+    return noDestinations(`the Service is a DNS alias of ${spec.externalName}`);
   const ports = spec.ports ?? [];
   const serviceSlices = slices.filter(
     (slice) => serviceOf(slice) === `${metadata.namespace}/${metadata.name}`,
@@ -107,7 +109,7 @@ export function serviceDestinations(
     if (all.length > 0) return { all, problem: undefined };
   }
   if (ports.length === 0)
-    return none(
+    return noDestinations(
       port === undefined
         ? 'the Service lists no ports; name a port number'
         : 'the Service has no endpoints for this port',
@@ -119,20 +121,23 @@ export function serviceDestinations(
         `${servicePort.port}/${servicePort.protocol ?? 'TCP'}${servicePort.name ? ` (${servicePort.name})` : ''}`,
     );
     const problem = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
-    return none(`the Service has ${problem}: ${known.join(', ')}`);
+    return noDestinations(`the Service has ${problem}: ${known.join(', ')}`);
   }
-  const used = (chosen.protocol ?? 'TCP') as Protocol;
+  const chosenProtocol = (chosen.protocol ?? 'TCP') as Protocol;
   const all = serviceSlices.flatMap((slice) => {
     const found = slice.ports?.find(
-      (slicePort) => (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === used,
+      (slicePort) =>
+        (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === chosenProtocol,
     );
     const number = found?.port;
     if (number === undefined) return [];
-    return (slice.endpoints ?? []).flatMap((endpoint) => endpointDestination(endpoint, number, used));
+    return (slice.endpoints ?? []).flatMap((endpoint) =>
+      endpointDestination(endpoint, number, chosenProtocol),
+    );
   });
   if (all.length > 0) return { all, problem: undefined };
   const selector = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`);
-  return none(
+  return noDestinations(
     selector.length === 0
       ? 'the Service has no selector, and no endpoints for this port'
       : `no running pod has the Service's labels ${selector.join(',')} and this port`,

@@ -1,10 +1,10 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script } from './script.js';
+import { idleSpec, script } from './script.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1';
-const ada = 'impersonate-user:ada';
-const node = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
+const asAda = 'impersonate-user:ada';
+const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 
 export const accessScenarios: readonly Scenario[] = [
   {
@@ -21,24 +21,24 @@ export const accessScenarios: readonly Scenario[] = [
         POST ${rbac}/rolebindings {metadata: {name: b}, roleRef: {kind: Role, name: absent}, subjects:
           [{kind: Group, name: lost}]}
         settle
-        GET v1/pods ${ada}
-        GET /api/v1/pods ${ada}
-        GET v1/secrets ${ada}
-        GET v1/secrets?fieldSelector=metadata.name%3Da ${ada}
-        GET apps/v1/deployments/a/scale ${ada} impersonate-group:lost
-        GET /metrics ${ada}
+        GET v1/pods ${asAda}
+        GET /api/v1/pods ${asAda}
+        GET v1/secrets ${asAda}
+        GET v1/secrets?fieldSelector=metadata.name%3Da ${asAda}
+        GET apps/v1/deployments/a/scale ${asAda} impersonate-group:lost
+        GET /metrics ${asAda}
         GET /api impersonate-user:system:anonymous
-        POST ${rbac}/roles ${ada} {metadata: {name: b}, rules: [{apiGroups: ['', apps], resources: [pods],
+        POST ${rbac}/roles ${asAda} {metadata: {name: b}, rules: [{apiGroups: ['', apps], resources: [pods],
           verbs: [get, delete]}]}
-        POST ${rbac}/rolebindings ${ada} {metadata: {name: c}, roleRef: {kind: ClusterRole, name:
+        POST ${rbac}/rolebindings ${asAda} {metadata: {name: c}, roleRef: {kind: ClusterRole, name:
           cluster-admin}}
-        POST ${rbac}/rolebindings ${ada} {metadata: {name: c}, roleRef: {kind: Role, name: absent}}
+        POST ${rbac}/rolebindings ${asAda} {metadata: {name: c}, roleRef: {kind: Role, name: absent}}
         POST ${reviews}/subjectaccessreviews {spec: {user: ada, resourceAttributes: {namespace: $NS, verb:
           get, resource: pods}}}
         POST ${reviews}/subjectaccessreviews {spec: {groups: [lost], resourceAttributes: {namespace:
           $NS}}}
         POST ${reviews}/subjectaccessreviews {spec: {}}
-        POST ${reviews}/selfsubjectaccessreviews ${ada} {spec: {nonResourceAttributes: {path: /api, verb:
+        POST ${reviews}/selfsubjectaccessreviews ${asAda} {spec: {nonResourceAttributes: {path: /api, verb:
           get}}}
         POST ${reviews}/selfsubjectrulesreviews {spec: {}}
         POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: ada, resourceAttributes:
@@ -61,8 +61,8 @@ export const accessScenarios: readonly Scenario[] = [
         POST ${rbac}/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects:
           [{kind: User, name: ada}]}
         settle
-        APPLY v1/configmaps/a?fieldManager=a ${ada} {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
-        PUT v1/limitranges/a ${ada} {metadata: {name: a}}`,
+        APPLY v1/configmaps/a?fieldManager=a ${asAda} {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}
+        PUT v1/limitranges/a ${asAda} {metadata: {name: a}}`,
       ),
   },
   {
@@ -71,17 +71,17 @@ export const accessScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        GET v1/secrets/a ${node}
-        GET v1/secrets ${node}
-        GET /api/v1/pods ${node}
-        POST v1/pods ${node} {metadata: {name: a}, spec: {${idle}}}
-        POST /api/v1/nodes?dryRun=All ${node} {metadata: {name: other}}
-        POST /api/v1/nodes?dryRun=All ${node} {metadata: {name: $NS, labels: {node-role.kubernetes.io/a:
+        GET v1/secrets/a ${asNode}
+        GET v1/secrets ${asNode}
+        GET /api/v1/pods ${asNode}
+        POST v1/pods ${asNode} {metadata: {name: a}, spec: {${idleSpec}}}
+        POST /api/v1/nodes?dryRun=All ${asNode} {metadata: {name: other}}
+        POST /api/v1/nodes?dryRun=All ${asNode} {metadata: {name: $NS, labels: {node-role.kubernetes.io/a:
           ''}}}
-        POST v1/pods quiet {metadata: {name: a}, spec: {${idle}}}
-        MERGE v1/pods/a/status ${node} {status: {message: a}}
-        DELETE v1/pods/a ${node}
-        POST v1/serviceaccounts/default/token ${node} {}`,
+        POST v1/pods quiet {metadata: {name: a}, spec: {${idleSpec}}}
+        MERGE v1/pods/a/status ${asNode} {status: {message: a}}
+        DELETE v1/pods/a ${asNode}
+        POST v1/serviceaccounts/default/token ${asNode} {}`,
       ),
   },
   {

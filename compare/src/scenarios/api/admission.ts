@@ -1,12 +1,13 @@
 import type { Scenario } from '../../contract.js';
-import { idle, script, workload } from './script.js';
+import { idleSpec, script, workload } from './script.js';
 
 const security = 'pod-security.kubernetes.io';
 const group = '/apis/admissionregistration.k8s.io/v1';
 export const policies = `${group}/validatingadmissionpolicies`;
 export const bindings = `${group}/validatingadmissionpolicybindings`;
 export const inNamespace = 'namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}';
-export const secrets = "{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE]}";
+export const secretCreationRule =
+  "{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE]}";
 
 export const admissionScenarios: readonly Scenario[] = [
   {
@@ -23,18 +24,18 @@ export const admissionScenarios: readonly Scenario[] = [
         settle
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {serviceAccountName: a, containers: [{name: c,
           image: i}]}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {serviceAccountName: absent, ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: $NS, ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: absent, ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priority: 3, ${idle}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {serviceAccountName: absent, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: $NS, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: absent, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priority: 3, ${idleSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {priorityClassName: $NS, preemptionPolicy:
-          PreemptLowerPriority, ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: $NS, ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: absent, ${idle}}}
+          PreemptLowerPriority, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: $NS, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: absent, ${idleSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {runtimeClassName: $NS, nodeSelector: {a: c},
-          ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {overhead: {cpu: 1}, ${idle}}}
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {tolerations: [{operator: Exists}], ${idle}}}`,
+          ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {overhead: {cpu: 1}, ${idleSpec}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {tolerations: [{operator: Exists}], ${idleSpec}}}`,
       ),
   },
   {
@@ -48,7 +49,7 @@ export const admissionScenarios: readonly Scenario[] = [
           PersistentVolumeClaim, max: {storage: 1Gi}}]}}
         settle
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {initContainers: [{name: i, image: i}],
-          ${idle}}}
+          ${idleSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: a, image: i}, {name: b,
           image: i}]}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: a, image: i, resources:
@@ -66,14 +67,14 @@ export const admissionScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST v1/pods quiet {metadata: {name: b}, spec: {hostPID: true, ${idle}}}
-        POST v1/pods quiet {metadata: {name: c}, spec: {${idle}}}
-        POST v1/pods quiet {metadata: {name: d}, spec: {${idle}}}
+        POST v1/pods quiet {metadata: {name: b}, spec: {hostPID: true, ${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: c}, spec: {${idleSpec}}}
+        POST v1/pods quiet {metadata: {name: d}, spec: {${idleSpec}}}
         MERGE /api/v1/namespaces/$NS {metadata: {labels: {${security}/enforce: strict, ${security}/other:
           a}}}
         MERGE /api/v1/namespaces/$NS {metadata: {labels: {${security}/enforce: restricted}}}
         settle
-        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {${idle}}}
+        POST v1/pods?dryRun=All {metadata: {name: a}, spec: {${idleSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {hostNetwork: true, volumes: [{name: a,
           hostPath: {path: /a}}], securityContext: {runAsUser: 0, sysctls: [{name: kernel.msgmax, value:
           '1'}], seLinuxOptions: {user: a}}, containers: [{name: a, image: i, ports: [{containerPort:
@@ -92,7 +93,7 @@ export const admissionScenarios: readonly Scenario[] = [
         session,
         `
         POST ${policies} {metadata: {name: $NS}, spec: {paramKind: {apiVersion: v1, kind: ConfigMap},
-          matchConstraints: {${inNamespace}, resourceRules: [${secrets}]}, variables: [{name: size,
+          matchConstraints: {${inNamespace}, resourceRules: [${secretCreationRule}]}, variables: [{name: size,
           expression: 'size(object.data)'}], validations: [{expression: 'variables.size <=
           int(params.data.max)', messageExpression: '"has " + string(variables.size)', reason: Forbidden},
           {expression: 'object.metadata.name != "b"'}]}}
@@ -120,7 +121,7 @@ export const admissionScenarios: readonly Scenario[] = [
         session,
         `
         POST ${group}/validatingwebhookconfigurations {metadata: {name: $NS}, webhooks: [{name:
-          a.example.com, ${inNamespace}, rules: [${secrets}], sideEffects: None, admissionReviewVersions:
+          a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None, admissionReviewVersions:
           [v1], clientConfig: {service: {namespace: $NS, name: absent}}, matchConditions: [{name: a,
           expression: 'object.metadata.labels.a == "a"'}]}]}
         settle

@@ -1,8 +1,8 @@
 import type { Scenario } from '../../contract.js';
-import { bindings, inNamespace, policies, secrets } from './admission.js';
-import { idle, script, workload } from './script.js';
+import { bindings, inNamespace, policies, secretCreationRule } from './admission.js';
+import { idleSpec, script, workload } from './script.js';
 
-const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secrets}], sideEffects: None,
+const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],
             clientConfig: {service: {namespace: $NS, name: absent}}}`;
 
@@ -17,7 +17,7 @@ export const auditScenarios: readonly Scenario[] = [
         MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {pod-security.kubernetes.io/audit:
           baseline}}}
         POST ${policies} quiet {metadata: {name: $NS}, spec: {matchConstraints: {${inNamespace},
-          resourceRules: [${secrets}]}, validations: [{expression: 'true'}, {expression: 'false', message:
+          resourceRules: [${secretCreationRule}]}, validations: [{expression: 'true'}, {expression: 'false', message:
           never}], auditAnnotations: [{key: name, valueExpression: 'string(object.metadata.name)'}, {key:
           none, valueExpression: 'null'}]}}
         POST ${bindings} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions:
@@ -41,7 +41,7 @@ export const auditScenarios: readonly Scenario[] = [
         DELETE v1/configmaps/a {propagationPolicy: Background}
         POST v1/secrets {metadata: {name: a}}
         POST v1/secrets {metadata: {generateName: a-}}
-        POST v1/pods quiet {metadata: {name: a}, spec: {hostPID: true, ${idle}}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {hostPID: true, ${idleSpec}}}
         MERGE v1/pods/a/status quiet {status: {message: a}}
         POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${workload}}}
         GET v1/endpoints

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { any, definitions, named, things } from './custom.js';
+import { anySchema, crds, named, things } from './custom.js';
 import { script } from './script.js';
 
 const version = (name: string, properties: string) =>
@@ -15,7 +15,7 @@ const apply = (manager: string, name = 'v1') =>
   `APPLY $NS.io/${name}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${name}, kind: Thing,
           metadata: {name: a}`;
 
-const unfitVersion =
+const versionDivergence =
   "field managers of a custom resource, if their version was removed or lacks one of the object's fields";
 
 export const customApplyScenarios: readonly Scenario[] = [
@@ -25,7 +25,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
+        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
           {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type:
           integer}}, x-kubernetes-preserve-unknown-fields: true}}}}}]}}
         settle
@@ -44,7 +44,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [${version('v1', ports('name'))},
+        POST ${crds} quiet {${named}, versions: [${version('v1', ports('name'))},
           ${version('v2', ports('port'))}]}}
         settle
         ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
@@ -59,7 +59,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [${version('v1', tags('atomic'))},
+        POST ${crds} quiet {${named}, versions: [${version('v1', tags('atomic'))},
           ${version('v2', tags('granular'))}]}}
         settle
         ${apply('a')}, spec: {size: 1, tags: {a: a, b: b}}}
@@ -75,7 +75,7 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [${version('v1', ports('name'))},
+        POST ${crds} quiet {${named}, versions: [${version('v1', ports('name'))},
           ${version('v2', ports('name'))}]}}
         settle
         ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
@@ -94,8 +94,8 @@ export const customApplyScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${any}},
-          {name: v2, served: true, storage: false, ${any}}]}}
+        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
+          {name: v2, served: true, storage: false, ${anySchema}}]}}
         settle
         ${apply('a')}, spec: {size: 1, free: {a: 1}}}
         MERGE $NS.io/v2/things/a {spec: {free: {b: 1}}}
@@ -104,17 +104,17 @@ export const customApplyScenarios: readonly Scenario[] = [
   },
   {
     name: 'api-custom-apply-removed-version',
-    divergence: unfitVersion,
+    divergence: versionDivergence,
     run: (session) =>
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${any}},
-          {name: v2, served: true, storage: false, ${any}}]}}
+        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
+          {name: v2, served: true, storage: false, ${anySchema}}]}}
         settle
         ${apply('a', 'v2')}, spec: {size: 1}}
-        MERGE ${definitions}/things.$NS.io quiet {spec: {versions: [{name: v1, served: true, storage: true,
-          ${any}}]}}
+        MERGE ${crds}/things.$NS.io quiet {spec: {versions: [{name: v1, served: true, storage: true,
+          ${anySchema}}]}}
         settle
         MERGE ${things}/a?dryRun=All {spec: {more: 1}}
         ${apply('b')}, spec: {size: 2}}`,
@@ -122,12 +122,12 @@ export const customApplyScenarios: readonly Scenario[] = [
   },
   {
     name: 'api-custom-apply-missing-field',
-    divergence: unfitVersion,
+    divergence: versionDivergence,
     run: (session) =>
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [${version('v1', 'more: {type: integer}')},
+        POST ${crds} quiet {${named}, versions: [${version('v1', 'more: {type: integer}')},
           ${version('v2', 'other: {type: integer}')}]}}
         settle
         ${apply('a', 'v2')}, spec: {size: 1}}

@@ -1,12 +1,12 @@
 import type { Scenario } from '../../contract.js';
 import { script } from './script.js';
 
-export const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const names = 'names: {plural: things, kind: Thing}';
 /** The spec's closing brace is left to the caller, which appends more fields. */
 export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
-const free = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
-export const any = `schema: {openAPIV3Schema: ${free}}`;
+const anyObject = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
+export const anySchema = `schema: {openAPIV3Schema: ${anyObject}}`;
 export const things = '$NS.io/v1/things';
 const thing = 'apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a}';
 
@@ -17,17 +17,17 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} {${named}, versions: [{name: v1, served: true, storage: true, subresources:
+        POST ${crds} {${named}, versions: [{name: v1, served: true, storage: true, subresources:
           {status: {}, scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size,
           labelSelectorPath: .status.pods}}, selectableFields: [{jsonPath: .spec.size}],
           additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}, {name: Ports,
           type: string, jsonPath: .spec.ports, priority: 1}, {name: Pods, type: string, jsonPath:
-          .status.pods}], schema: {openAPIV3Schema: {type: object, properties: {status: ${free}, spec:
-          {type: object, properties: {size: {type: integer, default: 1}, free: ${free}, ports: {type:
+          .status.pods}], schema: {openAPIV3Schema: {type: object, properties: {status: ${anyObject}, spec:
+          {type: object, properties: {size: {type: integer, default: 1}, free: ${anyObject}, ports: {type:
           array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [name], items: {type: object,
           required: [name], properties: {name: {type: string}, port: {type: integer}}}}}}}}}}]}}
         settle
-        GET ${definitions}/things.$NS.io
+        GET ${crds}/things.$NS.io
         GET /apis/$NS.io/v1
         POST ${things} {metadata: {name: z}}
         POST ${things} {${thing}, spec: {extra: 1, free: {a: {b: [1]}}, ports: [{name: a}]}, status:
@@ -51,7 +51,7 @@ export const customScenarios: readonly Scenario[] = [
         DELETE ${things}/a
         GET ${things}
         GET ${things}/a
-        DELETE ${definitions}/things.$NS.io`,
+        DELETE ${crds}/things.$NS.io`,
       ),
   },
   {
@@ -60,7 +60,7 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
+        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, schema:
           {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations:
           [{rule: '!has(self.size) || self.size != 4', message: unlucky, fieldPath: .size}, {rule:
           '!has(self.size) || self.size != 6'}], properties: {size: {type: integer, minimum: 2, maximum:
@@ -109,10 +109,10 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
+        POST ${crds}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
           schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer, allOf:
           [{x-kubernetes-validations: [{rule: self > 1}]}]}}}}}]}}
-        POST ${definitions}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
+        POST ${crds}?dryRun=All quiet {${named}, versions: [{name: v1, served: true, storage: true,
           schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}, allOf:
           [{properties: {size: {x-kubernetes-validations: [{rule: self > 1}]}}}]}}}]}}`,
       ),
@@ -123,9 +123,9 @@ export const customScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true,
-          deprecated: true, ${any}}, {name: v2, served: true, storage: false, ${any}}, {name: v3, served:
-          false, storage: false, ${any}}]}}
+        POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true,
+          deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}, {name: v3, served:
+          false, storage: false, ${anySchema}}]}}
         settle
         GET /apis/$NS.io
         POST ${things} {${thing}, spec: {a: b}, status: {a: b}}
@@ -133,16 +133,16 @@ export const customScenarios: readonly Scenario[] = [
         MERGE $NS.io/v2/things/a {status: {a: c}, metadata: {finalizers: [a.io/b]}}
         GET $NS.io/v2/things table
         GET $NS.io/v3/things
-        MERGE ${definitions}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true,
-          ${any}}]}}
-        POST ${definitions} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
+        MERGE ${crds}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true,
+          ${anySchema}}]}}
+        POST ${crds} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
           names: {plural: others, kind: Thing}, versions: [{name: v1, served: true, storage: true,
-          ${any}}]}}
+          ${anySchema}}]}}
         settle
-        GET ${definitions}/others.$NS.io
-        DELETE ${definitions}/things.$NS.io quiet
+        GET ${crds}/others.$NS.io
+        DELETE ${crds}/things.$NS.io quiet
         settle
-        GET ${definitions}/things.$NS.io
+        GET ${crds}/things.$NS.io
         POST ${things} {${thing}}
         MERGE ${things}/a {metadata: {finalizers: null}}`,
       ),

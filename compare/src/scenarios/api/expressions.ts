@@ -30,7 +30,7 @@ const extensions = `
   cel.bind(a, 1, a == 1)
   'ab'.reverse() == 'ba'`;
 
-const compiling = (name: string, steps: string): Scenario => ({
+const compileScenario = (name: string, steps: string): Scenario => ({
   name,
   steps,
   async run(session) {
@@ -52,9 +52,9 @@ const compiling = (name: string, steps: string): Scenario => ({
 });
 
 export const expressionScenarios: readonly Scenario[] = [
-  compiling('api-cel-libraries', expressions),
+  compileScenario('api-cel-libraries', expressions),
   {
-    ...compiling('api-cel-extensions', extensions),
+    ...compileScenario('api-cel-extensions', extensions),
     divergence: '`math`, `cel.bind` and `reverse` of strings in CEL',
   },
 ];

@@ -2,7 +2,7 @@ import { isObject, parseDocuments } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
 import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
-import { condition, endPod, makeReady } from '../workloads/steps.js';
+import { condition, exitPod, makeReady } from '../workloads/steps.js';
 
 export const tableType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
@@ -50,7 +50,7 @@ const actions = new Map<string, (session: Session, words: string[]) => Promise<v
   ['settle', (session) => session.settle()],
   ['snapshot', (session, [label = '', ...random]) => session.snapshot(label, { random })],
   ['ready', (session, [pods = '1']) => makeReady(session, Number(pods))],
-  ['exit', (session, [code]) => endPod(session, Number(code))],
+  ['exit', (session, [code]) => exitPod(session, Number(code))],
   ['condition', (session, [target = '', name = '']) => condition(session, target, name)],
   ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],
   ['event', (session, [reason = '']) => untilEvent(session, reason)],
@@ -85,7 +85,7 @@ export const yaml = (text: string): unknown => parseDocuments(text)[0];
 function requestOf(step: string, namespace: string): Request {
   const [, head = '', body] = /^(.*?)(?: ([[{].*))?$/.exec(step) ?? [];
   const [verb = '', target = '', ...options] = head.split(' ');
-  const given = options.filter((option) => option.includes(':')).map((option) => option.split(/:(.*)/));
+  const headerPairs = options.filter((option) => option.includes(':')).map((option) => option.split(/:(.*)/));
   const inNamespace = target.replace(/(?<=^|\/)v\d\w*\//, `$&namespaces/${namespace}/`);
   return {
     method: patches.has(verb) ? 'PATCH' : verb,
@@ -93,11 +93,13 @@ function requestOf(step: string, namespace: string): Request {
     headers: {
       'content-type': patches.get(verb) ?? 'application/json',
       ...(options.includes('table') ? { accept: tableType } : {}),
-      ...Object.fromEntries(given),
+      ...Object.fromEntries(headerPairs),
     },
     body: body === undefined || options.includes('raw') ? body : yaml(body),
     select: (response) =>
-      options.includes('quiet') && response.code < 300 ? { ...response, body: null } : withoutProse(response),
+      options.includes('quiet') && response.code < 300
+        ? { ...response, body: null }
+        : comparableResponse(response),
   };
 }
 
@@ -105,7 +107,7 @@ function requestOf(step: string, namespace: string): Request {
  * Reduces a Table to its columns and cells, because the descriptions are worded differently in kubelab. In
  * discovery, only the presence of the opaque storageVersionHash counts.
  */
-export function withoutProse(response: ApiResult): ApiResult {
+export function comparableResponse(response: ApiResult): ApiResult {
   const { body } = response;
   if (isObject(body) && Array.isArray(body.resources)) {
     const resources = body.resources.map((resource) => ({
@@ -128,7 +130,7 @@ export function withoutProse(response: ApiResult): ApiResult {
 }
 
 /** The spec of a pod that no scheduler takes, and that admission leaves nearly as it is. */
-export const idle =
+export const idleSpec =
   'schedulerName: none, automountServiceAccountToken: false, containers: [{name: c, image: i}]';
-export const template = `template: {metadata: {labels: {app: a}}, spec: {${idle}}}`;
+export const template = `template: {metadata: {labels: {app: a}}, spec: {${idleSpec}}}`;
 export const workload = `selector: {matchLabels: {app: a}}, ${template}`;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
-import { idle, script, template, workload } from './script.js';
+import { idleSpec, script, template, workload } from './script.js';
 
 const scale = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
 
@@ -137,9 +137,9 @@ export const writeScenarios: readonly Scenario[] = [
         DELETE /api/v1/configmaps
         DELETE /api/v1/namespaces/default?dryRun=All
         DELETE /api/v1/namespaces/$NS?dryRun=All
-        POST v1/pods quiet {metadata: {name: a}, spec: {${idle}}}
+        POST v1/pods quiet {metadata: {name: a}, spec: {${idleSpec}}}
         DELETE v1/pods/a
-        POST v1/pods quiet {metadata: {name: b}, spec: {nodeName: absent, ${idle}}}
+        POST v1/pods quiet {metadata: {name: b}, spec: {nodeName: absent, ${idleSpec}}}
         DELETE v1/pods/b?gracePeriodSeconds=100
         DELETE v1/pods/b?gracePeriodSeconds=200
         DELETE v1/pods/b?gracePeriodSeconds=50
@@ -182,7 +182,7 @@ export const writeScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST v1/pods {metadata: {name: a}, spec: {schedulingGates: [{name: a}], ${idle}}}
+        POST v1/pods {metadata: {name: a}, spec: {schedulingGates: [{name: a}], ${idleSpec}}}
         POST v1/pods/a/binding {metadata: {name: a}, target: {name: absent}}
         MERGE v1/pods/a quiet {spec: {schedulingGates: null}}
         MERGE v1/pods/a/status {status: {nominatedNodeName: b, conditions: [{type: PodScheduled, status:

@@ -1,20 +1,21 @@
 import { createServer, type ServerResponse } from 'node:http';
 import { type Handler, listen, send, serve } from '@kubelab/e2e/https-server';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
-import { any, named } from '../api/custom.js';
+import { anySchema, named } from '../api/custom.js';
 import { script } from '../api/script.js';
-import { certificateFor, newAuthority } from '../authority.js';
+import { certificateFor, createCa } from '../authority.js';
 
 /** Responds to a review. The second argument is the correct response. */
 type Reply = (out: ServerResponse, good: { readonly response: object }) => void;
 
-const says =
+const replyWith =
   (fields: object): Reply =>
   (out, good) =>
     send(out, { ...good, response: { ...good.response, ...fields } });
-const patches = (patch: unknown) => says({ patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) });
-const adds = (path: string, value: unknown) => patches([{ op: 'add', path, value }]);
-const raw =
+const replyWithPatch = (patch: unknown) =>
+  replyWith({ patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) });
+const replyAdding = (path: string, value: unknown) => replyWithPatch([{ op: 'add', path, value }]);
+const rawReply =
   (body: unknown, code?: number, type?: string): Reply =>
   (out) =>
     send(out, body, code, type);
@@ -22,27 +23,27 @@ const failure = { apiVersion: 'v1', kind: 'Status', status: 'Failure', message: 
 const codes = [204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504];
 
 const httpReplies: Readonly<Record<string, Reply>> = {
-  ...Object.fromEntries(codes.map((code) => [`code-${code}`, raw('why\n', code, 'text/plain')])),
-  'json-500': raw({ error: 'why' }, 500),
-  'empty-500': raw('', 500, ''),
-  'status-500': raw(failure, 500),
-  'status-200': raw(failure),
-  empty: raw(''),
-  html: raw('<html>', 200, 'text/html'),
-  words: raw('ok'),
-  cut: raw('{"response":'),
-  python: raw("{'response': True}"),
-  twice: raw('{} {}'),
-  array: raw([]),
-  'null-body': raw('null'),
-  nothing: raw({}),
+  ...Object.fromEntries(codes.map((code) => [`code-${code}`, rawReply('why\n', code, 'text/plain')])),
+  'json-500': rawReply({ error: 'why' }, 500),
+  'empty-500': rawReply('', 500, ''),
+  'status-500': rawReply(failure, 500),
+  'status-200': rawReply(failure),
+  empty: rawReply(''),
+  html: rawReply('<html>', 200, 'text/html'),
+  words: rawReply('ok'),
+  cut: rawReply('{"response":'),
+  python: rawReply("{'response': True}"),
+  twice: rawReply('{} {}'),
+  array: rawReply([]),
+  'null-body': rawReply('null'),
+  nothing: rawReply({}),
   'as-text': (out, good) => send(out, good, 200, 'text/plain'),
   untyped: (out, good) => send(out, good, 200, ''),
   'no-kind': (out, { response }) => send(out, { response }),
   'no-version': (out, good) => send(out, { ...good, apiVersion: undefined }),
   'other-kind': (out, good) => send(out, { ...good, kind: 'Other' }),
   'text-response': (out, good) => send(out, { ...good, response: 'a' }),
-  'no-uid': says({ uid: undefined }),
+  'no-uid': replyWith({ uid: undefined }),
   hangup: (out) => out.destroy(),
   moved: (out) => out.writeHead(307, { location: '/good' }).end(),
   loop: (out) => out.writeHead(307, { location: '/loop' }).end(),
@@ -51,40 +52,43 @@ const httpReplies: Readonly<Record<string, Reply>> = {
 const admissionReplies: Readonly<Record<string, Reply>> = {
   ...httpReplies,
   beta: (out, good) => send(out, { ...good, apiVersion: 'admission.k8s.io/v1beta1' }),
-  'text-allowed': says({ allowed: 'true' }),
-  'text-warnings': says({ warnings: 'a' }),
-  'number-warning': says({ warnings: [1] }),
-  'odd-warnings': says({ warnings: ['a', 'a', '', 'b\nc', 'd "e"'] }),
-  'text-status': says({ allowed: false, status: 'no' }),
-  'text-code': says({ allowed: false, status: { code: '403' } }),
-  nulls: says({ status: null, patch: null, patchType: null, warnings: null }),
-  reason: says({ allowed: false, status: { reason: 'Too many replicas', code: 200 } }),
-  details: says({ allowed: false, status: { status: 'No', message: 'a', details: { name: 'b', c: 1 } } }),
-  'only-type': says({ patchType: 'JSONPatch' }),
-  'only-patch': says({ patch: btoa('[]') }),
-  'empty-type': says({ patch: btoa('[]'), patchType: '' }),
-  'merge-type': says({ patch: btoa('[{}]'), patchType: 'Merge' }),
-  'plain-patch': says({ patch: '[{}]', patchType: 'JSONPatch' }),
-  'list-patch': says({ patch: [{}], patchType: 'JSONPatch' }),
-  'no-json': says({ patch: btoa('no'), patchType: 'JSONPatch' }),
-  'denied-patch': says({ allowed: false, patch: btoa('no'), patchType: 'JSONPatch' }),
-  'object-patch': patches({}),
-  'null-patch': patches(null),
-  'number-patch': patches([1]),
-  'empty-patch': patches([]),
-  'no-parent': adds('/metadata/annotations/a', 'b'),
-  'remove-absent': patches([{ op: 'remove', path: '/a' }]),
-  'replace-absent': patches([{ op: 'replace', path: '/a/b', value: 1 }]),
-  'failed-test': patches([{ op: 'test', path: '/kind', value: 1 }]),
-  'no-op': patches([{ op: 'set', path: '/a' }]),
-  mistyped: adds('/data', 1),
-  unknown: adds('/a', 1),
-  rename: adds('/metadata/name', 'other'),
-  'other-namespace': adds('/metadata/namespace', 'default'),
-  'own-uid': adds('/metadata/uid', 'a'),
+  'text-allowed': replyWith({ allowed: 'true' }),
+  'text-warnings': replyWith({ warnings: 'a' }),
+  'number-warning': replyWith({ warnings: [1] }),
+  'odd-warnings': replyWith({ warnings: ['a', 'a', '', 'b\nc', 'd "e"'] }),
+  'text-status': replyWith({ allowed: false, status: 'no' }),
+  'text-code': replyWith({ allowed: false, status: { code: '403' } }),
+  nulls: replyWith({ status: null, patch: null, patchType: null, warnings: null }),
+  reason: replyWith({ allowed: false, status: { reason: 'Too many replicas', code: 200 } }),
+  details: replyWith({
+    allowed: false,
+    status: { status: 'No', message: 'a', details: { name: 'b', c: 1 } },
+  }),
+  'only-type': replyWith({ patchType: 'JSONPatch' }),
+  'only-patch': replyWith({ patch: btoa('[]') }),
+  'empty-type': replyWith({ patch: btoa('[]'), patchType: '' }),
+  'merge-type': replyWith({ patch: btoa('[{}]'), patchType: 'Merge' }),
+  'plain-patch': replyWith({ patch: '[{}]', patchType: 'JSONPatch' }),
+  'list-patch': replyWith({ patch: [{}], patchType: 'JSONPatch' }),
+  'no-json': replyWith({ patch: btoa('no'), patchType: 'JSONPatch' }),
+  'denied-patch': replyWith({ allowed: false, patch: btoa('no'), patchType: 'JSONPatch' }),
+  'object-patch': replyWithPatch({}),
+  'null-patch': replyWithPatch(null),
+  'number-patch': replyWithPatch([1]),
+  'empty-patch': replyWithPatch([]),
+  'no-parent': replyAdding('/metadata/annotations/a', 'b'),
+  'remove-absent': replyWithPatch([{ op: 'remove', path: '/a' }]),
+  'replace-absent': replyWithPatch([{ op: 'replace', path: '/a/b', value: 1 }]),
+  'failed-test': replyWithPatch([{ op: 'test', path: '/kind', value: 1 }]),
+  'no-op': replyWithPatch([{ op: 'set', path: '/a' }]),
+  mistyped: replyAdding('/data', 1),
+  unknown: replyAdding('/a', 1),
+  rename: replyAdding('/metadata/name', 'other'),
+  'other-namespace': replyAdding('/metadata/namespace', 'default'),
+  'own-uid': replyAdding('/metadata/uid', 'a'),
 };
 
-const converts =
+const replyConverting =
   (fields: object, metadata: object = {}): Reply =>
   (out, good) => {
     const { convertedObjects } = good.response as { convertedObjects: { metadata: object }[] };
@@ -93,20 +97,20 @@ const converts =
       metadata: { ...object.metadata, ...metadata },
       ...fields,
     }));
-    says({ convertedObjects: changed })(out, good);
+    replyWith({ convertedObjects: changed })(out, good);
   };
 
 const conversionReplies: Readonly<Record<string, Reply>> = {
   ...httpReplies,
-  failed: says({ result: { status: 'Failure', message: 'why' } }),
-  'no-result': says({ result: undefined }),
-  'text-result': says({ result: 'Success' }),
-  'no-objects': says({ convertedObjects: [] }),
-  'other-version': converts({ apiVersion: 'a.io/v1' }),
-  'other-object': converts({ kind: 'Other' }),
-  'no-metadata': converts({ metadata: undefined }),
-  rename: converts({}, { name: 'other' }),
-  'bad-label': converts({}, { labels: { a: 1 } }),
+  failed: replyWith({ result: { status: 'Failure', message: 'why' } }),
+  'no-result': replyWith({ result: undefined }),
+  'text-result': replyWith({ result: 'Success' }),
+  'no-objects': replyWith({ convertedObjects: [] }),
+  'other-version': replyConverting({ apiVersion: 'a.io/v1' }),
+  'other-object': replyConverting({ kind: 'Other' }),
+  'no-metadata': replyConverting({ metadata: undefined }),
+  rename: replyConverting({}, { name: 'other' }),
+  'bad-label': replyConverting({}, { labels: { a: 1 } }),
 };
 
 /** Chooses the reply by the object's name. */
@@ -121,14 +125,14 @@ const handler =
       : { uid, allowed: true };
     const good = { apiVersion, kind, response };
     const reply = url === '/good' ? undefined : replies[name ?? objects[0].metadata.name];
-    (reply ?? says({}))(out, good);
+    (reply ?? replyWith({}))(out, good);
   };
 
 const withoutPorts = (response: ApiResult): unknown =>
   JSON.parse(JSON.stringify(response).replace(/(127\.0\.0\.1|svc|localhost):\d+/g, '$1:PORT'));
 
 async function startWebhook(replies: Readonly<Record<string, Reply>>) {
-  const authority = await newAuthority('ca');
+  const authority = await createCa('ca');
   const { port } = await serve(await certificateFor(authority, ['127.0.0.1']), handler(replies));
   return { url: `https://127.0.0.1:${port}`, caBundle: btoa(authority.certPem) };
 }
@@ -196,7 +200,7 @@ const conversions: Scenario = {
       `
       create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${named}, conversion: {strategy:
         Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: ${client}}}, versions: [{name: v1, served: true,
-        storage: true, ${any}}, {name: v1beta1, served: true, storage: false, ${any}}]}}
+        storage: true, ${anySchema}}, {name: v1beta1, served: true, storage: false, ${anySchema}}]}}
       condition customresourcedefinitions/things.$NS.io Established
       settle`,
     );
@@ -218,37 +222,37 @@ const connections: Scenario = {
   name: 'broken-webhook-connections',
   async run(session) {
     const { namespace } = session;
-    const authority = await newAuthority('ca');
+    const authority = await createCa('ca');
     const caBundle = btoa(authority.certPem);
     const start = async (hosts: string[], nowMs?: number) =>
       (await serve(await certificateFor(authority, hosts, nowMs), handler({ late: () => undefined }))).port;
-    const at = (port: number, more = {}) => ({
+    const viaUrl = (port: number, more = {}) => ({
       clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...more },
     });
-    const behind = (name: string, port: number) => ({
+    const viaService = (name: string, port: number) => ({
       clientConfig: { service: { namespace, name, port }, caBundle },
     });
     const good = await start(['127.0.0.1', `alias.${namespace}.svc`]);
     const closed = createServer();
     const hooks = {
-      'no-bundle': at(good, { caBundle: undefined }),
-      'empty-bundle': at(good, { caBundle: '' }),
-      'no-pem': at(good, { caBundle: 'Cg==' }),
-      'other-ca': at(good, { caBundle: btoa((await newAuthority('other')).certPem) }),
-      'renewed-ca': at(good, { caBundle: btoa((await newAuthority('ca')).certPem) }),
-      expired: at(await start(['127.0.0.1'], Date.UTC(2020, 0))),
-      early: at(await start(['127.0.0.1'], Date.UTC(2049, 0))),
-      'other-ip': at(await start(['127.0.0.2', '127.0.0.3'])),
-      'no-ip': at(await start(['a'])),
-      'no-ip-and-ca': at(await start(['a']), { caBundle: undefined }),
-      alias: behind('alias', good),
-      'other-name': behind('alias', await start(['a', 'b'])),
-      'no-name': behind('alias', await start([])),
-      headless: behind('headless', 443),
-      'other-port': behind('web', 443),
-      http: at(await listen(createServer())),
-      late: { ...at(good), timeoutSeconds: 1 },
-      refused: at(await listen(closed)),
+      'no-bundle': viaUrl(good, { caBundle: undefined }),
+      'empty-bundle': viaUrl(good, { caBundle: '' }),
+      'no-pem': viaUrl(good, { caBundle: 'Cg==' }),
+      'other-ca': viaUrl(good, { caBundle: btoa((await createCa('other')).certPem) }),
+      'renewed-ca': viaUrl(good, { caBundle: btoa((await createCa('ca')).certPem) }),
+      expired: viaUrl(await start(['127.0.0.1'], Date.UTC(2020, 0))),
+      early: viaUrl(await start(['127.0.0.1'], Date.UTC(2049, 0))),
+      'other-ip': viaUrl(await start(['127.0.0.2', '127.0.0.3'])),
+      'no-ip': viaUrl(await start(['a'])),
+      'no-ip-and-ca': viaUrl(await start(['a']), { caBundle: undefined }),
+      alias: viaService('alias', good),
+      'other-name': viaService('alias', await start(['a', 'b'])),
+      'no-name': viaService('alias', await start([])),
+      headless: viaService('headless', 443),
+      'other-port': viaService('web', 443),
+      http: viaUrl(await listen(createServer())),
+      late: { ...viaUrl(good), timeoutSeconds: 1 },
+      refused: viaUrl(await listen(closed)),
     };
     await script(
       session,

@@ -2,11 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { script } from '../api/script.js';
-import { newAuthority } from '../authority.js';
+import { createCa } from '../authority.js';
 import { grant, request, requests } from './parts.js';
 
 const approved = "{type: Approved, status: 'True'}";
-const block = (type: string, content = 'YQ==') =>
+const pemBlock = (type: string, content = 'YQ==') =>
   `-----BEGIN ${type}-----\n${content}\n-----END ${type}-----\n`;
 
 export const certificateScenarios: readonly Scenario[] = [
@@ -39,7 +39,7 @@ export const certificateScenarios: readonly Scenario[] = [
   {
     name: 'certificate-status',
     async run(session) {
-      const { certPem } = await newAuthority('a');
+      const { certPem } = await createCa('a');
       await script(
         session,
         `
@@ -54,10 +54,10 @@ export const certificateScenarios: readonly Scenario[] = [
       );
       const target = `certificatesigningrequests/${session.namespace}`;
       for (const pem of [
-        block('A'),
-        block('CERTIFICATE'),
-        block('CERTIFICATE', 'a: b\n\nYQ=='),
-        certPem + block('A'),
+        pemBlock('A'),
+        pemBlock('CERTIFICATE'),
+        pemBlock('CERTIFICATE', 'a: b\n\nYQ=='),
+        certPem + pemBlock('A'),
         `a\n${certPem}`,
       ])
         await session.patch(`${target}/status`, { status: { certificate: btoa(pem) } });
@@ -67,18 +67,18 @@ export const certificateScenarios: readonly Scenario[] = [
   {
     name: 'certificate-secrets',
     async run(session) {
-      const [{ certPem, keyPem }, other] = [await newAuthority('a'), await newAuthority('b')];
+      const [{ certPem, keyPem }, other] = [await createCa('a'), await createCa('b')];
       const pairs = {
         good: [certPem, keyPem],
         combined: [keyPem + certPem, certPem + keyPem],
         swapped: [keyPem, certPem],
         certificates: [certPem, certPem],
         'other-key': [certPem, other.keyPem],
-        'no-certificate': [block('A'), keyPem],
-        'no-key': [certPem, block('A')],
-        'bad-certificate': [block('CERTIFICATE'), keyPem],
-        'bad-key': [certPem, block('PRIVATE KEY')],
-        dots: [block('CERTIFICATE', '...'), keyPem],
+        'no-certificate': [pemBlock('A'), keyPem],
+        'no-key': [certPem, pemBlock('A')],
+        'bad-certificate': [pemBlock('CERTIFICATE'), keyPem],
+        'bad-key': [certPem, pemBlock('PRIVATE KEY')],
+        dots: [pemBlock('CERTIFICATE', '...'), keyPem],
       };
       for (const [name, [certificate, key]] of Object.entries(pairs)) {
         const stringData = { 'tls.crt': certificate, 'tls.key': key };

@@ -3,9 +3,9 @@ import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindings, policies } from '../api/admission.js';
 import { script, scripted, workload } from '../api/script.js';
-import { claim, pod } from './parts.js';
+import { pod, pvcSpec } from './parts.js';
 
-const daemons = (
+const createDaemonSet = (
   image: string,
 ) => `POST apps/v1/daemonsets quiet {metadata: {name: web}, spec: {selector: {matchLabels: {app: web}},
           updateStrategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}, template: {metadata: {labels: {app: web}}, spec:
@@ -17,10 +17,10 @@ const daemons = (
 const surgeTie = (name: string): Scenario => ({
   name: `daemonset-tie-${name}`,
   async run(session) {
-    const adoptable = (own: string, image: string, generation: string) => ({
+    const adoptable = (podName: string, image: string, generation: string) => ({
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: { name: own, labels: { app: 'web', 'pod-template-generation': generation } },
+      metadata: { name: podName, labels: { app: 'web', 'pod-template-generation': generation } },
       spec: { nodeName: 'node-0', containers: [{ name: 'c', image }] },
     });
     await sleep(1_000 - (Date.now() % 1_000));
@@ -34,7 +34,7 @@ const surgeTie = (name: string): Scenario => ({
       session,
       `
         phase pods/m Running
-        ${daemons('unready')}
+        ${createDaemonSet('unready')}
         settle
         settle
         GET apps/v1/daemonsets/web table`,
@@ -63,7 +63,7 @@ export const controllerScenarios: readonly Scenario[] = [
   scripted(
     'volume-reserved-in-other-mode',
     `
-    POST v1/persistentvolumeclaims quiet {metadata: {name: a}, spec: {storageClassName: '', ${claim('1Pi')}}}
+    POST v1/persistentvolumeclaims quiet {metadata: {name: a}, spec: {storageClassName: '', ${pvcSpec('1Pi')}}}
     settle
     POST /api/v1/persistentvolumes quiet {metadata: {name: $NS}, spec: {volumeMode: Block, capacity: {storage: 1Pi}, accessModes:
       [ReadWriteOnce], csi: {driver: a, volumeHandle: a}, claimRef: {namespace: $NS, name: a, uid: $UID(persistentvolumeclaims/a)}}}
@@ -79,7 +79,7 @@ export const controllerScenarios: readonly Scenario[] = [
       await script(
         session,
         `
-        ${daemons('web')}
+        ${createDaemonSet('web')}
         settle
         STRATEGIC apps/v1/daemonsets/web quiet {spec: {template: {spec: {containers: [{name: c, image: unready}]}}}}
         settle

@@ -3,15 +3,15 @@ import type { KubeObject } from '@kubelab/api';
 import { type Handler, send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario } from '../../contract.js';
 import { script, scripted } from '../api/script.js';
-import { newAuthority } from '../authority.js';
+import { createCa } from '../authority.js';
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
-const register = (
+const createApiService = (
   port: number,
 ) => `create {apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1.$NS.io},
           spec: {group: $NS.io, version: v1, groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true, service:
           {namespace: $NS, name: server, port: ${port}}}}`;
-const ownedBy = (name: string, owner: string) =>
+const createSecretOwnedBy = (name: string, owner: string) =>
   `POST v1/secrets quiet {metadata: {name: ${name}, ownerReferences: [{${owner}, name: absent, uid: ${name}}]}}`;
 
 /** Serves Widgets, which can be deleted only one by one. Its watches send no events. */
@@ -53,7 +53,7 @@ export const discoveryScenarios: readonly Scenario[] = [
     ...scripted(
       'discovery-failure',
       `
-    ${register(443)}
+    ${createApiService(443)}
     condition apiservices/v1.$NS.io ServiceNotFound
     POST /api/v1/namespaces quiet {metadata: {name: $NS-a}}
     POST /api/v1/namespaces/$NS-a/secrets quiet {metadata: {name: a}}
@@ -62,10 +62,10 @@ export const discoveryScenarios: readonly Scenario[] = [
     condition namespaces/$NS-a DiscoveryFailed
     GET /api/v1/namespaces/$NS-a
     GET /api/v1/namespaces/$NS-a/secrets/a
-    ${ownedBy('unknown', 'apiVersion: $NS.io/v1, kind: Widget')}
-    ${ownedBy('old-version', 'apiVersion: apps/v1beta1, kind: Deployment')}
-    ${ownedBy('small-letters', 'apiVersion: apps/v1, kind: deployment')}
-    ${ownedBy('known', 'apiVersion: v1, kind: Secret')}
+    ${createSecretOwnedBy('unknown', 'apiVersion: $NS.io/v1, kind: Widget')}
+    ${createSecretOwnedBy('old-version', 'apiVersion: apps/v1beta1, kind: Deployment')}
+    ${createSecretOwnedBy('small-letters', 'apiVersion: apps/v1, kind: deployment')}
+    ${createSecretOwnedBy('known', 'apiVersion: v1, kind: Secret')}
     gone secrets/known
     settle
     kubectl get secrets -o name
@@ -91,14 +91,14 @@ export const discoveryScenarios: readonly Scenario[] = [
         widget('content', { namespace: `${namespace}-a` }),
         widget('garbage', { namespace: 'default', ownerReferences }),
       ]);
-      const { port } = await serve(await newAuthority('server'), widgetServer(apiVersion, widgets));
+      const { port } = await serve(await createCa('server'), widgetServer(apiVersion, widgets));
       await script(
         session,
         `
-        ${ownedBy('early', 'apiVersion: $NS.io/v1, kind: Widget')}
+        ${createSecretOwnedBy('early', 'apiVersion: $NS.io/v1, kind: Widget')}
         POST v1/services quiet {metadata: {name: server}, spec: {type: ExternalName, externalName: 127.0.0.1}}
         POST /api/v1/namespaces quiet {metadata: {name: $NS-a}}
-        ${register(port)}
+        ${createApiService(port)}
         condition apiservices/v1.$NS.io Passed
         gone secrets/early`,
       );

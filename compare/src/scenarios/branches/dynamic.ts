@@ -1,31 +1,31 @@
 import type { Scenario } from '../../contract.js';
-import { bindings, inNamespace, policies, secrets } from '../api/admission.js';
+import { bindings, inNamespace, policies, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
 import { grant, pod } from './parts.js';
 
 const group = 'admissionregistration.k8s.io/v1';
-const only = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
-const refuses = "validations: [{expression: 'false'}]";
-const maps = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${refuses}`;
+const selectorsFor = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
+const denyAll = "validations: [{expression: 'false'}]";
+const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${denyAll}`;
 const param = (more = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${more}}`;
 const policy = (name: string, spec: string) =>
-  `{metadata: {name: $NS-${name}}, spec: {${spec}, matchConstraints: {${only(name)}, resourceRules: [${secrets}]}}}`;
+  `{metadata: {name: $NS-${name}}, spec: {${spec}, matchConstraints: {${selectorsFor(name)}, resourceRules: [${secretCreationRule}]}}}`;
 const binding = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {policyName: $NS-${name}, validationActions: [Warn], ${spec}}}`;
 
 /** The spec of a policy, and that of its binding, which only warns. */
 const cases = Object.entries<readonly [string, string]>({
-  'unknown-kind': [`paramKind: {apiVersion: v1, kind: Absent}, ${refuses}`, ''],
+  'unknown-kind': [`paramKind: {apiVersion: v1, kind: Absent}, ${denyAll}`, ''],
   'ignored-kind': [
-    `paramKind: {apiVersion: a.io/v1, kind: Absent}, failurePolicy: Ignore, ${refuses}`,
+    `paramKind: {apiVersion: a.io/v1, kind: Absent}, failurePolicy: Ignore, ${denyAll}`,
     param(),
   ],
-  'no-param': [maps, param()],
-  'no-ref': [maps, ''],
-  'cluster-param': [`paramKind: {apiVersion: v1, kind: Namespace}, ${refuses}`, param('namespace: a')],
+  'no-param': [withConfigMapParams, param()],
+  'no-ref': [withConfigMapParams, ''],
+  'cluster-param': [`paramKind: {apiVersion: v1, kind: Namespace}, ${denyAll}`, param('namespace: a')],
   annotation: ["auditAnnotations: [{key: a, valueExpression: 'string(object.a)'}]", ''],
-  condition: [`matchConditions: [{name: a, expression: 'object.a == 1'}], ${refuses}`, ''],
+  condition: [`matchConditions: [{name: a, expression: 'object.a == 1'}], ${denyAll}`, ''],
   newline: [`validations: [{expression: 'false', messageExpression: '"a\\n"'}]`, ''],
   long: [
     `validations: [{expression: 'false', messageExpression: '"${'a'.repeat(80)}".replace("a", "${'b'.repeat(80)}")'}]`,
@@ -38,7 +38,7 @@ const hook = (
   fields: string,
 ) => `{name: ${name}.example.com, clientConfig: $CLIENT, sideEffects: None, ${fields},
       admissionReviewVersions: [v1], rules: [{apiGroups: [''], apiVersions: [v1], resources: [secrets, pods], operations: ['*']}]}`;
-const patchOf = (path: string, value: string) =>
+const patchAnnotation = (path: string, value: string) =>
   `annotations: {patch: '[{"op":"add","path":"${path}","value":${value}}]'}`;
 
 export const dynamicScenarios: readonly Scenario[] = [
@@ -56,9 +56,9 @@ export const dynamicScenarios: readonly Scenario[] = [
     'policy-parameter-rights',
     `
     ${grant('$NS', 'validatingadmissionpolicies, validatingadmissionpolicybindings, services')}
-    POST ${policies} impersonate-user:$NS ${policy('a', maps)}
+    POST ${policies} impersonate-user:$NS ${policy('a', withConfigMapParams)}
     POST ${bindings} impersonate-user:$NS ${binding('a', param())}
-    POST ${policies} quiet ${policy('a', maps)}
+    POST ${policies} quiet ${policy('a', withConfigMapParams)}
     POST ${bindings} impersonate-user:$NS ${binding('a', param())}
     MERGE ${policies}/$NS-a quiet impersonate-user:$NS {spec: {failurePolicy: Ignore}}
     MERGE ${policies}/$NS-a quiet {spec: {paramKind: {kind: Absent}}}
@@ -78,17 +78,17 @@ export const dynamicScenarios: readonly Scenario[] = [
       };
     },
     `
-    create {apiVersion: ${group}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${hook('a', only('a'))},
-      ${hook('b', only('b'))}, ${hook('c', only('a'))}]}
+    create {apiVersion: ${group}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${hook('a', selectorsFor('a'))},
+      ${hook('b', selectorsFor('b'))}, ${hook('c', selectorsFor('a'))}]}
     settle
     settle
-    POST v1/secrets {metadata: {name: a, labels: {case: a}, ${patchOf('/metadata/labels/case', '"b"')}}}
-    MERGE v1/secrets/a {metadata: {${patchOf('/metadata/name', '"b"')}}}
-    MERGE v1/secrets/a {metadata: {${patchOf('/stringData', '{"a":"b"}')}}}
-    MERGE v1/secrets/a {metadata: {${patchOf('/metadata/generation', '7')}}}
+    POST v1/secrets {metadata: {name: a, labels: {case: a}, ${patchAnnotation('/metadata/labels/case', '"b"')}}}
+    MERGE v1/secrets/a {metadata: {${patchAnnotation('/metadata/name', '"b"')}}}
+    MERGE v1/secrets/a {metadata: {${patchAnnotation('/stringData', '{"a":"b"}')}}}
+    MERGE v1/secrets/a {metadata: {${patchAnnotation('/metadata/generation', '7')}}}
     DELETE v1/secrets/a
-    POST v1/pods?dryRun=All ${pod('', '', `name: a, labels: {case: b}, ${patchOf('/spec/serviceAccountName', '"absent"')}`)}
-    POST v1/pods?dryRun=All ${pod('', '', `name: a, labels: {case: b}, ${patchOf('/spec/priorityClassName', '"system-node-critical"')}`)}
+    POST v1/pods?dryRun=All ${pod('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/serviceAccountName', '"absent"')}`)}
+    POST v1/pods?dryRun=All ${pod('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/priorityClassName', '"system-node-critical"')}`)}
     DELETE /apis/${group}/mutatingwebhookconfigurations/$NS quiet`,
   ),
 ];

@@ -2,8 +2,8 @@
 
 export const rbac = '/apis/rbac.authorization.k8s.io/v1';
 export const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-export const mirror = 'annotations: {kubernetes.io/config.mirror: a}';
-export const claim = (size: string) =>
+export const mirrorAnnotation = 'annotations: {kubernetes.io/config.mirror: a}';
+export const pvcSpec = (size: string) =>
   `accessModes: [ReadWriteOnce], resources: {requests: {storage: ${size}}}`;
 
 /** A certificate request of `CN=a`. */
@@ -18,7 +18,7 @@ export const pod = (spec = '', container = '', metadata = 'name: a') =>
   `{spec: {${spec && `${spec}, `}containers: [{${container && `${container}, `}name: c, image: i}], schedulerName: none,
         automountServiceAccountToken: false}, metadata: {${metadata}}}`;
 
-export const tryPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
+export const dryRunPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
 
 /** Gives the user all verbs on the resources. */
 export const grant = (user: string, resources: string) =>

@@ -1,8 +1,8 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { claim, grant, mirror, pod, request, requests, tryPod } from './parts.js';
+import { dryRunPod, grant, mirrorAnnotation, pod, pvcSpec, request, requests } from './parts.js';
 
-const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
+const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClasses = '/apis/networking.k8s.io/v1/ingressclasses';
 const storageClasses = '/apis/storage.k8s.io/v1/storageclasses';
 const ingressClass = (
@@ -18,15 +18,15 @@ const fromSecret = 'env: [{name: A, valueFrom: {secretKeyRef: {name: b, key: k}}
 const security = 'pod-security.kubernetes.io';
 const betaClass = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
-const owned = `name: a, ${mirror}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
+const mirrorPodMetadata = `name: a, ${mirrorAnnotation}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
 const mirrorPod = (spec: string, container = '') =>
-  `POST v1/pods?dryRun=All ${asNode} ${pod(`${spec}, nodeName: $NS`, container, owned)}`;
+  `POST v1/pods?dryRun=All ${asNode} ${pod(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
 const cpu = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
 
-const alone = (scenario: Scenario): Scenario => ({ ...scenario, alone: true });
+const runAlone = (scenario: Scenario): Scenario => ({ ...scenario, alone: true });
 
 export const pluginScenarios: readonly Scenario[] = [
-  alone(
+  runAlone(
     scripted(
       'plugin-default-classes',
       `
@@ -35,21 +35,21 @@ export const pluginScenarios: readonly Scenario[] = [
     settle
     ${ingressClass('b')}
     ${storageClass('b')}
-    POST ${classes} {metadata: {name: $NS-a}, value: 5, globalDefault: true, preemptionPolicy: Never}
+    POST ${priorityClasses} {metadata: {name: $NS-a}, value: 5, globalDefault: true, preemptionPolicy: Never}
     settle
     POST networking.k8s.io/v1/ingresses?dryRun=All {metadata: {name: a}, spec: {${backend}}}
     POST networking.k8s.io/v1/ingresses?dryRun=All {metadata: {name: a, annotations: {kubernetes.io/ingress.class: c}}, spec: {${backend}}}
-    POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {${claim('1')}}}
-    POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {storageClassName: '', ${claim('1')}}}
-    POST ${classes} {metadata: {name: $NS-b}, value: 5, globalDefault: true}
-    POST ${classes} {metadata: {name: $NS-a}, value: 5, globalDefault: true}
-    ${tryPod()}
-    DELETE ${classes}/$NS-a
-    DELETE ${classes}/system-cluster-critical
-    DELETE ${classes}/system-node-critical?dryRun=All
-    POST ${classes} {metadata: {name: system-a}, value: 5}
-    MERGE ${classes}/system-node-critical?dryRun=All quiet {globalDefault: true}
-    DELETE ${classes}?dryRun=All&fieldSelector=metadata.name=system-node-critical quiet
+    POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {${pvcSpec('1')}}}
+    POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {storageClassName: '', ${pvcSpec('1')}}}
+    POST ${priorityClasses} {metadata: {name: $NS-b}, value: 5, globalDefault: true}
+    POST ${priorityClasses} {metadata: {name: $NS-a}, value: 5, globalDefault: true}
+    ${dryRunPod()}
+    DELETE ${priorityClasses}/$NS-a
+    DELETE ${priorityClasses}/system-cluster-critical
+    DELETE ${priorityClasses}/system-node-critical?dryRun=All
+    POST ${priorityClasses} {metadata: {name: system-a}, value: 5}
+    MERGE ${priorityClasses}/system-node-critical?dryRun=All quiet {globalDefault: true}
+    DELETE ${priorityClasses}?dryRun=All&fieldSelector=metadata.name=system-node-critical quiet
     DELETE /api/v1/namespaces/kube-public?dryRun=All`,
     ),
   ),
@@ -58,18 +58,18 @@ export const pluginScenarios: readonly Scenario[] = [
     `
     POST v1/serviceaccounts {metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}, secrets: [{name: a}]}
     settle
-    ${tryPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
-    ${tryPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
-    ${tryPod('serviceAccountName: a', fromSecret)}
-    ${tryPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
-    ${tryPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${fromSecret}}]`)}
-    ${tryPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
+    ${dryRunPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
+    ${dryRunPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
+    ${dryRunPod('serviceAccountName: a', fromSecret)}
+    ${dryRunPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
+    ${dryRunPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${fromSecret}}]`)}
+    ${dryRunPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
     POST v1/pods quiet ${pod('serviceAccount: a', '', 'name: b')}
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i, ${fromSecret}}]}}
-    ${tryPod('serviceAccountName: absent', '', '')}
-    ${tryPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirror}`)}
-    ${tryPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirror}`)}
-    ${tryPod('nodeName: a, volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', '', `name: a, ${mirror}`)}
+    ${dryRunPod('serviceAccountName: absent', '', '')}
+    ${dryRunPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
+    ${dryRunPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirrorAnnotation}`)}
+    ${dryRunPod('nodeName: a, volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', '', `name: a, ${mirrorAnnotation}`)}
     DELETE v1/serviceaccounts/a
     settle
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i}]}}`,
@@ -81,29 +81,29 @@ export const pluginScenarios: readonly Scenario[] = [
       scheduling: {tolerations: [{key: a, operator: Exists}, {key: b, value: c, effect: NoExecute, tolerationSeconds: 5}]}}
     POST /apis/node.k8s.io/v1/runtimeclasses quiet {metadata: {name: $NS-plain}, handler: a}
     settle
-    ${tryPod('overhead: {cpu: 2}, runtimeClassName: $NS')}
-    ${tryPod('overhead: {cpu: 1, memory: 1024}, runtimeClassName: $NS')}
-    ${tryPod('overhead: {cpu: 1}, runtimeClassName: $NS-plain')}
-    ${tryPod('overhead: {cpu: 1}, hostname: A')}
-    ${tryPod('tolerations: [{operator: Exists}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: a, value: b}, {key: c}, {key: c}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: b, value: c}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: b, operator: Equal, value: c, effect: NoExecute, tolerationSeconds: 4}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: c}, {key: c}], runtimeClassName: $NS-plain')}
+    ${dryRunPod('overhead: {cpu: 2}, runtimeClassName: $NS')}
+    ${dryRunPod('overhead: {cpu: 1, memory: 1024}, runtimeClassName: $NS')}
+    ${dryRunPod('overhead: {cpu: 1}, runtimeClassName: $NS-plain')}
+    ${dryRunPod('overhead: {cpu: 1}, hostname: A')}
+    ${dryRunPod('tolerations: [{operator: Exists}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: a, value: b}, {key: c}, {key: c}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: b, value: c}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: b, operator: Equal, value: c, effect: NoExecute, tolerationSeconds: 4}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: c}, {key: c}], runtimeClassName: $NS-plain')}
     POST /api/v1/nodes?dryRun=All {metadata: {name: a}, spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoExecute}]}}`,
   ),
   scripted(
     'plugin-limit-ranger',
     `
     POST v1/pods quiet ${pod('', cpu(9), 'name: old')}
-    POST v1/persistentvolumeclaims quiet {metadata: {name: old, finalizers: [a.io/b]}, spec: {${claim('9Gi')}}}
+    POST v1/persistentvolumeclaims quiet {metadata: {name: old, finalizers: [a.io/b]}, spec: {${pvcSpec('9Gi')}}}
     POST v1/limitranges quiet {metadata: {name: a}, spec: {limits: [{type: Pod, max: {cpu: 3}}, {type: PersistentVolumeClaim,
       min: {storage: 1Mi}, max: {storage: 1Gi}}]}}
     settle
-    ${tryPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpu(2)}}]`, cpu(2))}
-    ${tryPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
-    ${tryPod(cpu(4))}
-    ${tryPod()}
+    ${dryRunPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpu(2)}}]`, cpu(2))}
+    ${dryRunPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
+    ${dryRunPod(cpu(4))}
+    ${dryRunPod()}
     MERGE v1/pods/old quiet {metadata: {labels: {a: b}}}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 8}}}]}}
     MERGE v1/persistentvolumeclaims/old quiet {metadata: {labels: {a: b}}}
@@ -113,9 +113,9 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/limitranges/a quiet {spec: {limits: [{type: Container, max: {cpu: 1}, default: {memory: 1Gi},
       maxLimitRequestRatio: {cpu: 3}}]}}
     settle
-    ${tryPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
-    ${tryPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
-    ${tryPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
+    ${dryRunPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
+    ${dryRunPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
+    ${dryRunPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 500m}, limits: {cpu: 1}}}]}}`,
   ),
   scripted(
@@ -125,13 +125,13 @@ export const pluginScenarios: readonly Scenario[] = [
     POST /api/v1/persistentvolumes quiet {metadata: {name: $NS}, spec: {storageClassName: $NS, capacity: {storage: 1Gi}, accessModes:
       [ReadWriteOnce], csi: {driver: a, volumeHandle: a}}}
     settle
-    POST v1/persistentvolumeclaims quiet {metadata: {name: a, ${betaClass}}, spec: {${claim('1Gi')}}}
+    POST v1/persistentvolumeclaims quiet {metadata: {name: a, ${betaClass}}, spec: {${pvcSpec('1Gi')}}}
     phase persistentvolumeclaims/a Bound
-    MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${claim('2Gi')}}}
-    MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${claim('1Mi')}}}
+    MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('2Gi')}}}
+    MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('1Mi')}}}
     MERGE ${storageClasses}/$NS quiet {allowVolumeExpansion: false}
     settle
-    MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${claim('2Gi')}}}`,
+    MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('2Gi')}}}`,
   ),
   scripted(
     'plugin-quota',
@@ -142,11 +142,11 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/resourcequotas quiet {metadata: {name: b}, spec: {hard: {pods: 0}, scopes: [BestEffort]}}
     settle
     settle
-    ${tryPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
-    ${tryPod('runtimeClassName: $NS', cpu(1))}
-    ${tryPod('', cpu(0))}
+    ${dryRunPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
+    ${dryRunPod('runtimeClassName: $NS', cpu(1))}
+    ${dryRunPod('', cpu(0))}
     POST v1/events?dryRun=All {metadata: {name: a}, involvedObject: {namespace: $NS}}
-    POST v1/persistentvolumeclaims {metadata: {name: a}, spec: {${claim('1500m')}}}
+    POST v1/persistentvolumeclaims {metadata: {name: a}, spec: {${pvcSpec('1500m')}}}
     POST v1/services?dryRun=All {metadata: {name: a}, spec: {type: NodePort, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
     GET v1/resourcequotas/a
     DELETE v1/resourcequotas/a quiet
@@ -169,16 +169,16 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/pods/a quiet {spec: {activeDeadlineSeconds: 1000}}
     MERGE v1/pods/a/ephemeralcontainers quiet {}
     MERGE v1/pods/a/ephemeralcontainers quiet {spec: {ephemeralContainers: [{name: e, image: i}]}}
-    ${tryPod('hostUsers: false', 'securityContext: {procMount: Unmasked}')}
-    ${tryPod('', 'lifecycle: {preStop: {httpGet: {host: a, port: 1}}}')}
-    ${tryPod('securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: a}], seLinuxOptions: {type: container_engine_t}}')}
+    ${dryRunPod('hostUsers: false', 'securityContext: {procMount: Unmasked}')}
+    ${dryRunPod('', 'lifecycle: {preStop: {httpGet: {host: a, port: 1}}}')}
+    ${dryRunPod('securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: a}], seLinuxOptions: {type: container_engine_t}}')}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted}}}
     settle
-    ${tryPod('os: {name: windows}')}
-    ${tryPod('hostUsers: false, securityContext: {runAsUser: 0}')}
-    ${tryPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
+    ${dryRunPod('os: {name: windows}')}
+    ${dryRunPod('hostUsers: false, securityContext: {runAsUser: 0}')}
+    ${dryRunPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
   ),
-  alone(
+  runAlone(
     scripted(
       'plugin-node-restriction',
       `
@@ -191,7 +191,7 @@ export const pluginScenarios: readonly Scenario[] = [
     ${mirrorPod('hostname: a', 'envFrom: [{configMapRef: {name: a}}]')}
     ${mirrorPod('volumes: [{name: v, csi: {driver: a}}]')}
     ${mirrorPod('volumes: [{name: v, persistentVolumeClaim: {claimName: a}}]')}
-    ${mirrorPod(`volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {${claim('1')}}}}}]`)}
+    ${mirrorPod(`volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {${pvcSpec('1')}}}}}]`)}
     ${mirrorPod('volumes: [{name: v, glusterfs: {endpoints: a, path: a}}]')}
     ${mirrorPod('resourceClaims: [{name: a, resourceClaimName: a}]')}
     MERGE v1/pods/b ${asNode} {metadata: {labels: {a: b}}}
@@ -199,7 +199,7 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/pods/b/resize ${asNode} {}
     POST v1/pods/b/eviction ${asNode} {apiVersion: policy/v1, kind: Eviction, metadata: {name: b}}
     DELETE v1/pods/b ${asNode}
-    POST v1/persistentvolumeclaims ${asNode} {metadata: {name: a}, spec: {${claim('1')}}}
+    POST v1/persistentvolumeclaims ${asNode} {metadata: {name: a}, spec: {${pvcSpec('1')}}}
     POST ${requests} ${asNode} {metadata: {name: $NS}, spec: {signerName: kubernetes.io/kubelet-serving, usages: [server auth],
       request: ${request}}}
     MERGE /api/v1/nodes/$NS ${asNode} {spec: {taints: [{key: a, effect: NoSchedule}]}}

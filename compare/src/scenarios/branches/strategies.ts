@@ -1,16 +1,17 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { mirror, pod, rbac, tryPod } from './parts.js';
+import { dryRunPod, mirrorAnnotation, pod, rbac } from './parts.js';
 
 const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 const eviction = (options: string) =>
   `{deleteOptions: {${options}}, apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}`;
-const sized = 'resources: {requests: {cpu: 1}, limits: {cpu: 2}}';
+const cpuResources = 'resources: {requests: {cpu: 1}, limits: {cpu: 2}}';
 const resize = (name: string, resources = 'limits: {cpu: 3}') =>
   `STRATEGIC v1/pods/${name}/resize?dryRun=All quiet {spec: {containers: [{name: c, resources: {${resources}}}]}}`;
-const selects = (selector: string) => `POST ${reviews} {spec: {resourceAttributes: {${selector}}, user: a}}`;
-const tryService = (spec: string) =>
+const accessReview = (selector: string) =>
+  `POST ${reviews} {spec: {resourceAttributes: {${selector}}, user: a}}`;
+const dryRunService = (spec: string) =>
   `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
 
 const metrics = (
@@ -23,7 +24,7 @@ const metrics = (
       {a: b}}}, ${side}: {${average} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
       ${side}: {${utilization} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${side}: {${average}
       averageValue: 1}}}]`;
-const scaled = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
+const hpaFields = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
 const alpha = 'autoscaling.alpha.kubernetes.io';
 /** With the short name `hpa`, kubectl ignores the version. */
 const autoscalerV1 = 'horizontalpodautoscalers.v1.autoscaling';
@@ -42,7 +43,7 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-autoscaler-versions',
     `
-    POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${scaled}, behavior: {scaleUp: {}}, metrics:
+    POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${hpaFields}, behavior: {scaleUp: {}}, metrics:
       ${metrics('target', 'type: AverageValue,', 'type: Utilization,')}}}
     condition horizontalpodautoscalers/a FailedGetScale
     MERGE autoscaling/v2/horizontalpodautoscalers/a/status quiet {status: {currentMetrics: ${metrics('current', '', '')}}}
@@ -51,13 +52,13 @@ export const strategyScenarios: readonly Scenario[] = [
     MERGE autoscaling/v1/horizontalpodautoscalers/a quiet {spec: {targetCPUUtilizationPercentage: 6}}
     kubectl get hpa a -o jsonpath={.spec}
     POST autoscaling/v1/horizontalpodautoscalers quiet {metadata: {name: b, annotations: {${alpha}/behavior: '{', ${alpha}/metrics:
-      '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${scaled}}}
+      '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${hpaFields}}}
     kubectl get hpa b -o jsonpath={.spec}{.metadata.annotations}`,
   ),
   scripted(
     'strategy-autoscaler-cpu-through-v1',
     `
-    POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${scaled}, metrics: [
+    POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${hpaFields}, metrics: [
       {type: Resource, resource: {name: memory, target: {type: Utilization, averageUtilization: 70}}},
       {type: External, external: {metric: {name: queue}, target: {type: Value, value: 5}}}]}}
     condition horizontalpodautoscalers/a FailedGetScale
@@ -71,7 +72,7 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-taken-in-dry-run',
     `
-    ${tryService('clusterIP: 10.96.0.1')}
+    ${dryRunService('clusterIP: 10.96.0.1')}
     POST v1/services quiet {metadata: {name: a}, spec: {type: NodePort, ports: [{port: 1, nodePort: 30044}]}}
     POST v1/services?dryRun=All quiet {metadata: {name: b}, spec: {type: NodePort, ports: [{port: 1, nodePort: 30044}]}}`,
   ),
@@ -87,10 +88,10 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-pods',
     `
-    POST v1/pods quiet ${pod('', sized)}
-    POST v1/pods quiet ${pod('nodeName: node-0', sized, `name: static, ${mirror}`)}
-    POST v1/pods quiet ${pod('os: {name: windows}', sized, 'name: windows')}
-    POST v1/pods quiet ${pod('resources: {limits: {cpu: 4}}', sized, 'name: shared')}
+    POST v1/pods quiet ${pod('', cpuResources)}
+    POST v1/pods quiet ${pod('nodeName: node-0', cpuResources, `name: static, ${mirrorAnnotation}`)}
+    POST v1/pods quiet ${pod('os: {name: windows}', cpuResources, 'name: windows')}
+    POST v1/pods quiet ${pod('resources: {limits: {cpu: 4}}', cpuResources, 'name: shared')}
     POST v1/pods quiet ${pod('schedulingGates: [{name: a}]', '', 'name: gated')}
     settle
     ${resize('static')}
@@ -110,9 +111,9 @@ export const strategyScenarios: readonly Scenario[] = [
       name: a, uid: a}]}}
     MERGE v1/pods/a/status quiet {status: {conditions: [{type: A, status: 'True', observedGeneration: 1}]}}
     MERGE v1/pods/a/status {status: {conditions: [{type: A, status: 'False'}]}}
-    ${tryPod('resources: {limits: {cpu: 1}}', sized)}
-    ${tryPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
-    ${tryPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
+    ${dryRunPod('resources: {limits: {cpu: 1}}', cpuResources)}
+    ${dryRunPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
+    ${dryRunPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
     POST v1/pods/gated/binding {metadata: {name: gated}, target: {name: a}}
     POST v1/pods/a/binding {metadata: {name: a, uid: a}, target: {name: a}}
     POST v1/pods/a/binding {metadata: {name: a}, target: {kind: Pod}}
@@ -130,11 +131,11 @@ export const strategyScenarios: readonly Scenario[] = [
     `
     POST v1/services quiet {metadata: {name: a}, spec: {type: LoadBalancer, loadBalancerClass: a.io/b, externalTrafficPolicy: Local,
       healthCheckNodePort: 30041, ports: [{port: 1, nodePort: 30042}]}}
-    ${tryService('type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 1')}
+    ${dryRunService('type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 1')}
     POST v1/services {metadata: {name: b}, spec: {clusterIP: 10.96.0.1, ports: [{port: 1}]}}
-    ${tryService('clusterIP: 10.96.0.0')}
-    ${tryService('clusterIP: 10.96.0.77, ipFamilies: [IPv6]')}
-    ${tryService('ipFamilyPolicy: RequireDualStack')}
+    ${dryRunService('clusterIP: 10.96.0.0')}
+    ${dryRunService('clusterIP: 10.96.0.77, ipFamilies: [IPv6]')}
+    ${dryRunService('ipFamilyPolicy: RequireDualStack')}
     MERGE v1/services/a/status quiet {status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}
     MERGE v1/services/a {spec: {type: ClusterIP}}
     MERGE v1/services/a/status {status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}
@@ -167,14 +168,14 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-reviews',
     `
-    ${selects('fieldSelector: {}')}
-    ${selects('labelSelector: {rawSelector: a, requirements: [{key: a, operator: Exists}]}')}
-    ${selects('fieldSelector: {requirements: [{operator: In}, {key: a, operator: Exists, values: [a]}]}')}
-    ${selects('labelSelector: {requirements: [{key: a, operator: In}]}')}
-    ${selects('fieldSelector: {requirements: [{key: a, operator: Exists}]}')}
-    ${selects('fieldSelector: {rawSelector: a}')}
-    ${selects("labelSelector: {rawSelector: '='}")}
-    ${selects('labelSelector: {requirements: [{key: a, operator: Other}]}')}
+    ${accessReview('fieldSelector: {}')}
+    ${accessReview('labelSelector: {rawSelector: a, requirements: [{key: a, operator: Exists}]}')}
+    ${accessReview('fieldSelector: {requirements: [{operator: In}, {key: a, operator: Exists, values: [a]}]}')}
+    ${accessReview('labelSelector: {requirements: [{key: a, operator: In}]}')}
+    ${accessReview('fieldSelector: {requirements: [{key: a, operator: Exists}]}')}
+    ${accessReview('fieldSelector: {rawSelector: a}')}
+    ${accessReview("labelSelector: {rawSelector: '='}")}
+    ${accessReview('labelSelector: {requirements: [{key: a, operator: Other}]}')}
     POST ${reviews} {spec: {user: a, resourceAttributes: {}, nonResourceAttributes: {path: /a}}}
     POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, nonResourceAttributes: {path: /a}}}
     POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, resourceAttributes: {namespace: $NS}}}
@@ -184,6 +185,6 @@ export const strategyScenarios: readonly Scenario[] = [
     POST ${rbac}/namespaces/$NS/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: absent}, subjects: [{kind: User,
       name: a}]}
     settle
-    ${selects('namespace: $NS, verb: get, resource: pods')}`,
+    ${accessReview('namespace: $NS, verb: get, resource: pods')}`,
   ),
 ];

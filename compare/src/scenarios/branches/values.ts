@@ -3,7 +3,7 @@ import { createSimulation, type Random } from '@kubelab/world';
 import type { ApiResult, Request, Scenario } from '../../contract.js';
 
 /** The number of texts in each scenario. */
-const count = Number(process.env.COMPARE_VALUES ?? 400);
+const inputCount = Number(process.env.COMPARE_VALUES ?? 400);
 const containers = [{ name: 'c', image: 'i' }];
 
 /** Picks one of the texts between the bars. */
@@ -12,25 +12,26 @@ function pick(random: Random, choices: string): string {
   return texts[random.int(texts.length)] ?? '';
 }
 
-const mostly = (random: Random, usual: string, odd: string) =>
-  pick(random, random.int(10) === 0 ? odd : usual);
-const some = (length: number, make: () => string) => Array.from({ length }, make);
+const pickWeighted = (random: Random, usual: string, rare: string) =>
+  pick(random, random.int(10) === 0 ? rare : usual);
+const repeat = (length: number, make: () => string) => Array.from({ length }, make);
 
 function decimal(random: Random): string {
-  const whole = mostly(
+  const whole = pickWeighted(
     random,
     `0|1|5|1000|1024|${random.int(5_000)}`,
     '|007|9223372036854775807|9223372036854775808',
   );
   return (
-    whole + mostly(random, `|||.5|.${random.int(10_000)}`, '.|.000|.0000000001|.99999999999999999999|.1.2|,5')
+    whole +
+    pickWeighted(random, `|||.5|.${random.int(10_000)}`, '.|.000|.0000000001|.99999999999999999999|.1.2|,5')
   );
 }
 
-const sign = (random: Random) => mostly(random, '', '-|+|-|+|--| ');
+const sign = (random: Random) => pickWeighted(random, '', '-|+|-|+|--| ');
 
 function quantity(random: Random): string {
-  const suffix = mostly(
+  const suffix = pickWeighted(
     random,
     '|n|u|m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi|Ei|e3|E2|e-2|e+10|e-12',
     'K|ki|mi|MB| Gi|e|e1.5|Gi1|-1|e003|i|%',
@@ -40,22 +41,23 @@ function quantity(random: Random): string {
 
 function duration(random: Random): string {
   const part = () =>
-    decimal(random) + mostly(random, 'ns|us|µs|μs|ms|s|m|h', '|d|S| s|min|s |é|"|constructor');
-  return sign(random) + some(1 + random.int(2), part).join('');
+    decimal(random) + pickWeighted(random, 'ns|us|µs|μs|ms|s|m|h', '|d|S| s|min|s |é|"|constructor');
+  return sign(random) + repeat(1 + random.int(2), part).join('');
 }
 
 function schedule(random: Random): string {
   const value = () =>
-    mostly(random, '1|2|3|5|6', '0|7|13|24|32|60|jan|DEC|sun|Fri|L|+1|01||*|1#2|99999999999999999999');
-  const range = () => mostly(random, `*|*|?|${value()}|1-${value()}`, `${value()}-${value()}|*-2|1-2-3|`);
-  const part = () => range() + mostly(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
-  const field = () => mostly(random, `*|${part()}`, `${part()},${part()}|,`);
-  const fields = some(Number(mostly(random, '5', '0|4|6')), field).join(
-    mostly(random, ' ', '  |\t|\u00a0|\ufeff'),
+    pickWeighted(random, '1|2|3|5|6', '0|7|13|24|32|60|jan|DEC|sun|Fri|L|+1|01||*|1#2|99999999999999999999');
+  const range = () =>
+    pickWeighted(random, `*|*|?|${value()}|1-${value()}`, `${value()}-${value()}|*-2|1-2-3|`);
+  const part = () => range() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
+  const field = () => pickWeighted(random, `*|${part()}`, `${part()},${part()}|,`);
+  const fields = repeat(Number(pickWeighted(random, '5', '0|4|6')), field).join(
+    pickWeighted(random, ' ', '  |\t|\u00a0|\ufeff'),
   );
   return (
-    mostly(random, '', ' |TZ=UTC |CRON_TZ=Asia/Tokyo |TZ=Mars |TZ= ') +
-    mostly(random, fields, '@daily|@Daily|@hourly |@reboot|@every')
+    pickWeighted(random, '', ' |TZ=UTC |CRON_TZ=Asia/Tokyo |TZ=Mars |TZ= ') +
+    pickWeighted(random, fields, '@daily|@Daily|@hourly |@reboot|@every')
   );
 }
 
@@ -88,7 +90,7 @@ const messageOf = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) 
 
 function generated(name: string, generate: (random: Random) => string, requestOf: typeof cronJob): Scenario {
   const { random } = createSimulation({ seed: 1 });
-  const texts = [...new Set(some(count, () => generate(random)))];
+  const texts = [...new Set(repeat(inputCount, () => generate(random)))];
   return {
     name,
     steps: Buffer.from(texts.join()).toString('base64'),

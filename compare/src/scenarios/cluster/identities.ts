@@ -23,7 +23,7 @@ iq62OxbTGz1HMilghw==
 
 const role = (identity: { name: string; labels?: object }, fields: object) =>
   manifest('rbac.authorization.k8s.io/v1', 'ClusterRole', identity, fields);
-const reading = (...resources: string[]) => ({
+const readRules = (...resources: string[]) => ({
   rules: resources.map((resource) => ({ apiGroups: [''], resources: [resource], verbs: ['get'] })),
 });
 
@@ -32,7 +32,7 @@ export const identityScenarios: readonly Scenario[] = [
     name: 'token-secrets',
     covers: ['serviceaccount-token'],
     async run(session) {
-      const tokenOf = (name: string) =>
+      const tokenSecret = (name: string) =>
         manifest(
           'v1',
           'Secret',
@@ -41,7 +41,7 @@ export const identityScenarios: readonly Scenario[] = [
         );
       await session.create(
         ...['robot', 'listed'].map((name) => manifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
-        ...['robot', 'listed', 'nobody'].map(tokenOf),
+        ...['robot', 'listed', 'nobody'].map(tokenSecret),
       );
       await session.snapshot('filled', { random: ['Secret.data'] });
       session.record('keys', Object.keys((await session.get<Secret>('secrets/robot'))?.data ?? {}).sort());
@@ -56,14 +56,14 @@ export const identityScenarios: readonly Scenario[] = [
     async run(session) {
       const name = session.namespace;
       const part = (suffix: string, label: string, ...resources: string[]) =>
-        role({ name: `${name}-${suffix}`, labels: { [name]: label } }, reading(...resources));
+        role({ name: `${name}-${suffix}`, labels: { [name]: label } }, readRules(...resources));
       await session.create(
         part('a', 'second', 'secrets', 'pods'),
         part('b', 'first', 'pods', 'services'),
         role(
           { name },
           {
-            ...reading('nodes'),
+            ...readRules('nodes'),
             aggregationRule: { clusterRoleSelectors: [withLabel(name, 'first'), withLabel(name, 'second')] },
           },
         ),
@@ -115,11 +115,11 @@ export const identityScenarios: readonly Scenario[] = [
     covers: ['bootstrap-signer', 'token-cleaner'],
     alone: true,
     async run(session) {
-      const maps = '/api/v1/namespaces/kube-public/configmaps';
+      const configMaps = '/api/v1/namespaces/kube-public/configmaps';
       const secrets = '/api/v1/namespaces/kube-system/secrets';
       await session.request({
         method: 'POST',
-        path: maps,
+        path: configMaps,
         body: manifest('v1', 'ConfigMap', 'cluster-info', { data: { kubeconfig: 'kind: Config' } }),
       });
       const expirations = { future: '2999-01-01T00:00:00Z', passed: '2001-01-01T00:00:00Z', broken: 'soon' };
@@ -141,8 +141,8 @@ export const identityScenarios: readonly Scenario[] = [
       }
       await session.settle();
       await session.kubectl('get secrets -n kube-system --field-selector type=bootstrap.kubernetes.io/token');
-      await session.request({ path: `${maps}/cluster-info` });
-      for (const path of [`${secrets}/bootstrap-token-future`, `${maps}/cluster-info`])
+      await session.request({ path: `${configMaps}/cluster-info` });
+      for (const path of [`${secrets}/bootstrap-token-future`, `${configMaps}/cluster-info`])
         await session.request({ method: 'DELETE', path });
     },
   },

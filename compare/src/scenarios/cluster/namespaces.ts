@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
-import { manifest, pod, requesting, service, storageOf } from './objects.js';
+import { manifest, pod, requesting, service, storageFactories } from './objects.js';
 import { prepare, remove, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
 
 const quota = (name: string, hard: object, spec: object = {}) =>
   manifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
-const held = { name: 'held', finalizers: ['example.com/hold'] };
+const withFinalizer = { name: 'held', finalizers: ['example.com/hold'] };
 
 function untilConditions(session: Session): Promise<void> {
   return session.until(
@@ -45,9 +45,9 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await session.create(
-        manifest('v1', 'ConfigMap', held),
+        manifest('v1', 'ConfigMap', withFinalizer),
         manifest('v1', 'Secret', 'plain'),
-        manifest('rbac.authorization.k8s.io/v1', 'Role', held),
+        manifest('rbac.authorization.k8s.io/v1', 'Role', withFinalizer),
       );
       await session.delete(`namespaces/${session.namespace}`);
       await untilConditions(session);
@@ -84,7 +84,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       const target = `namespaces/${session.namespace}`;
-      await session.patch(target, { metadata: { finalizers: held.finalizers } });
+      await session.patch(target, { metadata: { finalizers: withFinalizer.finalizers } });
       await session.delete(target);
       await untilConditions(session);
       await session.snapshot('empty');
@@ -123,8 +123,8 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-objects',
     covers: ['resourcequota'],
     async run(session) {
-      const { claim } = storageOf(session.namespace);
-      const repeats = { random: ['Event.count'] };
+      const { claim } = storageFactories(session.namespace);
+      const ignoreEventCounts = { random: ['Event.count'] };
       await prepare(
         session,
         quota('objects', {
@@ -146,10 +146,10 @@ export const namespaceScenarios: readonly Scenario[] = [
           claim(name),
           manifest('rbac.authorization.k8s.io/v1', 'Role', name),
         );
-      await session.snapshot('full', repeats);
+      await session.snapshot('full', ignoreEventCounts);
       await session.patch('services/a', { spec: { type: 'ClusterIP' } });
       await session.kubectl('delete configmap,pvc,role a');
-      await session.snapshot('released', repeats);
+      await session.snapshot('released', ignoreEventCounts);
     },
   },
   {
@@ -159,7 +159,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       const scoped = (scopeName: string, operator: string, values?: string[]) => ({
         scopeSelector: { matchExpressions: [{ scopeName, operator, values }] },
       });
-      const { claim } = storageOf(session.namespace);
+      const { claim } = storageFactories(session.namespace);
       await schedule(
         session,
         pod('plain'),
@@ -198,15 +198,15 @@ export const namespaceScenarios: readonly Scenario[] = [
       // Waits for Kubernetes' next discovery (every 30 s). A quota created earlier would take five minutes.
       await sleep(35_000);
       const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
-      const counted = `count/bolts.${group}`;
+      const quotaKey = `count/bolts.${group}`;
       const untilUsed = (count: string) =>
         session.until(
           `${count} used`,
           async () =>
-            (await session.get<ResourceQuota>('resourcequotas/bolts'))?.status?.used?.[counted] === count,
+            (await session.get<ResourceQuota>('resourcequotas/bolts'))?.status?.used?.[quotaKey] === count,
           60_000,
         );
-      await session.create(bolt('a'), quota('bolts', { [counted]: 1 }));
+      await session.create(bolt('a'), quota('bolts', { [quotaKey]: 1 }));
       await untilUsed('1');
       await session.create(bolt('b'));
       await session.delete(`bolts.${group}/a`);
@@ -253,7 +253,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await session.create(
-        pod(held, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
+        pod(withFinalizer, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
         manifest('v1', 'ConfigMap', 'settings'),
       );
       await untilRunning(session, 'held');

@@ -1,13 +1,13 @@
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { manifest, ofApp, pod, requesting, service } from './objects.js';
+import { appMetadata, manifest, pod, requesting, service } from './objects.js';
 import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
 
 function untilTaints(session: Session, count: number): Promise<void> {
-  const hasThem = async () => ((await session.get<Node>('nodes/a'))?.spec?.taints ?? []).length === count;
-  return session.until(`${count} taints`, hasThem, 90_000);
+  const hasTaints = async () => ((await session.get<Node>('nodes/a'))?.spec?.taints ?? []).length === count;
+  return session.until(`${count} taints`, hasTaints, 90_000);
 }
 
 export const nodeScenarios: readonly Scenario[] = [
@@ -75,7 +75,7 @@ export const nodeScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await schedule(session, pod(ofApp('web'), { nodeName: 'a', ...tolerant }));
+      await schedule(session, pod(appMetadata('web'), { nodeName: 'a', ...tolerant }));
       await session.create(service('web'));
       const seenMs = Date.now() + 6_000;
       await session.until('the controller has seen the node ready', async () => Date.now() > seenMs);

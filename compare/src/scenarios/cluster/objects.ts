@@ -2,9 +2,9 @@ export const zoneLabel = 'topology.kubernetes.io/zone';
 export const hostLabel = 'kubernetes.io/hostname';
 
 /** A name, or the whole metadata. */
-type Identity = string | { readonly name: string; readonly [field: string]: unknown };
+type NameOrMetadata = string | { readonly name: string; readonly [field: string]: unknown };
 
-export function manifest(apiVersion: string, kind: string, identity: Identity, fields: object = {}) {
+export function manifest(apiVersion: string, kind: string, identity: NameOrMetadata, fields: object = {}) {
   return {
     apiVersion,
     kind,
@@ -13,37 +13,39 @@ export function manifest(apiVersion: string, kind: string, identity: Identity, f
   };
 }
 
-export const ofApp = (name: string, app = 'web') => ({ name, labels: { app } });
+export const appMetadata = (name: string, app = 'web') => ({ name, labels: { app } });
 
 /** Returns the part of a pod's spec with one container. */
 export const container = (fields: object) => ({ containers: [{ name: 'main', image: 'web', ...fields }] });
 
 export const requesting = (requests: object) => container({ resources: { requests } });
 
-export const pod = (identity: Identity, spec: object = {}) =>
+export const pod = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Pod', identity, { spec: { ...container({}), ...spec } });
 
-export const service = (identity: Identity, spec: object = {}) =>
+export const service = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Service', identity, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
 
 export const mounting = (...claims: string[]) => ({
   volumes: claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
 });
 
-export const sized = (storage: string) => ({ resources: { requests: { storage } } });
+export const storageRequest = (storage: string) => ({ resources: { requests: { storage } } });
 
 /**
  * Returns factories for objects that belong to one storage class. The names of volumes begin with its name.
  */
-export function storageOf(storageClassName: string) {
+export function storageFactories(storageClassName: string) {
   const driver = `${storageClassName}.example.com`;
   const shared = { storageClassName, accessModes: ['ReadWriteOnce'] };
   return {
     driver,
     storageClass: (fields: object = {}) =>
       manifest('storage.k8s.io/v1', 'StorageClass', storageClassName, { provisioner: driver, ...fields }),
-    claim: (identity: Identity, spec: object = {}) =>
-      manifest('v1', 'PersistentVolumeClaim', identity, { spec: { ...shared, ...sized('1Gi'), ...spec } }),
+    claim: (identity: NameOrMetadata, spec: object = {}) =>
+      manifest('v1', 'PersistentVolumeClaim', identity, {
+        spec: { ...shared, ...storageRequest('1Gi'), ...spec },
+      }),
     volume: (name: string, spec: object = {}, metadata: object = {}) => {
       const defaults = { ...shared, capacity: { storage: '1Gi' }, csi: { driver, volumeHandle: name } };
       const identity = { name: `${storageClassName}-${name}`, ...metadata };
@@ -59,4 +61,6 @@ export const withLabel = (key: string, ...values: string[]) => ({
 export const inZone = (zone: string) => ({ metadata: { labels: { [zoneLabel]: zone } } });
 
 /** Returns the patch of a Node with these resources. */
-export const offering = (resources: object) => ({ status: { capacity: resources, allocatable: resources } });
+export const withCapacity = (resources: object) => ({
+  status: { capacity: resources, allocatable: resources },
+});

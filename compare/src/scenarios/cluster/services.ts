@@ -1,10 +1,10 @@
 import type { Scenario } from '../../contract.js';
-import { container, inZone, manifest, ofApp, pod, service } from './objects.js';
+import { appMetadata, container, inZone, manifest, pod, service } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
 
-const serving = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
+const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
   pod(
-    ofApp(name),
+    appMetadata(name),
     container({
       image,
       ports: Object.entries(ports).map(([port, containerPort]) => ({ name: port, containerPort })),
@@ -12,7 +12,7 @@ const serving = (name: string, ports: Readonly<Record<string, number>>, image = 
   );
 const unready = container({ image: 'unready' });
 /** Kubernetes may write a slice without ports repeatedly, and only the first write has a trigger time. */
-const triggerTimes = {
+const ignoreTriggerTimes = {
   random: [
     'EndpointSlice.metadata.generation',
     'EndpointSlice.metadata.annotations',
@@ -25,9 +25,9 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-lifecycle',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await session.create(service(ofApp('web')));
+      await session.create(service(appMetadata('web')));
       await session.snapshot('no pods');
-      await schedule(session, pod(ofApp('a'), unready));
+      await schedule(session, pod(appMetadata('a'), unready));
       await session.snapshot('not ready');
       await session.kubelet.setPod('a', 'ready');
       await session.snapshot('ready');
@@ -48,9 +48,9 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       await schedule(
         session,
-        serving('a', { http: 80, admin: 90 }),
-        serving('b', { http: 80 }),
-        serving('c', { http: 81, admin: 90 }, 'unready'),
+        podWithPorts('a', { http: 80, admin: 90 }),
+        podWithPorts('b', { http: 80 }),
+        podWithPorts('c', { http: 81, admin: 90 }, 'unready'),
       );
       await session.create(
         service('named', {
@@ -61,7 +61,7 @@ export const serviceScenarios: readonly Scenario[] = [
         }),
         service('mistyped', { ports: [{ port: 80, targetPort: 'htpp' }] }),
       );
-      await session.snapshot('resolved', triggerTimes);
+      await session.snapshot('resolved', ignoreTriggerTimes);
       await session.patch('services/mistyped', { spec: { ports: [{ port: 80, targetPort: 80 }] } });
       await session.snapshot('corrected', { random: ['EndpointSlice.metadata.generation'] });
     },
@@ -72,15 +72,15 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       await schedule(
         session,
-        pod(ofApp('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
-        pod(ofApp('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
+        pod(appMetadata('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
+        pod(appMetadata('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
       );
       await session.create(
         service('peers', { clusterIP: 'None', publishNotReadyAddresses: true }),
         service('portless', { clusterIP: 'None', ports: [] }),
         service('external', { type: 'ExternalName', externalName: 'example.com' }),
       );
-      await session.snapshot('published', triggerTimes);
+      await session.snapshot('published', ignoreTriggerTimes);
       await session.kubelet.holdTermination(true);
       await session.delete('pods/a');
       await session.snapshot('terminating');
@@ -91,7 +91,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-service-changes',
     covers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
     async run(session) {
-      await schedule(session, pod(ofApp('a')), pod(ofApp('b', 'db')));
+      await schedule(session, pod(appMetadata('a')), pod(appMetadata('b', 'db')));
       await prepare(session, service('web'), service('alias'));
       await session.patch('services/web', { metadata: { labels: { team: 'red' } } });
       await session.snapshot('labelled');
@@ -131,7 +131,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-repair',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(session, pod(ofApp('a')));
+      await schedule(session, pod(appMetadata('a')));
       await prepare(session, service('web'));
       await session.delete('endpoints/web');
       await session.kubectl('delete endpointslices --all --wait=false');
@@ -155,7 +155,7 @@ export const serviceScenarios: readonly Scenario[] = [
       ];
       await session.create(
         service('db', { selector: undefined, ports }),
-        manifest('v1', 'Endpoints', { ...ofApp('db'), annotations: { note: 'kept' } }, { subsets }),
+        manifest('v1', 'Endpoints', { ...appMetadata('db'), annotations: { note: 'kept' } }, { subsets }),
       );
       await session.snapshot('mirrored');
       await session.patch('endpoints/db', {
@@ -177,9 +177,9 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('b');
       await schedule(
         session,
-        pod(ofApp('a'), { nodeName: 'a' }),
-        pod(ofApp('b'), { nodeName: 'b' }),
-        pod(ofApp('c'), { nodeName: 'a', ...unready }),
+        pod(appMetadata('a'), { nodeName: 'a' }),
+        pod(appMetadata('b'), { nodeName: 'b' }),
+        pod(appMetadata('c'), { nodeName: 'a', ...unready }),
       );
       for (const trafficDistribution of ['PreferClose', 'PreferSameZone', 'PreferSameNode'])
         await session.create(service(trafficDistribution.toLowerCase(), { trafficDistribution }));
@@ -194,26 +194,26 @@ export const serviceScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
-      await schedule(session, pod(ofApp('a'), { nodeName: 'a' }));
-      const repeats = { random: ['Event.count'] };
+      await schedule(session, pod(appMetadata('a'), { nodeName: 'a' }));
+      const ignoreEventCounts = { random: ['Event.count'] };
       await session.create(
         service({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
       );
-      await session.snapshot('too few endpoints', repeats);
-      await schedule(session, pod(ofApp('b'), { nodeName: 'b' }));
-      await session.snapshot('hints', repeats);
-      await schedule(session, pod(ofApp('c'), { nodeName: 'b' }));
-      await session.snapshot('uneven', repeats);
+      await session.snapshot('too few endpoints', ignoreEventCounts);
+      await schedule(session, pod(appMetadata('b'), { nodeName: 'b' }));
+      await session.snapshot('hints', ignoreEventCounts);
+      await schedule(session, pod(appMetadata('c'), { nodeName: 'b' }));
+      await session.snapshot('uneven', ignoreEventCounts);
       await remove(session, 'pods/c');
       await session.kubectl('annotate service web service.kubernetes.io/topology-mode-');
-      await session.snapshot('disabled', repeats);
+      await session.snapshot('disabled', ignoreEventCounts);
     },
   },
   {
     name: 'endpoints-port-order',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(session, pod(ofApp('a')));
+      await schedule(session, pod(appMetadata('a')));
       const ports = Object.entries({
         http: 80,
         https: 443,
@@ -239,7 +239,7 @@ export const serviceScenarios: readonly Scenario[] = [
     covers: ['endpointslice'],
     async run(session) {
       await prepare(session, service('web'));
-      await session.create(pod(ofApp('a'), { nodeName: 'nowhere' }));
+      await session.create(pod(appMetadata('a'), { nodeName: 'nowhere' }));
       await session.kubelet.setPod('a', 'ready');
       await untilEvent(session, 'FailedToUpdateEndpointSlices');
       session.record('slices', await session.list('endpointslices'));

@@ -1,10 +1,18 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario } from '../../contract.js';
-import { hostLabel, manifest, mounting, pod, sized, storageOf, withLabel } from './objects.js';
+import {
+  hostLabel,
+  manifest,
+  mounting,
+  pod,
+  storageFactories,
+  storageRequest,
+  withLabel,
+} from './objects.js';
 import { bind, prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 /** The binder repeats its Events every 15 s, counted from its start. */
-const repeats = { random: ['Event.count'] };
+const ignoreEventCounts = { random: ['Event.count'] };
 const dataClaim = 'persistentvolumeclaims/data';
 
 export const volumeScenarios: readonly Scenario[] = [
@@ -12,25 +20,25 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-matching',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const { claim, volume } = storageOf(session.namespace);
-      const of = (storage: string) => ({ capacity: { storage } });
+      const { claim, volume } = storageFactories(session.namespace);
+      const withSize = (storage: string) => ({ capacity: { storage } });
       await prepare(
         session,
-        volume('tiny', of('1Mi')),
-        volume('small', of('2Gi')),
-        volume('large', of('9Gi')),
+        volume('tiny', withSize('1Mi')),
+        volume('small', withSize('2Gi')),
+        volume('large', withSize('9Gi')),
         volume('many', { accessModes: ['ReadWriteOnce', 'ReadWriteMany'] }),
         volume('block', { volumeMode: 'Block' }),
-        volume('gold', of('20Gi'), { labels: { tier: 'gold' } }),
+        volume('gold', withSize('20Gi'), { labels: { tier: 'gold' } }),
       );
       await session.create(
         claim('data'),
         claim('block', { volumeMode: 'Block' }),
         claim('gold', { selector: withLabel('tier', 'gold') }),
-        claim('huge', sized('1Ti')),
-        claim('classless', { storageClassName: '', ...sized('1Pi') }),
+        claim('huge', storageRequest('1Ti')),
+        claim('classless', { storageClassName: '', ...storageRequest('1Pi') }),
       );
-      await session.snapshot('bound', repeats);
+      await session.snapshot('bound', ignoreEventCounts);
       await session.kubectl('get pvc');
       await session.kubectl(`describe pv ${session.namespace}-small`);
     },
@@ -40,28 +48,28 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-binder'],
     async run(session) {
       const { namespace } = session;
-      const { claim, volume } = storageOf(namespace);
+      const { claim, volume } = storageFactories(namespace);
       await prepare(
         session,
         volume('free'),
         volume('wanted'),
         volume('reserved', { claimRef: { namespace, name: 'owner' } }),
       );
-      const naming = (name: string) => ({ volumeName: `${namespace}-${name}` });
-      const free = naming('free');
+      const forVolume = (name: string) => ({ volumeName: `${namespace}-${name}` });
+      const forFreeVolume = forVolume('free');
       await session.create(
-        claim('large', { ...free, ...sized('2Gi') }),
-        claim('class', { ...free, storageClassName: 'other' }),
-        claim('mode', { ...free, volumeMode: 'Block' }),
-        claim('access', { ...free, accessModes: ['ReadWriteMany'] }),
-        claim('data', naming('wanted')),
-        claim('thief', naming('reserved')),
-        claim('early', naming('missing')),
+        claim('large', { ...forFreeVolume, ...storageRequest('2Gi') }),
+        claim('class', { ...forFreeVolume, storageClassName: 'other' }),
+        claim('mode', { ...forFreeVolume, volumeMode: 'Block' }),
+        claim('access', { ...forFreeVolume, accessModes: ['ReadWriteMany'] }),
+        claim('data', forVolume('wanted')),
+        claim('thief', forVolume('reserved')),
+        claim('early', forVolume('missing')),
       );
       await untilPhase(session, 'persistentvolumeclaims/data', 'Bound');
-      await session.snapshot('named', repeats);
+      await session.snapshot('named', ignoreEventCounts);
       await session.create(claim('owner', { storageClassName: 'other' }));
-      await session.snapshot('reserved', repeats);
+      await session.snapshot('reserved', ignoreEventCounts);
     },
   },
   {
@@ -69,29 +77,29 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-binder'],
     async run(session) {
       const { namespace } = session;
-      const { claim, volume, driver } = storageOf(namespace);
-      const deletes = { persistentVolumeReclaimPolicy: 'Delete' };
+      const { claim, volume, driver } = storageFactories(namespace);
+      const deletePolicy = { persistentVolumeReclaimPolicy: 'Delete' };
       const volumes = [
         volume('kept'),
-        volume('csi', deletes),
-        volume('made', deletes, { annotations: { 'pv.kubernetes.io/provisioned-by': driver } }),
-        volume('nfs', { ...deletes, csi: undefined, nfs: { server: 'nfs', path: '/' } }),
-        volume('host', { ...deletes, csi: undefined, hostPath: { path: '/nonexistent/data' } }),
+        volume('csi', deletePolicy),
+        volume('made', deletePolicy, { annotations: { 'pv.kubernetes.io/provisioned-by': driver } }),
+        volume('nfs', { ...deletePolicy, csi: undefined, nfs: { server: 'nfs', path: '/' } }),
+        volume('host', { ...deletePolicy, csi: undefined, hostPath: { path: '/nonexistent/data' } }),
         volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
       await prepare(session, ...volumes);
       await bind(session, ...volumes.map(({ metadata: { name } }) => claim(name, { volumeName: name })));
       await session.kubectl('delete pvc --all');
-      await session.snapshot('released', repeats);
+      await session.snapshot('released', ignoreEventCounts);
       await session.patch(`persistentvolumes/${namespace}-kept`, { spec: { claimRef: null } });
-      await session.snapshot('available again', repeats);
+      await session.snapshot('available again', ignoreEventCounts);
     },
   },
   {
     name: 'volume-protection',
     covers: ['persistentvolumeclaim-protection', 'persistentvolume-protection'],
     async run(session) {
-      const { claim, volume } = storageOf(session.namespace);
+      const { claim, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
       await bind(session, claim('data'));
@@ -113,7 +121,7 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-lost',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const { claim, volume } = storageOf(session.namespace);
+      const { claim, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data'));
       await bind(session, claim('data'));
@@ -140,24 +148,24 @@ export const volumeScenarios: readonly Scenario[] = [
         late: { volumeBindingMode: 'WaitForFirstConsumer' },
       };
       for (const [name, fields] of Object.entries(classes)) {
-        const { claim, storageClass } = storageOf(`${session.namespace}-${name}`);
+        const { claim, storageClass } = storageFactories(`${session.namespace}-${name}`);
         await prepare(session, storageClass(fields));
         await session.create(claim(name));
       }
-      await session.snapshot('waiting', repeats);
+      await session.snapshot('waiting', ignoreEventCounts);
       await prepare(session, pod('web', { ...mounting('late'), schedulerName: 'other' }));
       await session.kubectl('label pvc late seen=again');
-      await session.snapshot('a pod waits', repeats);
+      await session.snapshot('a pod waits', ignoreEventCounts);
     },
   },
   {
     name: 'volume-expansion',
     covers: ['persistentvolume-expander'],
     async run(session) {
-      const { claim, volume, storageClass } = storageOf(session.namespace);
+      const { claim, volume, storageClass } = storageFactories(session.namespace);
       await prepare(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
       await bind(session, claim('data'));
-      await session.patch(dataClaim, { spec: sized('2Gi') });
+      await session.patch(dataClaim, { spec: storageRequest('2Gi') });
       await session.snapshot('requested');
       await session.patch(`persistentvolumes/${session.namespace}-data`, {
         spec: { capacity: { storage: '2Gi' } },
@@ -169,8 +177,8 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-attributes',
     covers: ['volumeattributesclass-protection', 'persistentvolume-binder'],
     async run(session) {
-      const { claim, volume, driver } = storageOf(session.namespace);
-      const ofClass = { volumeAttributesClassName: session.namespace };
+      const { claim, volume, driver } = storageFactories(session.namespace);
+      const attributesClass = { volumeAttributesClassName: session.namespace };
       const target = `volumeattributesclasses/${session.namespace}`;
       await prepare(
         session,
@@ -179,9 +187,9 @@ export const volumeScenarios: readonly Scenario[] = [
           parameters: { iops: '100' },
         }),
         volume('plain'),
-        volume('tuned', { ...ofClass, capacity: { storage: '2Gi' } }),
+        volume('tuned', { ...attributesClass, capacity: { storage: '2Gi' } }),
       );
-      await bind(session, claim('data', ofClass));
+      await bind(session, claim('data', attributesClass));
       await session.delete(target);
       await session.snapshot('in use');
       await remove(session, dataClaim);
@@ -193,10 +201,14 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'ephemeral-claims',
     covers: ['ephemeral-volume'],
     async run(session) {
-      const { claim } = storageOf(session.namespace);
+      const { claim } = storageFactories(session.namespace);
       const volumeClaimTemplate = {
         metadata: { labels: { app: 'web' } },
-        spec: { storageClassName: session.namespace, accessModes: ['ReadWriteOnce'], ...sized('1Gi') },
+        spec: {
+          storageClassName: session.namespace,
+          accessModes: ['ReadWriteOnce'],
+          ...storageRequest('1Gi'),
+        },
       };
       const spec = {
         schedulerName: 'other',
@@ -204,11 +216,11 @@ export const volumeScenarios: readonly Scenario[] = [
       };
       await prepare(session, claim('late-data'));
       await session.create(pod('web', spec), pod('late', spec));
-      await session.snapshot('one name is taken', repeats);
+      await session.snapshot('one name is taken', ignoreEventCounts);
       await session.delete('persistentvolumeclaims/late-data');
       await session.delete('pods/web');
       await untilGone(session, 'persistentvolumeclaims/web-data');
-      await session.snapshot('the name is free', repeats);
+      await session.snapshot('the name is free', ignoreEventCounts);
     },
   },
   {
@@ -216,7 +228,7 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['attachdetach'],
     alone: true,
     async run(session) {
-      const { claim, volume } = storageOf(session.namespace);
+      const { claim, volume } = storageFactories(session.namespace);
       const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
       await prepare(session, volume('data'));
@@ -243,7 +255,7 @@ export const volumeScenarios: readonly Scenario[] = [
     alone: true,
     slow: true,
     async run(session) {
-      const { claim, storageClass } = storageOf(session.namespace);
+      const { claim, storageClass } = storageFactories(session.namespace);
       await prepare(
         session,
         claim('data', { storageClassName: undefined }),
@@ -252,14 +264,14 @@ export const volumeScenarios: readonly Scenario[] = [
       const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
       await session.create(storageClass({ metadata: { name: session.namespace, annotations } }));
       await untilEvent(session, 'ExternalProvisioning');
-      await session.snapshot('has the class', repeats);
+      await session.snapshot('has the class', ignoreEventCounts);
     },
   },
   {
     name: 'host-volumes',
     covers: ['persistentvolume-binder', 'persistentvolume-expander'],
     async run(session) {
-      const { claim, volume, storageClass } = storageOf(session.namespace);
+      const { claim, volume, storageClass } = storageFactories(session.namespace);
       const source = { csi: undefined, persistentVolumeReclaimPolicy: 'Delete' };
       const nodeAffinity = { required: { nodeSelectorTerms: [withLabel(hostLabel, 'node-0')] } };
       await prepare(
@@ -273,7 +285,7 @@ export const volumeScenarios: readonly Scenario[] = [
         ...['data', 'local'].map((name) => claim(name, { volumeName: `${session.namespace}-${name}` })),
       );
       for (const name of ['data', 'local'])
-        await session.patch(`persistentvolumeclaims/${name}`, { spec: sized('2Gi') });
+        await session.patch(`persistentvolumeclaims/${name}`, { spec: storageRequest('2Gi') });
       await session.snapshot('nobody expands them');
       await session.kubectl('delete pvc --all');
       await session.snapshot('nobody deletes them');

@@ -12,7 +12,7 @@ const pod = (spec: string, only: readonly string[], also: Sample['also'] = {}): 
 });
 const container = 'containers: [{name: c, image: i}]';
 const source = 'spec.volumes.0.projected.sources.0';
-const projecting = (name: string, fields: string, also?: Sample['also']) =>
+const projectedVolumePod = (name: string, fields: string, also?: Sample['also']) =>
   pod(
     `${container}, volumes: [{name: v, projected: {sources: [{${name}: {${fields}}}]}}]`,
     [`${source}.${name}`],
@@ -30,9 +30,9 @@ const samples: readonly Sample[] = [
     ['spec.containers.0.env.0.valueFrom.fileKeyRef'],
     { 'spec.containers.0.env.0.valueFrom.fileKeyRef.volumeName': ['s'] },
   ),
-  projecting('clusterTrustBundle', "name: 'example.com:a:b', path: p"),
-  projecting('clusterTrustBundle', 'signerName: example.com/a, labelSelector: {}, path: p'),
-  projecting('podCertificate', 'signerName: example.com/a, keyType: ED25519, keyPath: k', {
+  projectedVolumePod('clusterTrustBundle', "name: 'example.com:a:b', path: p"),
+  projectedVolumePod('clusterTrustBundle', 'signerName: example.com/a, labelSelector: {}, path: p'),
+  projectedVolumePod('podCertificate', 'signerName: example.com/a, keyType: ED25519, keyPath: k', {
     [`${source}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
     [`${source}.podCertificate.certificateChainPath`]: ['k'],
   }),
@@ -65,7 +65,7 @@ const samples: readonly Sample[] = [
   },
 ];
 
-const verdict = ({ code, body }: ApiResult) => [code, valueAt(body, 'message')];
+const codeAndMessage = ({ code, body }: ApiResult) => [code, valueAt(body, 'message')];
 
 async function trustBundles(session: Session): Promise<void> {
   const pathIn = (version: string) => `/apis/certificates.k8s.io/${version}/clustertrustbundles?dryRun=All`;
@@ -74,7 +74,13 @@ async function trustBundles(session: Session): Promise<void> {
   await session.until('the CA is published', () => session.get('configmaps/kube-root-ca.crt'));
   const pem = String(valueAt(await session.get('configmaps/kube-root-ca.crt'), 'data', 'ca.crt'));
   const create = (label: string, name: string, spec: object) =>
-    session.request({ label, method: 'POST', path, body: { metadata: { name }, spec }, select: verdict });
+    session.request({
+      label,
+      method: 'POST',
+      path,
+      body: { metadata: { name }, spec },
+      select: codeAndMessage,
+    });
   const contents = {
     empty: '',
     twice: `${pem}\n${pem}`,

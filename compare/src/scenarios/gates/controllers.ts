@@ -28,10 +28,11 @@ export const gatedControllerScenarios: readonly Scenario[] = [
     name: 'published-trust-bundle',
     covers: ['kube-apiserver-serving-clustertrustbundle-publisher'],
     async run(session) {
-      const own = 'clustertrustbundles --field-selector=spec.signerName=kubernetes.io/kube-apiserver-serving';
+      const servingBundles =
+        'clustertrustbundles --field-selector=spec.signerName=kubernetes.io/kube-apiserver-serving';
       await session.settle();
       await session.kubectl([
-        ...`get ${own} -o`.split(' '),
+        ...`get ${servingBundles} -o`.split(' '),
         'go-template={{range .items}}{{len .metadata.name}}{{end}}',
       ]);
     },

@@ -1,15 +1,16 @@
 import type { Scenario } from '../../contract.js';
-import { any, definitions, named, things } from '../api/custom.js';
+import { anySchema, crds, named, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
-import { define, definition, free, lines, thing, version } from './parts.js';
+import { anyFields, crdPath, define, lines, thing, version } from './parts.js';
 
-const each = (text: string, step: (line: string) => string) => lines(text.trim().split(/\n */).map(step));
-const attempt = (spec: string) => `POST ${definitions}?dryRun=All quiet {${named}, ${spec}}}`;
+const stepPerLine = (text: string, step: (line: string) => string) =>
+  lines(text.trim().split(/\n */).map(step));
+const dryRunCrd = (spec: string) => `POST ${crds}?dryRun=All quiet {${named}, ${spec}}}`;
 const v1 = 'name: v1, served: true, storage: true';
-const map = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
-const set = 'type: array, x-kubernetes-list-type: set, items';
+const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
+const setList = 'type: array, x-kubernetes-list-type: set, items';
 const rules = 'x-kubernetes-validations';
-const embedded = `${free}, x-kubernetes-embedded-resource: true`;
+const embedded = `${anyFields}, x-kubernetes-embedded-resource: true`;
 
 const fieldSchemas = `
   type: text
@@ -34,14 +35,14 @@ const fieldSchemas = `
   x-kubernetes-int-or-string: true, ${embedded}
   anyOf: [{type: integer}, {type: string}]
   type: string, oneOf: [{type: string, default: a, description: a, nullable: true}]
-  ${map}: []
-  ${map}: [a], items: {type: string}
-  ${map}: [b], items: {type: object, nullable: true}
-  ${map}: [a, a], items: {type: object, properties: {a: {type: string, nullable: true}}}
-  ${map}: [a], items: {type: object, required: [a], properties: {a: {type: array, items: {type: string}}}}
-  ${set}: {type: object, nullable: true}
-  ${set}: {${set}: {type: string}}
-  ${set}: {type: string}, default: [a, a]
+  ${mapList}: []
+  ${mapList}: [a], items: {type: string}
+  ${mapList}: [b], items: {type: object, nullable: true}
+  ${mapList}: [a, a], items: {type: object, properties: {a: {type: string, nullable: true}}}
+  ${mapList}: [a], items: {type: object, required: [a], properties: {a: {type: array, items: {type: string}}}}
+  ${setList}: {type: object, nullable: true}
+  ${setList}: {${setList}: {type: string}}
+  ${setList}: {type: string}, default: [a, a]
   type: integer, default: a
   type: integer, default: 1, minimum: 2
   type: string, default: a, enum: [b]
@@ -83,14 +84,14 @@ const versionParts = `
 const specs = `
   conversion: {}
   versions: [{${v1}}]
-  versions: [{name: V1, ${any}}]
-  versions: [{${v1}, ${any}}, {name: v1, ${any}}]
-  versions: [{${v1}, ${any}}, {name: v2, storage: true, subresources: {status: {}}}]
-  versions: [{${v1}, ${any}}, {name: v2, ${any}, additionalPrinterColumns: [{}]}]
-  versions: [{${v1}, ${any}}], preserveUnknownFields: true
-  versions: [{${v1}, ${any}}], conversion: {strategy: A, webhook: {conversionReviewVersions: [v1]}}
-  versions: [{${v1}, ${any}}], conversion: {strategy: Webhook}
-  versions: [{${v1}, ${any}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
+  versions: [{name: V1, ${anySchema}}]
+  versions: [{${v1}, ${anySchema}}, {name: v1, ${anySchema}}]
+  versions: [{${v1}, ${anySchema}}, {name: v2, storage: true, subresources: {status: {}}}]
+  versions: [{${v1}, ${anySchema}}, {name: v2, ${anySchema}, additionalPrinterColumns: [{}]}]
+  versions: [{${v1}, ${anySchema}}], preserveUnknownFields: true
+  versions: [{${v1}, ${anySchema}}], conversion: {strategy: A, webhook: {conversionReviewVersions: [v1]}}
+  versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook}
+  versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
 
 /** Texts around the edges of each format, separated by bars. */
 const formats = {
@@ -142,43 +143,43 @@ const values = `
   keyed: [{b: 1, a: 1}, {b: 1, a: 1}]
   keyed: [1]`;
 
-export const definitionScenarios: readonly Scenario[] = [
+export const crdScenarios: readonly Scenario[] = [
   scripted(
     'definitions-faulty',
     `
-    ${each(fieldSchemas, (schema) => attempt(`versions: [${version('v1', `a: {${schema}}`)}]`))}
-    ${each(rootSchemas, (root) => attempt(`versions: [{${v1}, subresources: {status: {}}, schema: {openAPIV3Schema: {${root}}}}]`))}
-    ${each(versionParts, (part) => attempt(`versions: [${version('v1', 'a: {type: string}', part)}]`))}
-    ${each(specs, attempt)}
-    POST ${definitions} {metadata: {name: a}}
-    POST ${definitions} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
-    POST ${definitions} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
-      spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1}, ${any}}]}}
+    ${stepPerLine(fieldSchemas, (schema) => dryRunCrd(`versions: [${version('v1', `a: {${schema}}`)}]`))}
+    ${stepPerLine(rootSchemas, (root) => dryRunCrd(`versions: [{${v1}, subresources: {status: {}}, schema: {openAPIV3Schema: {${root}}}}]`))}
+    ${stepPerLine(versionParts, (part) => dryRunCrd(`versions: [${version('v1', 'a: {type: string}', part)}]`))}
+    ${stepPerLine(specs, dryRunCrd)}
+    POST ${crds} {metadata: {name: a}}
+    POST ${crds} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
+    POST ${crds} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
+      spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1}, ${anySchema}}]}}
     ${define(version('v1', ''))}
     kubectl get crd as.$NS.k8s.io -o jsonpath={.status.conditions[?(@.status=="False")].message}
-    MERGE ${definition} {spec: {group: a.io, scope: Cluster, names: {plural: as, kind: A}}}
-    MERGE ${definition}?dryRun=All {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1],
+    MERGE ${crdPath} {spec: {group: a.io, scope: Cluster, names: {plural: as, kind: A}}}
+    MERGE ${crdPath}?dryRun=All {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1],
       clientConfig: {url: 'https://hook.invalid', caBundle: Cg==}}}}}
-    MERGE ${definition}/status?dryRun=All {status: {storedVersions: [v9]}}
-    MERGE ${definition}/status {status: {acceptedNames: {plural: A}}}`,
+    MERGE ${crdPath}/status?dryRun=All {status: {storedVersions: [v9]}}
+    MERGE ${crdPath}/status {status: {acceptedNames: {plural: A}}}`,
   ),
   scripted(
     'definitions-names',
     `
     ${define(version('v1', ''))}
-    MERGE ${definition} quiet {spec: {names: {shortNames: [own]}}}
-    POST ${definitions} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
-      names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1}, ${any}}]}}
+    MERGE ${crdPath} quiet {spec: {names: {shortNames: [own]}}}
+    POST ${crds} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
+      names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1}, ${anySchema}}]}}
     settle
-    MERGE ${definition} quiet {spec: {names: {shortNames: [aa, bb]}}}
+    MERGE ${crdPath} quiet {spec: {names: {shortNames: [aa, bb]}}}
     settle
-    GET ${definition}
-    DELETE ${definition}?uid=a
+    GET ${crdPath}
+    DELETE ${crdPath}?uid=a
     DELETE /api/v1/namespaces/$NS?uid=a
-    DELETE ${definitions}/others.$NS.io?propagationPolicy=Foreground
+    DELETE ${crds}/others.$NS.io?propagationPolicy=Foreground
     gone customresourcedefinitions/others.$NS.io
     settle
-    GET ${definition}`,
+    GET ${crdPath}`,
   ),
   scripted(
     'definitions-values',
@@ -188,13 +189,13 @@ export const definitionScenarios: readonly Scenario[] = [
         'v1',
         `${formatFields}, size: {type: integer}, big: {type: number, minimum: 0.00002, maximum: 1000000},
         inner: {${embedded}}, open: {type: object, additionalProperties: true},
-        keyed: {${map}: [b, a], items: {type: object, required: [a, b], properties: {a: {type: integer}, b: {type: integer}}}},
+        keyed: {${mapList}: [b, a], items: {type: object, required: [a, b], properties: {a: {type: integer}, b: {type: integer}}}},
         few: {type: object, maxProperties: 1, required: [c], additionalProperties: {type: integer},
         ${rules}: [{rule: 'false', fieldPath: "['a.b']"}]}`,
         'subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}',
       ),
     )}
-    ${each(formatValues.join('\n') + values, (value) => `POST ${things}?dryRun=All {spec: {${value}}, ${thing('a')}}`)}
+    ${stepPerLine(formatValues.join('\n') + values, (value) => `POST ${things}?dryRun=All {spec: {${value}}, ${thing('a')}}`)}
     POST ${things} {apiVersion: $NS.io/v1, kind: Other, metadata: {name: a}}
     POST ${things} {apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a, labels: {a: 1}}}
     POST ${things} {${thing('a')}}

@@ -1,35 +1,36 @@
-import { definitions, named } from '../api/custom.js';
+import { crds, named } from '../api/custom.js';
 
-export const definition = `${definitions}/things.$NS.io`;
-export const free = 'type: object, x-kubernetes-preserve-unknown-fields: true';
+export const crdPath = `${crds}/things.$NS.io`;
+export const anyFields = 'type: object, x-kubernetes-preserve-unknown-fields: true';
 export const thing = (name: string, version = 'v1') =>
   `apiVersion: $NS.io/${version}, kind: Thing, metadata: {name: ${name}}`;
 
 /** A version whose spec has these properties. v1 is the storage version. */
 export const version = (name: string, properties: string, more = '') =>
   `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object, properties: ` +
-  `{status: {${free}}, spec: {type: object, properties: {${properties}}}}}}, ${more}}`;
+  `{status: {${anyFields}}, spec: {type: object, properties: {${properties}}}}}}, ${more}}`;
 
 /** The JSON pointer to the schema of a version's spec. */
-export const specOf = (at: number) => `/spec/versions/${at}/schema/openAPIV3Schema/properties/spec`;
+export const specPointer = (versionIndex: number) =>
+  `/spec/versions/${versionIndex}/schema/openAPIV3Schema/properties/spec`;
 
 /** Steps that create the Thing CRD, for a script that is indented by four spaces. */
 export const define = (versions: string, more = '') =>
-  `POST ${definitions} quiet {${named}, versions: [${versions}], ${more}}}
+  `POST ${crds} quiet {${named}, versions: [${versions}], ${more}}}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;
 
-export const redefine = (operations: string) => `JSON ${definition} quiet [${operations}]\n    settle`;
-export const undefine = `DELETE ${definition} quiet\n    gone customresourcedefinitions/things.$NS.io`;
+export const patchCrd = (operations: string) => `JSON ${crdPath} quiet [${operations}]\n    settle`;
+export const deleteCrd = `DELETE ${crdPath} quiet\n    gone customresourcedefinitions/things.$NS.io`;
 export const lines = (steps: readonly string[]) => steps.join('\n    ');
 
 /** For a CRD with the versions v2 and v1, in this order. */
-export const storeAs = (name: string) =>
-  redefine(
+export const setStorageVersion = (name: string) =>
+  patchCrd(
     `{op: add, path: /spec/versions/0/storage, value: ${name === 'v2'}}, {op: add, path: /spec/versions/1/storage, value: ${name === 'v1'}}`,
   );
 
-export const byWebhook =
+export const webhookConversion =
   'conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: $CLIENT}}';
 
 /** The response of a conversion webhook: `address` in v1 is `host` in v2. */

@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { idle, scripted } from '../api/script.js';
+import { idleSpec, scripted } from '../api/script.js';
 import { head } from '../usage/parts.js';
 import { register, withWebhook } from '../usage/webhooks.js';
 import { lines } from './parts.js';
@@ -9,7 +9,7 @@ const claim = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: 
 const container = (more: string) => `template: {spec: {containers: [{name: c, image: i, ${more}}]}}`;
 
 /** Objects that are stored in another form than they are sent in: apiVersion, kind, resource, fields. */
-const respelled = [
+const nonCanonicalObjects = [
   ...[
     'resources: {limits: {cpu: 0.5}}',
     'resources: {limits: {cpu: 1000m}}',
@@ -46,7 +46,7 @@ const respelled = [
 ];
 const applyAll = (query: string) =>
   lines([
-    ...respelled.map(
+    ...nonCanonicalObjects.map(
       ([apiVersion = '', kind = '', resource, fields], at) =>
         `APPLY ${apiVersion}/${resource}/a${at}?fieldManager=${query} {${head(apiVersion, kind, `a${at}`)}, ${fields}}`,
     ),
@@ -129,7 +129,7 @@ export const verbScenarios: readonly Scenario[] = [
     GET apps/v1/statefulsets?fieldSelector=status.successful%3D1
     POST v1/events quiet {metadata: {name: a}, involvedObject: {namespace: $NS}}
     DELETE v1/events/a?propagationPolicy=Foreground
-    POST v1/pods quiet {metadata: {name: a}, spec: {nodeName: none, ${idle}}}
+    POST v1/pods quiet {metadata: {name: a}, spec: {nodeName: none, ${idleSpec}}}
     DELETE v1/pods/a quiet
     DELETE v1/pods/a?propagationPolicy=Orphan`,
   ),

@@ -1,6 +1,6 @@
 import { deepEqual, type FieldType, isObject, knowsField, objectType } from '@kubelab/api';
 import type { Subject } from '@kubelab/e2e/samples';
-import { oddValues, otherValue, wrongValues } from './values.js';
+import { edgeCaseValues, otherValue, undecodableValues } from './values.js';
 
 /** The change of one field. */
 export interface Change {
@@ -11,7 +11,7 @@ export interface Change {
   readonly sort: 'plausible' | 'odd' | 'undecodable';
 }
 
-interface Place {
+interface FieldNode {
   readonly path: readonly string[];
   readonly type: FieldType;
   readonly value: unknown;
@@ -20,7 +20,7 @@ interface Place {
 }
 
 /** Yields all nested fields, including the absent fields of present objects. */
-function* placesBelow({ path, type, value, key }: Place): Generator<Place> {
+function* descendantFields({ path, type, value, key }: FieldNode): Generator<FieldNode> {
   if (type.is === 'scalar' || typeof value !== 'object' || value === null) return;
   const children =
     type.is === 'object' && isObject(value)
@@ -37,28 +37,33 @@ function* placesBelow({ path, type, value, key }: Place): Generator<Place> {
         );
   for (const child of children) {
     yield child;
-    yield* placesBelow(child);
+    yield* descendantFields(child);
   }
 }
 
-function placesOf({ kind, object }: Subject): Place[] {
-  return [...placesBelow({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' })];
+function allFields({ kind, object }: Subject): FieldNode[] {
+  return [
+    ...descendantFields({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' }),
+  ];
 }
 
 /** All kinds have the same metadata, except for the rules for these fields. */
-const ownMetadata = /^metadata\.(name|generateName|finalizers)$/;
+const kindSpecificMetadata = /^metadata\.(name|generateName|finalizers)$/;
 
 /** The scenario `fields-later` shows that kubelab has these fields, and Kubernetes 1.34 does not. */
 const laterFields =
   /\.(Container\.restartPolicy(Rules)?|hostnameOverride|tolerance|serviceAccountTokenInSecrets|\w+SetStrategy\.maxUnavailable)$/;
 
-function isChanged({ sample: { only, skip = [], fixed = [] } }: Subject, { path, key }: Place): boolean {
+function shouldChange(
+  { sample: { only, skip = [], fixed = [] } }: Subject,
+  { path, key }: FieldNode,
+): boolean {
   const text = path.join('.');
   if (laterFields.test(key) || fixed.includes(text) || skip.some((prefix) => text.startsWith(`${prefix}.`)))
     return false;
   if (only !== undefined) return only.some((prefix) => `${text}.`.startsWith(`${prefix}.`));
   return (
-    ownMetadata.test(text) ||
+    kindSpecificMetadata.test(text) ||
     !/^(apiVersion|kind|metadata)\b|\.metadata\.(?!labels|annotations|name$)/.test(text)
   );
 }
@@ -69,40 +74,50 @@ function isChanged({ sample: { only, skip = [], fixed = [] } }: Subject, { path,
  * a subject's absent fields are set only in the first object of each type.
  */
 export function changesOf(subjects: readonly Subject[]): Change[][] {
-  const present = subjects.flatMap(placesOf).filter(({ value }) => value !== undefined);
+  const present = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
   const decoded = new Set<string>();
   return subjects.map((subject) => {
     const added = new Set<string>();
-    const changes = placesOf(subject).flatMap((place) => {
-      if (!isChanged(subject, place) || (place.value === undefined && added.has(place.key))) return [];
-      if (place.value === undefined) added.add(place.key);
-      const elsewhere = present.filter(({ key }) => key === place.key).map(({ value }) => value);
-      const isFirst = !decoded.has(place.key);
-      decoded.add(place.key);
-      return changesAt(place, elsewhere, isFirst);
+    const changes = allFields(subject).flatMap((node) => {
+      if (!shouldChange(subject, node) || (node.value === undefined && added.has(node.key))) return [];
+      if (node.value === undefined) added.add(node.key);
+      const elsewhere = present.filter(({ key }) => key === node.key).map(({ value }) => value);
+      const isFirstOccurrence = !decoded.has(node.key);
+      decoded.add(node.key);
+      return changesAt(node, elsewhere, isFirstOccurrence);
     });
-    const further = Object.entries(subject.sample.also ?? {}).flatMap(([path, values]) =>
+    const explicitChanges = Object.entries(subject.sample.also ?? {}).flatMap(([path, values]) =>
       values.map((value): Change => ({ path: path.split('.'), value, sort: 'plausible' })),
     );
-    return [...changes, ...further];
+    return [...changes, ...explicitChanges];
   });
 }
 
-function changesAt({ path, type, value: own }: Place, elsewhere: unknown[], isFirst: boolean): Change[] {
+function changesAt(
+  { path, type, value: current }: FieldNode,
+  elsewhere: unknown[],
+  isFirstOccurrence: boolean,
+): Change[] {
   const choices = [
     ...new Set(elsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
   ];
-  const other = own === undefined ? (elsewhere[0] ?? otherValue(type, own)) : otherValue(type, own);
+  const other =
+    current === undefined ? (elsewhere[0] ?? otherValue(type, current)) : otherValue(type, current);
   const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [other])];
   // An absent field gets odd values only if no other sample has that field.
-  const odd = own !== undefined || (isFirst && elsewhere.length === 0) ? oddValues(type, own) : [];
+  const odd =
+    current !== undefined || (isFirstOccurrence && elsewhere.length === 0)
+      ? edgeCaseValues(type, current)
+      : [];
   const all = [
     ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),
     ...odd.map((value): Change => ({ path, value, sort: 'odd' })),
-    ...(isFirst ? wrongValues(type) : []).map((value): Change => ({ path, value, sort: 'undecodable' })),
+    ...(isFirstOccurrence ? undecodableValues(type) : []).map(
+      (value): Change => ({ path, value, sort: 'undecodable' }),
+    ),
   ];
   return all.filter(
     ({ value }, at) =>
-      !deepEqual(value, own) && all.findIndex((first) => deepEqual(first.value, value)) === at,
+      !deepEqual(value, current) && all.findIndex((first) => deepEqual(first.value, value)) === at,
   );
 }

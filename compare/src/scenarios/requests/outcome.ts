@@ -18,7 +18,7 @@ export interface Context {
 
 /** Reduces a response to its error, or to the fields that differ from the usual ones. */
 export function outcomeOf({ code, warnings, body }: ApiResult, context: Context): unknown {
-  const head = { code, ...(warnings.length > 0 ? { warnings: warnings.map(withoutRandom) } : {}) };
+  const head = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...head, ...refusalOf(body, context) };
   const fields = fieldsOf(body, context.sent);
   const changed = [...new Set([...fields.keys(), ...context.usual.keys()])]
@@ -37,14 +37,14 @@ export function fieldsOf(object: unknown, sent: string): Map<string, unknown> {
     for (const [name, item] of entries) visit(item, `${path}.${name}`);
     if (entries.length > 0) return;
     if (allocated.test(path) && !sent.includes(String(value))) fields.set(path, 'ALLOCATED');
-    else fields.set(path, typeof value === 'string' ? withoutRandom(value) : value);
+    else fields.set(path, typeof value === 'string' ? maskRandom(value) : value);
   };
   visit(object, '');
   return fields;
 }
 
 /** The times in samples are before 2010. */
-function withoutRandom(text: string): string {
+function maskRandom(text: string): string {
   return text
     .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, 'UID')
     .replace(/20[1-9]\d-\d\d-\d\dT[\d:.]+Z/g, 'NOW')
@@ -57,14 +57,14 @@ function refusalOf(status: unknown, { unordered }: Context): object {
   if (!isObject(status)) return { body: status };
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];
-  if (reason !== 'Invalid' || causes.length === 0) return { reason, message: withoutRandom(String(message)) };
+  if (reason !== 'Invalid' || causes.length === 0) return { reason, message: maskRandom(String(message)) };
   const texts = [...new Set(causes.map((cause) => `${cause.field}: ${cause.message}`))];
   const lines = causes.map((cause) =>
-    withoutRandom(`${cause.reason} ${cause.field}: ${withoutKnown(String(cause.message))}`),
+    maskRandom(`${cause.reason} ${cause.field}: ${maskKnownDifferences(String(cause.message))}`),
   );
   return {
     reason,
-    message: withoutRandom(
+    message: maskRandom(
       String(message).replace(texts.length > 1 ? `[${texts.join(', ')}]` : texts.join(), 'CAUSES'),
     ),
     // Kubernetes runs some checks twice. Like its own message and kubectl, this names each cause once.
@@ -73,6 +73,6 @@ function refusalOf(status: unknown, { unordered }: Context): object {
 }
 
 /** Leaves out the differences of messages that the scenario `fields-messages` shows. */
-function withoutKnown(message: string): string {
+function maskKnownDifferences(message: string): string {
   return message.replace(/(: ?)(\[\]|\{\})/g, '$1null').replace(/\d+: (Syntax error): .*/s, '$1');
 }

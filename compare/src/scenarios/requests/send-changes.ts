@@ -34,13 +34,13 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
   }
 }
 
-const isOfStatus = ({ path }: Change) => path[0] === 'status';
+const isStatusChange = ({ path }: Change) => path[0] === 'status';
 
 function creation({ object }: Subject, path: string): Verb {
   return {
     name: 'create',
     recorded: /./,
-    takes: (change) => !isOfStatus(change) || change.sort === 'undecodable',
+    takes: (change) => !isStatusChange(change) || change.sort === 'undecodable',
     request: (operations) => ({
       method: 'POST',
       path: `${path}?dryRun=All`,
@@ -58,7 +58,7 @@ function update(path: string): Verb {
   return {
     name: 'update',
     recorded: /^(?!\.status|\.metadata\.(finalizers|annotations))/,
-    takes: (change) => !isOfStatus(change) && change.sort === 'plausible',
+    takes: (change) => !isStatusChange(change) && change.sort === 'plausible',
     request: (operations) => patchRequest(path, operations),
   };
 }
@@ -67,7 +67,7 @@ function statusUpdate({ object }: Subject, path: string): Verb {
   return {
     name: 'status',
     recorded: /^\.status/,
-    takes: (change) => isOfStatus(change) && change.sort !== 'undecodable',
+    takes: (change) => isStatusChange(change) && change.sort !== 'undecodable',
     request: (operations) =>
       patchRequest(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
   };

@@ -24,7 +24,7 @@ const resizes = [
   { limits: null },
   { limits: { 'ephemeral-storage': 1 } },
 ];
-const debugged = [
+const ephemeralContainerVariants = [
   {},
   { name: 'c' },
   { name: 'e', image: 'j' },
@@ -42,11 +42,11 @@ export const podChanges: Scenario = {
   async run(session) {
     const pod = (name: string, spec: string) =>
       `{apiVersion: v1, kind: Pod, metadata: {name: ${name}}, spec: {${inertPod}, ${spec}}}`;
-    const sized = `image: i, resources: ${resources}`;
+    const containerFields = `image: i, resources: ${resources}`;
     await session.create(
       pod(
         'a',
-        `containers: [{name: c, ${sized}}], initContainers: [{name: i, ${sized}}, {name: s, restartPolicy: Always, ${sized}}]`,
+        `containers: [{name: c, ${containerFields}}], initContainers: [{name: i, ${containerFields}}, {name: s, restartPolicy: Always, ${containerFields}}]`,
       ),
       pod('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
     );
@@ -65,7 +65,12 @@ export const podChanges: Scenario = {
       spec: { ephemeralContainers: [{ name: 'f', image: 'i', ...fields }] },
     });
     await session.patch('pods/b/ephemeralcontainers', debug({ name: 'e' }));
-    await tryPatches(session, 'pods/b/ephemeralcontainers', /ephemeral|generation/, debugged.map(debug));
+    await tryPatches(
+      session,
+      'pods/b/ephemeralcontainers',
+      /ephemeral|generation/,
+      ephemeralContainerVariants.map(debug),
+    );
     const inState = (state: object) => ({ status: { containerStatuses: [{ name: 'c', state }] } });
     for (const name of ['a', 'b']) {
       await session.patch(`pods/${name}/status`, inState({ terminated: { exitCode: 1 } }));

@@ -6,33 +6,33 @@ const addresses = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.
 const ranges = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
 
 /** Returns values of the right type that are likely to be refused, or to get a default or a warning. */
-export function oddValues(type: FieldType, present: unknown): unknown[] {
+export function edgeCaseValues(type: FieldType, current: unknown): unknown[] {
   switch (type.is) {
     case 'object':
       return [{}];
     case 'list':
-      if (Array.isArray(present)) return [[], [present[0], ...present]];
-      return oddValues(type.of, undefined)
+      if (Array.isArray(current)) return [[], [current[0], ...current]];
+      return edgeCaseValues(type.of, undefined)
         .slice(0, 2)
         .map((item) => [item]);
     case 'map': {
-      const entries = isObject(present) ? present : {};
+      const entries = isObject(current) ? current : {};
       const value = Object.values(entries)[0] ?? otherValue(type.of, undefined);
       return [{}, ...[illFormed, '', 'other', 'a.io/b', long].map((key) => ({ ...entries, [key]: value }))];
     }
     default:
-      return type.scalar === 'string' ? oddTexts(present) : oddScalars[type.scalar];
+      return type.scalar === 'string' ? edgeCaseStrings(current) : edgeCaseScalars[type.scalar];
   }
 }
 
-function oddTexts(present: unknown): string[] {
-  if (typeof present !== 'string' || /^[A-Z]/.test(present)) return ['', illFormed, '/../%'];
-  if (isIP(present) !== 0) return ['', illFormed, ...addresses];
-  if (parseCidr(present) !== undefined) return ['', illFormed, ...ranges];
+function edgeCaseStrings(current: unknown): string[] {
+  if (typeof current !== 'string' || /^[A-Z]/.test(current)) return ['', illFormed, '/../%'];
+  if (isIP(current) !== 0) return ['', illFormed, ...addresses];
+  if (parseCidr(current) !== undefined) return ['', illFormed, ...ranges];
   return ['', illFormed, '/../%', long];
 }
 
-const oddScalars = {
+const edgeCaseScalars = {
   boolean: [true, false],
   number: [0, -1],
   int32: [0, -1, 2 ** 31 - 1],
@@ -49,16 +49,16 @@ const oddScalars = {
  * Returns a value that is probably valid, and differs from the present one. An update with it reveals
  * immutable fields.
  */
-export function otherValue(type: FieldType, present: unknown): unknown {
+export function otherValue(type: FieldType, current: unknown): unknown {
   if (type.is === 'list') return [otherValue(type.of, undefined)];
   if (type.is === 'map') return { other: otherValue(type.of, undefined) };
   if (type.is === 'object') return {};
-  if (typeof present === 'number') return present + 1;
+  if (typeof current === 'number') return current + 1;
   switch (type.scalar) {
     case 'string':
-      return typeof present === 'string' ? `${present}2` : 'other';
+      return typeof current === 'string' ? `${current}2` : 'other';
     case 'boolean':
-      return present !== true;
+      return current !== true;
     case 'quantity':
       return '3';
     case 'int32':
@@ -66,17 +66,17 @@ export function otherValue(type: FieldType, present: unknown): unknown {
     case 'intOrString':
       return 3;
     default:
-      return oddScalars[type.scalar].at(-1);
+      return edgeCaseScalars[type.scalar].at(-1);
   }
 }
 
 /** Returns values that cannot be decoded. */
-export function wrongValues(type: FieldType): unknown[] {
+export function undecodableValues(type: FieldType): unknown[] {
   if (type.is !== 'scalar') return ['text'];
-  return wrongScalars[type.scalar];
+  return undecodableScalars[type.scalar];
 }
 
-const wrongScalars = {
+const undecodableScalars = {
   string: [7],
   boolean: ['true'],
   number: ['1'],

@@ -4,7 +4,7 @@ import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '
 
 const version = 'resource.k8s.io/v1';
 const driver = 'gpu.example.com';
-const selecting = (expression: string) => ({ selectors: [{ cel: { expression } }] });
+const celSelector = (expression: string) => ({ selectors: [{ cel: { expression } }] });
 const request = (name: string, fields: object = {}) => ({
   name,
   exactly: { deviceClassName: 'gpu', ...fields },
@@ -12,23 +12,23 @@ const request = (name: string, fields: object = {}) => ({
 const oneDevice = { requests: [request('gpu')] };
 const claim = (name: string, devices: object = oneDevice) =>
   manifest(version, 'ResourceClaim', name, { spec: { devices } });
-const using = (name: string, resourceClaimName = name, spec: object = {}) =>
+const podWithClaim = (name: string, resourceClaimName = name, spec: object = {}) =>
   pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
 const opaque = { driver, parameters: { sharing: 'none' } };
 const deviceClass = manifest(version, 'DeviceClass', 'gpu', {
-  spec: { ...selecting(`device.driver == "${driver}"`), config: [{ opaque }] },
+  spec: { ...celSelector(`device.driver == "${driver}"`), config: [{ opaque }] },
 });
-const attempts = { random: ['Event:FailedScheduling'] };
+const ignoreFailedScheduling = { random: ['Event:FailedScheduling'] };
 
 /** Device N has N + 1 GiB, and is on the bus N modulo 2. */
-function slice(name: string, count: number, place: object = { nodeName: name }) {
+function slice(name: string, count: number, nodeSelection: object = { nodeName: name }) {
   const devices = Array.from({ length: count }, (_, at) => ({
     name: `gpu-${at}`,
     attributes: { bus: { int: at % 2 }, firmware: { version: `1.${at}.0` } },
     capacity: { memory: { value: `${at + 1}Gi` } },
   }));
   const pool = { name, generation: 1, resourceSliceCount: 1 };
-  return manifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...place } });
+  return manifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });
 }
 
 export const deviceScenarios: readonly Scenario[] = [
@@ -38,7 +38,7 @@ export const deviceScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await session.kubelet.addNode('a');
-      await session.create(using('web'));
+      await session.create(podWithClaim('web'));
       await session.snapshot('no claim');
       await session.create(claim('web'));
       await session.snapshot('no class');
@@ -59,17 +59,17 @@ export const deviceScenarios: readonly Scenario[] = [
       await prepare(session, deviceClass, slice('b', 1), claim('shared'), claim('next'));
       await schedule(
         session,
-        using('first', 'shared'),
-        using('second', 'shared'),
-        using('placed', 'shared', { nodeName: 'b' }),
-        using('far', 'shared', { nodeSelector: { [hostLabel]: 'a' } }),
-        using('next'),
+        podWithClaim('first', 'shared'),
+        podWithClaim('second', 'shared'),
+        podWithClaim('placed', 'shared', { nodeName: 'b' }),
+        podWithClaim('far', 'shared', { nodeSelector: { [hostLabel]: 'a' } }),
+        podWithClaim('next'),
       );
-      await session.snapshot('shared', attempts);
+      await session.snapshot('shared', ignoreFailedScheduling);
       for (const name of ['far', 'first', 'second', 'placed']) await remove(session, `pods/${name}`);
       await untilRunning(session, 'next');
       await session.delete('resourceclaims/next');
-      await session.snapshot('handed over', attempts);
+      await session.snapshot('handed over', ignoreFailedScheduling);
       await remove(session, 'pods/next');
       await untilGone(session, 'resourceclaims/next');
     },
@@ -114,14 +114,14 @@ export const deviceScenarios: readonly Scenario[] = [
           requests: [
             request('gpu', {
               allocationMode: 'All',
-              ...selecting(`${attributes}.firmware.isGreaterThan(semver("1.5.0"))`),
+              ...celSelector(`${attributes}.firmware.isGreaterThan(semver("1.5.0"))`),
             }),
           ],
         }),
         claim('same-bus', {
           requests: [
             request('any'),
-            request('large', selecting(`device.capacity["${driver}"].memory == quantity("6Gi")`)),
+            request('large', celSelector(`device.capacity["${driver}"].memory == quantity("6Gi")`)),
           ],
           constraints: [{ matchAttribute: `${driver}/bus` }],
           config: [{ requests: ['any'], opaque }],
@@ -133,14 +133,14 @@ export const deviceScenarios: readonly Scenario[] = [
         claim('admin', { requests: [request('gpu', { adminAccess: true })] }),
         claim('all', { requests: [request('gpu', { allocationMode: 'All' })] }),
         claim('too-many', { requests: [request('gpu', { count: 33 })] }),
-        claim('mistyped', { requests: [request('gpu', selecting(`${attributes}.buss == 1`))] }),
+        claim('mistyped', { requests: [request('gpu', celSelector(`${attributes}.buss == 1`))] }),
       ];
       await session.patch(`namespaces/${session.namespace}`, {
         metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
       });
       await prepare(session, deviceClass, slice('network', 8, { allNodes: true }), ...claims);
-      await schedule(session, ...claims.map(({ metadata }) => using(metadata.name)));
-      await session.snapshot('decided', attempts);
+      await schedule(session, ...claims.map(({ metadata }) => podWithClaim(metadata.name)));
+      await session.snapshot('decided', ignoreFailedScheduling);
     },
   },
 ];
@@ -162,7 +162,7 @@ export const deviceTaintScenario: Scenario = {
     await prepare(session, deviceClass, slice('a', 2), claim('plain'));
     await taint('NoSchedule');
     await prepare(session, claim('tolerant', { requests: [request('gpu', { tolerations })] }));
-    await schedule(session, using('plain'), using('tolerant'));
+    await schedule(session, podWithClaim('plain'), podWithClaim('tolerant'));
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {
       await taint(effect);

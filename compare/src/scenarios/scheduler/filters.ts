@@ -1,28 +1,28 @@
 import type { Scenario } from '../../contract.js';
 import {
+  appMetadata,
   container,
   inZone,
   manifest,
-  ofApp,
-  offering,
   pod,
   requesting,
+  withCapacity,
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
 import { prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
 
-const requiring = (...nodeSelectorTerms: object[]) => ({
+const requiredNodeAffinity = (...nodeSelectorTerms: object[]) => ({
   affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
 });
-const named = (...names: string[]) => ({
+const nodeNameTerm = (...names: string[]) => ({
   matchFields: names.map((name) => ({ key: 'metadata.name', operator: 'In', values: [name] })),
 });
-const relatedTo = (relation: string, app: string, topologyKey = zoneLabel) => {
+const interPodRule = (relation: string, app: string, topologyKey = zoneLabel) => {
   const term = { topologyKey, labelSelector: { matchLabels: { app } } };
   return { affinity: { [relation]: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } };
 };
-const spreading = (fields: object = {}) => ({
+const topologySpread = (fields: object = {}) => ({
   topologySpreadConstraints: [
     {
       maxSkew: 1,
@@ -97,8 +97,8 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubectl('taint node a team=red:NoSchedule');
       await session.kubectl('taint node b gpu:NoSchedule');
       await session.settle();
-      const ofTeam = (value: string) => pod(value, { tolerations: [{ key: 'team', value }] });
-      await schedule(session, ofTeam('red'), ofTeam('blue'), pod('plain'));
+      const podOfTeam = (value: string) => pod(value, { tolerations: [{ key: 'team', value }] });
+      await schedule(session, podOfTeam('red'), podOfTeam('blue'), pod('plain'));
       await session.snapshot('tainted');
       await session.patch(
         'pods/plain',
@@ -120,13 +120,16 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('b', { metadata: { labels: { cores: '16' } } });
       await schedule(
         session,
-        pod('greater', requiring({ matchExpressions: [{ key: 'cores', operator: 'Gt', values: ['8'] }] })),
-        pod('either', requiring(withLabel('cores', '1'), withLabel('cores', '4'))),
-        pod('empty-term', requiring({})),
-        pod('by-name', requiring(named('a'))),
-        pod('unknown-name', requiring(named('c'))),
-        pod('two-names', requiring(named('a', 'b'))),
-        pod('too-large', { ...requiring(named('a')), ...requesting({ cpu: '100k' }) }),
+        pod(
+          'greater',
+          requiredNodeAffinity({ matchExpressions: [{ key: 'cores', operator: 'Gt', values: ['8'] }] }),
+        ),
+        pod('either', requiredNodeAffinity(withLabel('cores', '1'), withLabel('cores', '4'))),
+        pod('empty-term', requiredNodeAffinity({})),
+        pod('by-name', requiredNodeAffinity(nodeNameTerm('a'))),
+        pod('unknown-name', requiredNodeAffinity(nodeNameTerm('c'))),
+        pod('two-names', requiredNodeAffinity(nodeNameTerm('a', 'b'))),
+        pod('too-large', { ...requiredNodeAffinity(nodeNameTerm('a')), ...requesting({ cpu: '100k' }) }),
         pod('ssd', { nodeSelector: { disk: 'ssd' } }),
       );
       await session.snapshot('decided');
@@ -141,14 +144,14 @@ export const filterScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await session.kubelet.addNode('a');
-      const listening = (name: string, port: object) =>
+      const podWithHostPort = (name: string, port: object) =>
         pod(name, container({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
       await schedule(
         session,
-        listening('first', { hostIP: '10.0.0.1' }),
-        listening('second', { hostIP: '10.0.0.2' }),
-        listening('udp', { protocol: 'UDP' }),
-        listening('any', {}),
+        podWithHostPort('first', { hostIP: '10.0.0.1' }),
+        podWithHostPort('second', { hostIP: '10.0.0.2' }),
+        podWithHostPort('udp', { protocol: 'UDP' }),
+        podWithHostPort('any', {}),
       );
       await session.snapshot('taken');
       await remove(session, 'pods/first');
@@ -165,7 +168,7 @@ export const filterScenarios: readonly Scenario[] = [
     async run(session) {
       await session.kubelet.addNode(
         'a',
-        offering({ cpu: '2', memory: '2Gi', pods: '2', 'example.com/gpu': '1' }),
+        withCapacity({ cpu: '2', memory: '2Gi', pods: '2', 'example.com/gpu': '1' }),
       );
       const gpu = container({ resources: { limits: { 'example.com/gpu': '1' } } });
       const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
@@ -183,7 +186,7 @@ export const filterScenarios: readonly Scenario[] = [
         pod('small'),
       );
       await session.snapshot('full');
-      await session.patch('nodes/a/status', offering({ pods: '3' }));
+      await session.patch('nodes/a/status', withCapacity({ pods: '3' }));
       await untilRunning(session, 'small');
       await session.snapshot('one more place');
     },
@@ -193,7 +196,7 @@ export const filterScenarios: readonly Scenario[] = [
     covers: ['NodeResourcesFit'],
     alone: true,
     async run(session) {
-      await session.kubelet.addNode('a', offering({ cpu: '4' }));
+      await session.kubelet.addNode('a', withCapacity({ cpu: '4' }));
       const small = ['p', 'q', 'r', 't'];
       await schedule(
         session,
@@ -216,16 +219,16 @@ export const filterScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await schedule(
         session,
-        pod('near', relatedTo('podAffinity', 'db')),
-        pod(ofApp('no-key', 'own'), relatedTo('podAffinity', 'own', 'rack')),
-        pod(ofApp('first', 'group'), {
-          ...relatedTo('podAffinity', 'group'),
+        pod('near', interPodRule('podAffinity', 'db')),
+        pod(appMetadata('no-key', 'own'), interPodRule('podAffinity', 'own', 'rack')),
+        pod(appMetadata('first', 'group'), {
+          ...interPodRule('podAffinity', 'group'),
           nodeSelector: { [zoneLabel]: 'a' },
         }),
-        pod(ofApp('second', 'group'), relatedTo('podAffinity', 'group')),
+        pod(appMetadata('second', 'group'), interPodRule('podAffinity', 'group')),
       );
       await session.snapshot('waits');
-      await session.create(pod(ofApp('db', 'db'), { nodeName: 'b' }));
+      await session.create(pod(appMetadata('db', 'db'), { nodeName: 'b' }));
       await untilRunning(session, 'near');
       await session.kubectl('label node a unrelated=yes');
       await session.snapshot('follows');
@@ -237,13 +240,13 @@ export const filterScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
-      const apart = relatedTo('podAntiAffinity', 'web');
+      const antiAffinity = interPodRule('podAntiAffinity', 'web');
       await schedule(
         session,
-        pod(ofApp('first'), { ...apart, nodeName: 'a' }),
-        pod(ofApp('second'), apart),
-        pod(ofApp('third'), apart),
-        pod(ofApp('plain')),
+        pod(appMetadata('first'), { ...antiAffinity, nodeName: 'a' }),
+        pod(appMetadata('second'), antiAffinity),
+        pod(appMetadata('third'), antiAffinity),
+        pod(appMetadata('plain')),
       );
       await session.kubectl('label pod second unrelated=yes');
       await session.snapshot('two wait');
@@ -262,9 +265,9 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('c');
       await schedule(
         session,
-        pod(ofApp('first'), { nodeName: 'a' }),
-        pod(ofApp('second'), spreading({ matchLabelKeys: ['version'] })),
-        pod(ofApp('third'), spreading({ minDomains: 3 })),
+        pod(appMetadata('first'), { nodeName: 'a' }),
+        pod(appMetadata('second'), topologySpread({ matchLabelKeys: ['version'] })),
+        pod(appMetadata('third'), topologySpread({ minDomains: 3 })),
       );
       await session.kubectl('label node a unrelated=yes');
       await session.kubectl('label pod first unrelated=yes');
@@ -274,9 +277,9 @@ export const filterScenarios: readonly Scenario[] = [
       const onA = { nodeSelector: { [zoneLabel]: 'a' } };
       await schedule(
         session,
-        pod(ofApp('fourth'), { ...onA, ...spreading() }),
-        pod(ofApp('fifth'), { ...onA, ...spreading() }),
-        pod(ofApp('sixth'), { ...onA, ...spreading({ nodeAffinityPolicy: 'Ignore' }) }),
+        pod(appMetadata('fourth'), { ...onA, ...topologySpread() }),
+        pod(appMetadata('fifth'), { ...onA, ...topologySpread() }),
+        pod(appMetadata('sixth'), { ...onA, ...topologySpread({ nodeAffinityPolicy: 'Ignore' }) }),
       );
       await session.snapshot('three zones');
     },
@@ -286,7 +289,7 @@ export const filterScenarios: readonly Scenario[] = [
     covers: ['PrioritySort'],
     alone: true,
     async run(session) {
-      await session.kubelet.addNode('a', offering({ pods: '1' }));
+      await session.kubelet.addNode('a', withCapacity({ pods: '1' }));
       await prepare(
         session,
         manifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),

@@ -1,14 +1,14 @@
 import type { Scenario, Session } from '../../contract.js';
-import { manifest, ofApp, offering, pod, requesting } from '../cluster/objects.js';
+import { appMetadata, manifest, pod, requesting, withCapacity } from '../cluster/objects.js';
 import { prepare, schedule, untilRunning } from '../cluster/steps.js';
 
-const ranked = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
-  pod(ofApp(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
+const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
+  pod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
 
 async function setUp(session: Session, ...nodes: string[]): Promise<void> {
   for (const [name, value] of Object.entries({ low: 1, middle: 10, high: 100 }))
     await session.create(manifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));
-  for (const name of nodes) await session.kubelet.addNode(name, offering({ cpu: '4' }));
+  for (const name of nodes) await session.kubelet.addNode(name, withCapacity({ cpu: '4' }));
   await session.kubelet.holdTermination(true);
 }
 
@@ -27,14 +27,14 @@ export const preemptionScenarios: readonly Scenario[] = [
       await setUp(session, 'a');
       await schedule(
         session,
-        ranked('victim', 'low', 2),
-        ranked('spared', 'middle', 1),
-        ranked('tiny', 'low', 0),
-        ranked('urgent', 'high', 3),
+        priorityPod('victim', 'low', 2),
+        priorityPod('spared', 'middle', 1),
+        priorityPod('tiny', 'low', 0),
+        priorityPod('urgent', 'high', 3),
       );
       await session.snapshot('nominated');
       await session.kubectl('get pods -o wide');
-      await schedule(session, ranked('late', 'low', 1));
+      await schedule(session, priorityPod('late', 'low', 1));
       await session.delete('pods/tiny', { gracePeriodSeconds: 0 });
       await session.snapshot('the place is kept');
       await finish(session, 'urgent');
@@ -48,10 +48,10 @@ export const preemptionScenarios: readonly Scenario[] = [
       await setUp(session, 'a', 'b', 'c');
       await schedule(
         session,
-        ranked('guarded', 'low', 4, 'a'),
-        ranked('important', 'middle', 4, 'b'),
-        ranked('left', 'low', 2, 'c'),
-        ranked('right', 'low', 2, 'c'),
+        priorityPod('guarded', 'low', 4, 'a'),
+        priorityPod('important', 'middle', 4, 'b'),
+        priorityPod('left', 'low', 2, 'c'),
+        priorityPod('right', 'low', 2, 'c'),
       );
       await prepare(
         session,
@@ -59,7 +59,7 @@ export const preemptionScenarios: readonly Scenario[] = [
           spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } },
         }),
       );
-      await schedule(session, ranked('urgent', 'high', 4));
+      await schedule(session, priorityPod('urgent', 'high', 4));
       await session.snapshot('nominated');
       await finish(session, 'urgent');
     },
@@ -72,11 +72,11 @@ export const preemptionScenarios: readonly Scenario[] = [
       await setUp(session, 'a', 'b');
       await schedule(
         session,
-        ranked('large', 'high', 3, 'a'),
-        ranked('small', 'low', 1, 'a'),
-        ranked('peer', 'middle', 4, 'b'),
-        ranked('waits', 'middle', 2),
-        ranked('huge', 'high', 5),
+        priorityPod('large', 'high', 3, 'a'),
+        priorityPod('small', 'low', 1, 'a'),
+        priorityPod('peer', 'middle', 4, 'b'),
+        priorityPod('waits', 'middle', 2),
+        priorityPod('huge', 'high', 5),
       );
       await session.snapshot('nobody is preempted');
     },
@@ -87,9 +87,9 @@ export const preemptionScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await setUp(session, 'a');
-      await schedule(session, ranked('victim', 'low', 4), ranked('first', 'middle', 4));
+      await schedule(session, priorityPod('victim', 'low', 4), priorityPod('first', 'middle', 4));
       await session.settle();
-      await schedule(session, ranked('second', 'high', 4));
+      await schedule(session, priorityPod('second', 'high', 4));
       await session.snapshot('the nomination has moved');
       await finish(session, 'second');
     },

@@ -1,13 +1,13 @@
 import type { Scenario } from '../../contract.js';
 import {
+  appMetadata,
   container,
   hostLabel,
   inZone,
-  ofApp,
-  offering,
   pod,
   requesting,
   service,
+  withCapacity,
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
@@ -24,9 +24,9 @@ export const scoreScenarios: readonly Scenario[] = [
     covers: ['NodeResourcesFit', 'NodeResourcesBalancedAllocation'],
     alone: true,
     async run(session) {
-      await session.kubelet.addNode('a', offering({ cpu: '4', memory: '19Gi' }));
-      await session.kubelet.addNode('b', offering({ cpu: '13', memory: '5Gi' }));
-      await session.kubelet.addNode('c', offering({ cpu: '7', memory: '8Gi' }));
+      await session.kubelet.addNode('a', withCapacity({ cpu: '4', memory: '19Gi' }));
+      await session.kubelet.addNode('b', withCapacity({ cpu: '13', memory: '5Gi' }));
+      await session.kubelet.addNode('c', withCapacity({ cpu: '7', memory: '8Gi' }));
       const requests = [
         [1, 4],
         [3, 1],
@@ -78,8 +78,8 @@ export const scoreScenarios: readonly Scenario[] = [
     covers: ['InterPodAffinity', 'PodTopologySpread'],
     alone: true,
     async run(session) {
-      await session.kubelet.addNode('a', { ...inZone('a'), ...offering({ cpu: '64' }) });
-      await session.kubelet.addNode('b', { ...inZone('b'), ...offering({ cpu: '2' }) });
+      await session.kubelet.addNode('a', { ...inZone('a'), ...withCapacity({ cpu: '64' }) });
+      await session.kubelet.addNode('b', { ...inZone('b'), ...withCapacity({ cpu: '2' }) });
       const term = { weight: 10, podAffinityTerm: { topologyKey: hostLabel, labelSelector } };
       const constraint = {
         maxSkew: 1,
@@ -90,13 +90,13 @@ export const scoreScenarios: readonly Scenario[] = [
       await prepare(session, service('cache', { selector: { app: 'cache' } }));
       await schedule(
         session,
-        pod(ofApp('web')),
+        pod(appMetadata('web')),
         pod('near', preferring('podAffinity', term)),
         pod('far', preferring('podAntiAffinity', term)),
         pod('spread', { topologySpreadConstraints: [constraint] }),
-        pod(ofApp('attracted')),
-        pod(ofApp('cache-1', 'cache')),
-        pod(ofApp('cache-2', 'cache')),
+        pod(appMetadata('attracted')),
+        pod(appMetadata('cache-1', 'cache')),
+        pod(appMetadata('cache-2', 'cache')),
       );
       await session.snapshot('placed');
     },

@@ -5,21 +5,23 @@ import {
   manifest,
   mounting,
   pod,
-  sized,
-  storageOf,
+  storageFactories,
+  storageRequest,
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
 import { bind, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
 
-const { driver, storageClass, claim, volume } = storageOf('fast');
+const { driver, storageClass, claim, volume } = storageFactories('fast');
 const delayed = { volumeBindingMode: 'WaitForFirstConsumer' };
 const selectedNode = 'volume.kubernetes.io/selected-node';
-const onlyIn = (zone: string) => ({
+const zoneAffinity = (zone: string) => ({
   nodeAffinity: { required: { nodeSelectorTerms: [withLabel(zoneLabel, zone)] } },
 });
 /** The binder repeats its Events every 15 s, and each of its writes may cause another attempt. */
-const repeats = { random: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'] };
+const ignoreRepeatedEvents = {
+  random: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'],
+};
 
 async function setUp(session: Session, driverSpec: object = {}): Promise<void> {
   await session.create(
@@ -59,17 +61,17 @@ export const volumeScenarios: readonly Scenario[] = [
       await prepare(
         session,
         storageClass({ ...delayed, provisioner: 'kubernetes.io/no-provisioner' }),
-        volume('small', onlyIn('a')),
-        volume('large', { ...onlyIn('b'), capacity: { storage: '5Gi' } }),
+        volume('small', zoneAffinity('a')),
+        volume('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
       );
-      await prepare(session, claim('data', sized('2Gi')), claim('huge', sized('1Ti')));
+      await prepare(session, claim('data', storageRequest('2Gi')), claim('huge', storageRequest('1Ti')));
       await schedule(
         session,
         pod('web', mounting('data')),
         pod('elsewhere', { ...mounting('data'), nodeSelector: { [zoneLabel]: 'a' } }),
         pod('both', mounting('data', 'huge')),
       );
-      await session.snapshot('decided', repeats);
+      await session.snapshot('decided', ignoreRepeatedEvents);
     },
   },
   {
@@ -88,17 +90,17 @@ export const volumeScenarios: readonly Scenario[] = [
       await prepare(session, claim('data'));
       await session.create(pod('web', mounting('data')));
       await untilSelected(session);
-      await session.snapshot('selected', repeats);
+      await session.snapshot('selected', ignoreRepeatedEvents);
       await session.patch('persistentvolumeclaims/data', {
         metadata: { annotations: { [selectedNode]: null } },
       });
       await untilSelected(session);
-      await session.snapshot('the provisioner gave up once', repeats);
+      await session.snapshot('the provisioner gave up once', ignoreRepeatedEvents);
       const { name, namespace, uid } =
         (await session.get<PersistentVolumeClaim>('persistentvolumeclaims/data'))?.metadata ?? {};
-      await session.create(volume('made', { ...onlyIn('b'), claimRef: { name, namespace, uid } }));
+      await session.create(volume('made', { ...zoneAffinity('b'), claimRef: { name, namespace, uid } }));
       await untilRunning(session, 'web');
-      await session.snapshot('provisioned', repeats);
+      await session.snapshot('provisioned', ignoreRepeatedEvents);
     },
   },
   {
@@ -118,12 +120,12 @@ export const volumeScenarios: readonly Scenario[] = [
         storageClass(delayed),
         capacityIn('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
-      await prepare(session, claim('data', sized('2Gi')));
+      await prepare(session, claim('data', storageRequest('2Gi')));
       await schedule(session, pod('web', mounting('data')));
-      await session.snapshot('no room', repeats);
+      await session.snapshot('no room', ignoreRepeatedEvents);
       await session.create(capacityIn('b', { capacity: '2Gi' }));
       await untilSelected(session);
-      await session.snapshot('room', repeats);
+      await session.snapshot('room', ignoreRepeatedEvents);
     },
   },
   {
@@ -153,7 +155,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       await setUp(session);
       const exclusive = { accessModes: ['ReadWriteOncePod'] };
-      await prepare(session, volume('data', { ...exclusive, ...onlyIn('a') }));
+      await prepare(session, volume('data', { ...exclusive, ...zoneAffinity('a') }));
       await bind(session, claim('data', exclusive));
       const disk = {
         nodeSelector: { [zoneLabel]: 'b' },
@@ -184,7 +186,7 @@ export const volumeScenarios: readonly Scenario[] = [
         session,
         manifest('storage.k8s.io/v1', 'CSINode', 'a', { spec: { drivers } }),
         manifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
-        ...['x', 'y', 'left'].map((name) => volume(name, onlyIn('a'))),
+        ...['x', 'y', 'left'].map((name) => volume(name, zoneAffinity('a'))),
       );
       await bind(session, ...['x', 'y'].map((name) => claim(name, { volumeName: `fast-${name}` })));
       await schedule(
@@ -207,13 +209,19 @@ export const storageScoreScenario: Scenario = {
   alone: true,
   async run(session) {
     await setUp(session, { storageCapacity: true });
-    const room = (zone: string, capacity: string) =>
+    const storageCapacity = (zone: string, capacity: string) =>
       manifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
         storageClassName: 'fast',
         nodeTopology: { matchLabels: { [zoneLabel]: zone } },
         capacity,
       });
-    await prepare(session, storageClass(delayed), room('a', '2Gi'), room('b', '50Gi'), claim('data'));
+    await prepare(
+      session,
+      storageClass(delayed),
+      storageCapacity('a', '2Gi'),
+      storageCapacity('b', '50Gi'),
+      claim('data'),
+    );
     await session.create(pod('db', mounting('data')));
     await untilSelected(session);
     await session.settle();

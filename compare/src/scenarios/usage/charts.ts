@@ -13,7 +13,7 @@ const scaffold = `{${head('apps/v1', 'Deployment', 'web', 'annotations: null, la
       )}}}`;
 const service = (spec: string) => `{${head('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const emptyService = service("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
-const stopped = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
+const scaledToZero = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
 const database = (storage: string) => `{${head('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${selector}, ${pods()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
@@ -21,7 +21,7 @@ const hook = `${head('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: 
 const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
 const applyWeb = 'APPLY apps/v1/deployments/web?fieldManager';
-const twice = 'env: [{name: A, value: a}, {name: A, value: b}]';
+const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';
 const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, protocol: UDP}]';
 
 /** The requests of Helm and of GitOps tools, with the kind of manifests that charts render. */
@@ -67,10 +67,10 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-changed-unions',
     `
-    create ${stopped(pods('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
+    create ${scaledToZero(pods('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
     settle
-    ${applyWeb}=helm&force=true ${stopped('strategy: {type: Recreate}')}
-    ${applyWeb}=helm ${stopped(pods('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
+    ${applyWeb}=helm&force=true ${scaledToZero('strategy: {type: Recreate}')}
+    ${applyWeb}=helm ${scaledToZero(pods('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
     STRATEGIC apps/v1/deployments/web {spec: {${pods('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
     STRATEGIC apps/v1/deployments/web {spec: {selector: {matchLabels: {release: a}}}}
     STRATEGIC apps/v1/deployments/web {spec: {strategy: {$retainKeys: [type], type: Recreate}}}
@@ -82,12 +82,12 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-repeated-keys',
     `
-    ${applyWeb}=helm ${stopped(pods(twice))}
-    kubectl apply -f - < ${stopped(pods(twice))}
+    ${applyWeb}=helm ${scaledToZero(pods(duplicateEnv))}
+    kubectl apply -f - < ${scaledToZero(pods(duplicateEnv))}
     snapshot repeated
-    ${applyWeb}=other&dryRun=All ${stopped(pods('env: [{name: B, value: b}]'))}
-    ${applyWeb}=other&dryRun=All&force=true ${stopped(pods('env: [{name: A, value: c}]'))}
-    kubectl apply -f - < ${stopped(pods('env: [{name: A, value: b}]'))}
+    ${applyWeb}=other&dryRun=All ${scaledToZero(pods('env: [{name: B, value: b}]'))}
+    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(pods('env: [{name: A, value: c}]'))}
+    kubectl apply -f - < ${scaledToZero(pods('env: [{name: A, value: b}]'))}
     kubectl apply -f - < ${service('ports: [{name: tcp, port: 53}]')}
     kubectl apply -f - < ${service(bothProtocols)}
     GET v1/services/web
@@ -148,13 +148,13 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-unset-values',
     `
-    ${applyWeb}=helm ${stopped(`revisionHistoryLimit: 3, ${pods('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
+    ${applyWeb}=helm ${scaledToZero(`revisionHistoryLimit: 3, ${pods('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
     settle
-    ${applyWeb}=other&dryRun=All ${stopped(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
-    ${applyWeb}=other&dryRun=All&force=true ${stopped(`revisionHistoryLimit: null, ${pods('args: null, env: null')}`)}
-    ${applyWeb}=helm&dryRun=All ${stopped(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
-    ${applyWeb}=helm&dryRun=All ${stopped(pods('env: [{name: A, value: true}]'))}
-    ${applyWeb}=helm&dryRun=All ${stopped(pods('env: {A: a}'))}
+    ${applyWeb}=other&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
+    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(`revisionHistoryLimit: null, ${pods('args: null, env: null')}`)}
+    ${applyWeb}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${pods('args: null, env: null, resources: null')}`)}
+    ${applyWeb}=helm&dryRun=All ${scaledToZero(pods('env: [{name: A, value: true}]'))}
+    ${applyWeb}=helm&dryRun=All ${scaledToZero(pods('env: {A: a}'))}
     APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
     APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: {a: null}}
     APPLY v1/configmaps/a?fieldManager=helm {${head('v1', 'ConfigMap', 'a')}, data: null}`,

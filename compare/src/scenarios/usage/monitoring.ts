@@ -1,5 +1,5 @@
 import type { Scenario } from '../../contract.js';
-import { definitions, named, things } from '../api/custom.js';
+import { crds, named, things } from '../api/custom.js';
 import { head } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
@@ -34,7 +34,7 @@ const activity = withWebhook(
   'monitoring',
   () => ({ allowed: true }),
   `
-    POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true,
+    POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true,
       schema: {openAPIV3Schema: {type: object, x-kubernetes-validations: [{rule: 'true'}]}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     create {${head(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],

@@ -1,15 +1,15 @@
 import type { Scenario } from '../../contract.js';
-import { any, definitions, named, things } from '../api/custom.js';
+import { anySchema, crds, named, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
 import { head, pods, selector } from './parts.js';
 
-const definition = (schema: string) =>
+const crd = (schema: string) =>
   `{${named}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
-const define = (schema: string) => `POST ${definitions} quiet ${definition(schema)}
+const installCrd = (schema: string) => `POST ${crds} quiet ${crd(schema)}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;
 /** A schema as controller-gen writes it, with these properties in its spec. */
-const generated = (properties: string) => `additionalPrinterColumns: [{name: Ready, type: string,
+const generatedSchema = (properties: string) => `additionalPrinterColumns: [{name: Ready, type: string,
       jsonPath: '.status.conditions[?(@.type=="Ready")].status'}], schema: {openAPIV3Schema: {type: object, properties:
       {apiVersion: {type: string}, kind: {type: string}, metadata: {type: object}, spec: {type: object, properties:
       {${properties}}}, status: {type: object, properties: {conditions: {type: array, x-kubernetes-list-type: map,
@@ -17,12 +17,12 @@ const generated = (properties: string) => `additionalPrinterColumns: [{name: Rea
       string}, status: {type: string, enum: ['True', 'False']}, reason: {type: string, minLength: 1},
       lastTransitionTime: {type: string, format: date-time}}}}}}}}}`;
 const thing = (metadata = '') => head('$NS.io/v1', 'Thing', 'a', metadata);
-const owned = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
+const ownedByThing = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
       controller: true, blockOwnerDeletion: true}]`;
 const leases = 'coordination.k8s.io/v1/leases';
-const moment = "'2040-01-01T00:00:00.000000Z'";
-const regarded = '{apiVersion: v1, kind: ConfigMap, namespace: $NS, name: a, uid: $UID(configmaps/a)}';
-const partial = 'accept:application/json;as=PartialObjectMetadata';
+const microTime = "'2040-01-01T00:00:00.000000Z'";
+const configMapRef = '{apiVersion: v1, kind: ConfigMap, namespace: $NS, name: a, uid: $UID(configmaps/a)}';
+const acceptMetadata = 'accept:application/json;as=PartialObjectMetadata';
 
 /** The requests that controller-runtime and client-go send for an operator. */
 export const operatorScenarios: readonly Scenario[] = [
@@ -31,9 +31,9 @@ export const operatorScenarios: readonly Scenario[] = [
     ...scripted(
       'operator-finalizer',
       `
-    ${define(any)}
+    ${installCrd(anySchema)}
     POST ${things} {${thing('finalizers: [cleanup]')}, spec: {size: 1}}
-    create {${head('apps/v1', 'Deployment', 'web', owned)}, spec: {${selector}, ${pods()}}}
+    create {${head('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${selector}, ${pods()}}}
     ready
     DELETE ${things}/a
     POST ${things} {${thing()}}
@@ -48,7 +48,7 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-conditions',
     `
-    ${define(generated('size: {type: integer}'))}
+    ${installCrd(generatedSchema('size: {type: integer}'))}
     POST ${things} {${thing('creationTimestamp: null')}, spec: {}, status: {}}
     PUT ${things}/a/status {${thing()}, status: {}}
     PUT ${things}/a/status {${thing("resourceVersion: '1'")}, status: {}}
@@ -66,10 +66,10 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-upgrade',
     `
-    ${define(generated('size: {type: integer}, old: {type: string}'))}
+    ${installCrd(generatedSchema('size: {type: integer}, old: {type: string}'))}
     POST ${things} {${thing()}, spec: {size: 9, old: a}}
-    MERGE ${definitions}/things.$NS.io quiet ${definition(
-      generated(`size: {type: integer, maximum: 5}, mode:
+    MERGE ${crds}/things.$NS.io quiet ${crd(
+      generatedSchema(`size: {type: integer, maximum: 5}, mode:
       {type: string, default: fast, x-kubernetes-validations: [{rule: self == oldSelf, message: is immutable}]}`),
     )}
     settle
@@ -78,18 +78,18 @@ export const operatorScenarios: readonly Scenario[] = [
     MERGE ${things}/a {spec: {size: 8}}
     MERGE ${things}/a {spec: {mode: slow}}
     MERGE ${things}/a {spec: {mode: null, size: 5}}
-    MERGE ${definitions}/things.$NS.io {spec: {scope: Cluster}}
-    MERGE ${definitions}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true, ${any}}]}}
-    GET ${definitions}/things.$NS.io`,
+    MERGE ${crds}/things.$NS.io {spec: {scope: Cluster}}
+    MERGE ${crds}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true, ${anySchema}}]}}
+    GET ${crds}/things.$NS.io`,
   ),
   scripted(
     'operator-uninstall',
     `
-    ${define(any)}
+    ${installCrd(anySchema)}
     POST ${things} {${thing('finalizers: [example.com/cleanup]')}}
-    DELETE ${definitions}/things.$NS.io
+    DELETE ${crds}/things.$NS.io
     settle
-    GET ${definitions}/things.$NS.io
+    GET ${crds}/things.$NS.io
     GET ${things}
     POST ${things} {${head('$NS.io/v1', 'Thing', 'b')}}
     MERGE ${things}/a {metadata: {finalizers: []}}
@@ -100,17 +100,17 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-lease-and-events',
     `
-    POST ${leases} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${moment}, leaseTransitions: 0}}
+    POST ${leases} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${microTime}, leaseTransitions: 0}}
     PUT ${leases}/a {metadata: {name: a}, spec: {holderIdentity: b}}
     PUT ${leases}/a {metadata: {name: a, resourceVersion: '$VERSION(leases/a)'}, spec: {holderIdentity: '', leaseDurationSeconds: 1}}
     POST ${leases} {metadata: {name: b}, spec: {renewTime: '2040-01-01T00:00:00Z'}}
     create {${head('v1', 'ConfigMap', 'a')}}
-    POST v1/events {metadata: {name: a}, involvedObject: ${regarded}, reason: Synced, message: a, type: Normal,
+    POST v1/events {metadata: {name: a}, involvedObject: ${configMapRef}, reason: Synced, message: a, type: Normal,
       count: 1, source: {component: operator}, eventTime: null, reportingComponent: operator}
     STRATEGIC v1/events/a {count: 2}
-    POST events.k8s.io/v1/events {metadata: {name: b}, regarding: ${regarded}, reason: Synced, note: b, type: Normal,
-      action: Sync, eventTime: ${moment}, reportingController: example.com/operator, reportingInstance: a}
-    STRATEGIC events.k8s.io/v1/events/b {series: {count: 2, lastObservedTime: ${moment}}}
+    POST events.k8s.io/v1/events {metadata: {name: b}, regarding: ${configMapRef}, reason: Synced, note: b, type: Normal,
+      action: Sync, eventTime: ${microTime}, reportingController: example.com/operator, reportingInstance: a}
+    STRATEGIC events.k8s.io/v1/events/b {series: {count: 2, lastObservedTime: ${microTime}}}
     STRATEGIC events.k8s.io/v1/events/b {note: c}
     GET events.k8s.io/v1/events?fieldSelector=regarding.name%3Da
     GET v1/events table
@@ -120,9 +120,9 @@ export const operatorScenarios: readonly Scenario[] = [
     'operator-cache',
     `
     create [{${head('v1', 'Secret', 'start')}}, {${head('v1', 'Secret', 'a', 'labels: {app: a}')}}]
-    MERGE v1/secrets/a ${partial};g=meta.k8s.io;v=v1 {metadata: {labels: {app: b}}}
+    MERGE v1/secrets/a ${acceptMetadata};g=meta.k8s.io;v=v1 {metadata: {labels: {app: b}}}
     MERGE v1/secrets/a quiet {metadata: {labels: {app: a}, finalizers: [example.com/a]}}
-    GET v1/secrets?limit=1 ${partial}List;g=meta.k8s.io;v=v1
+    GET v1/secrets?limit=1 ${acceptMetadata}List;g=meta.k8s.io;v=v1
     GET v1/secrets?resourceVersion=$VERSION(secrets/start)&resourceVersionMatch=Exact
     DELETE v1/secrets?labelSelector=app
     MERGE v1/secrets/a quiet {metadata: {finalizers: null}}
@@ -132,8 +132,8 @@ export const operatorScenarios: readonly Scenario[] = [
   scripted(
     'operator-applied-spec',
     `
-    ${define(
-      generated(`size: {type: integer}, name: {type: string}, enabled: {type: boolean}, tags: {type: object,
+    ${installCrd(
+      generatedSchema(`size: {type: integer}, name: {type: string}, enabled: {type: boolean}, tags: {type: object,
       additionalProperties: {type: string}}`),
     )}
     APPLY ${things}/a?fieldManager=a {${thing()}, spec: {size: '1'}}

@@ -7,9 +7,9 @@ const network = 'networking.k8s.io/v1';
 const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=helm ${body}
     settle
     APPLY ${path}?fieldManager=helm ${body}`;
-const exported =
+const exportedMetadata =
   "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}";
-const operator = 'impersonate-user:system:serviceaccount:$NS:default';
+const asOperator = 'impersonate-user:system:serviceaccount:$NS:default';
 
 /** The objects that surround an application: agents, backups, policies, RBAC and routes. */
 export const platformScenarios: readonly Scenario[] = [
@@ -76,16 +76,16 @@ export const platformScenarios: readonly Scenario[] = [
       subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`,
     )}
     ${applyTwice(`${rbac}/roles/empty`, `{${head(rbac, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
-    APPLY ${rbac}/roles/b?fieldManager=a ${operator} {${head(rbac, 'Role', 'b')}, rules: [{apiGroups: [''],
+    APPLY ${rbac}/roles/b?fieldManager=a ${asOperator} {${head(rbac, 'Role', 'b')}, rules: [{apiGroups: [''],
       resources: [secrets, pods], verbs: [get, create]}]}
-    POST ${rbac}/rolebindings ${operator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
-    GET /api/v1/secrets?limit=500&resourceVersion=0 ${operator}`,
+    POST ${rbac}/rolebindings ${asOperator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
+    GET /api/v1/secrets?limit=500&resourceVersion=0 ${asOperator}`,
   ),
   scripted(
     'platform-restore',
     `
     POST apps/v1/deployments
-      {${head('apps/v1', 'Deployment', 'web', exported)},
+      {${head('apps/v1', 'Deployment', 'web', exportedMetadata)},
       spec: {${selector}, ${pods()}}, status: {replicas: 3}}
     ready
     PUT apps/v1/deployments/web {${head('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${pods()}}}

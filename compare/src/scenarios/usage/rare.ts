@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
-import { any, definitions, named, things } from '../api/custom.js';
-import { idle, scripted } from '../api/script.js';
+import { anySchema, crds, named, things } from '../api/custom.js';
+import { idleSpec, scripted } from '../api/script.js';
 import { head } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
@@ -60,7 +60,7 @@ export const rareScenarios: readonly Scenario[] = [
   scripted(
     'rare-requests',
     `
-    POST ${definitions} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${any},
+    POST ${crds} quiet {${named}, versions: [{name: v1, served: true, storage: true, ${anySchema},
       subresources: {status: {}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
@@ -70,15 +70,15 @@ export const rareScenarios: readonly Scenario[] = [
     GET ${things} ${partial}
     GET apps/v1/deployments ${partial}
     GET v1/serviceaccounts/default ${partial}List
-    DELETE ${definitions}/things.$NS.io quiet
+    DELETE ${crds}/things.$NS.io quiet
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
     MERGE v1/events/a {count: 2}
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
     APPLY v1/events/a?fieldManager=b {${head('v1', 'Event', 'a')}, message: b}
     POST batch/v1/jobs quiet {metadata: {name: a}, spec: {managedBy: a.io/b,
-      template: {spec: {restartPolicy: Never, ${idle}}}}}
+      template: {spec: {restartPolicy: Never, ${idleSpec}}}}}
     MERGE batch/v1/jobs/a/status {status: {completedIndexes: '1'}}
-    POST v1/pods quiet {metadata: {name: a}, spec: {${idle}}}
+    POST v1/pods quiet {metadata: {name: a}, spec: {${idleSpec}}}
     MERGE v1/pods/a/status quiet {status: {phase: Running}}
     POST policy/v1/poddisruptionbudgets quiet {metadata: {name: a}, spec: {minAvailable: 1, selector: {},
       unhealthyPodEvictionPolicy: AlwaysAllow}}

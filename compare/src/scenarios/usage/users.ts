@@ -2,8 +2,8 @@ import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { head, list, pods, selector, web } from './parts.js';
 
-const labelled = (name: string) => `{${head('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
-const robot = '--as=system:serviceaccount:$NS:robot';
+const labelledConfigMap = (name: string) => `{${head('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
+const asRobot = '--as=system:serviceaccount:$NS:robot';
 
 /** Work with kubectl, as tutorials teach it. */
 export const userScenarios: readonly Scenario[] = [
@@ -92,10 +92,10 @@ export const userScenarios: readonly Scenario[] = [
     kubectl create rolebinding reader --role=reader --serviceaccount=$NS:robot
     kubectl create rolebinding lost --clusterrole=absent --serviceaccount=$NS:robot
     settle
-    kubectl auth can-i --list ${robot}
-    kubectl auth can-i delete pods ${robot}
-    kubectl auth whoami ${robot}
-    kubectl get all ${robot}
+    kubectl auth can-i --list ${asRobot}
+    kubectl auth can-i delete pods ${asRobot}
+    kubectl auth whoami ${asRobot}
+    kubectl get all ${asRobot}
     kubectl set subject rolebinding reader --group=team
     MERGE rbac.authorization.k8s.io/v1/rolebindings/reader {roleRef: {name: other}}
     kubectl get rolebindings -o wide
@@ -104,11 +104,11 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-prune',
     `
-    kubectl apply -f - < ${list(labelled('a'), labelled('b'), labelled('c'))}
-    kubectl apply --prune -l set=a --prune-allowlist=core/v1/ConfigMap -f - < ${list(labelled('a'), labelled('c'))}
+    kubectl apply -f - < ${list(labelledConfigMap('a'), labelledConfigMap('b'), labelledConfigMap('c'))}
+    kubectl apply --prune -l set=a --prune-allowlist=core/v1/ConfigMap -f - < ${list(labelledConfigMap('a'), labelledConfigMap('c'))}
     kubectl create configmap d
-    kubectl apply -f - < ${labelled('d')}
-    kubectl replace --force -f - < ${labelled('a')}
+    kubectl apply -f - < ${labelledConfigMap('d')}
+    kubectl replace --force -f - < ${labelledConfigMap('a')}
     kubectl label configmap c set-
     kubectl get configmaps --chunk-size=1 --sort-by=.metadata.name -L set
     snapshot end`,

@@ -1,9 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
-import { any, definitions, named, things } from '../api/custom.js';
+import { anySchema, crds, named, things } from '../api/custom.js';
 import { script } from '../api/script.js';
-import { certificateFor, newAuthority } from '../authority.js';
+import { certificateFor, createCa } from '../authority.js';
 import { head, pods, selector, web } from './parts.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
@@ -18,7 +18,7 @@ type Respond = (review: Review, session: Session) => object;
 /** Runs a script beside a webhook on the loopback interface. $CLIENT is the webhook's clientConfig. */
 export function withWebhook(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
-    const authority = await newAuthority('webhooks');
+    const authority = await createCa('webhooks');
     const server = await serve(await certificateFor(authority, ['127.0.0.1']), (body, outgoing) => {
       const { apiVersion, kind, request } = JSON.parse(body);
       send(outgoing, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
@@ -98,20 +98,20 @@ export const webhookScenarios: readonly Scenario[] = [
     `
     create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${named}, conversion: {strategy: Webhook,
       webhook: {conversionReviewVersions: [v1], clientConfig: $CLIENT}}, versions: [{name: v1, served: true, storage: true,
-      deprecated: true, ${any}}, {name: v2, served: true, storage: false, ${any}}]}}
+      deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
     APPLY ${things}/a?fieldManager=a {${head('$NS.io/v1', 'Thing', 'a')}, size: 1}
     GET $NS.io/v2/things
     APPLY $NS.io/v2/things/a?fieldManager=b {${head('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
     MERGE $NS.io/v2/things/a {replicas: 3}
-    JSON ${definitions}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
+    JSON ${crds}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
       {op: add, path: /spec/versions/1/storage, value: true}]
     settle
     MERGE ${things}/a {}
-    MERGE ${definitions}/things.$NS.io/status {status: {storedVersions: [v2]}}
+    MERGE ${crds}/things.$NS.io/status {status: {storedVersions: [v2]}}
     DELETE ${things}/a
-    DELETE ${definitions}/things.$NS.io quiet
+    DELETE ${crds}/things.$NS.io quiet
     gone customresourcedefinitions/things.$NS.io`,
   ),
 ];

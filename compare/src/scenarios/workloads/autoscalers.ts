@@ -14,7 +14,7 @@ const external = {
 const utilization = (averageUtilization: number) => ({ type: 'Utilization', averageUtilization });
 const resource = (name: string, target: object) => ({ type: 'Resource', resource: { name, target } });
 const cpu = (percent: number) => resource('cpu', utilization(percent));
-const ofService = (target: object) => ({
+const serviceMetric = (target: object) => ({
   type: 'Object',
   object: {
     metric: { name: 'hits' },
@@ -24,7 +24,7 @@ const ofService = (target: object) => ({
 });
 
 /** Records the first decision of an autoscaler whose pods request 100m of CPU. */
-async function decide(
+async function recordFirstDecisions(
   session: Session,
   cases: readonly (readonly [name: string, replicas: number, metrics: object[], behavior?: object])[],
 ): Promise<void> {
@@ -142,15 +142,15 @@ export const autoscalerScenarios: readonly Scenario[] = [
     slow: true,
     run: async (session) => {
       await session.kubelet.addNode('a');
-      const atOnce = { scaleDown: { stabilizationWindowSeconds: 0 } };
+      const noStabilization = { scaleDown: { stabilizationWindowSeconds: 0 } };
       await withMetrics(session, () =>
-        decide(session, [
+        recordFirstDecisions(session, [
           ['rate', 1, [cpu(10)]],
           ['maximum', 2, [cpu(10)], {}],
           ['tolerated', 2, [cpu(150)]],
           ['stabilized', 2, [cpu(900)]],
-          ['down', 2, [cpu(900)], atOnce],
-          ['partial', 4, [cpu(900)], atOnce],
+          ['down', 2, [cpu(900)], noStabilization],
+          ['partial', 4, [cpu(900)], noStabilization],
           [
             'policy',
             1,
@@ -172,8 +172,8 @@ export const autoscalerScenarios: readonly Scenario[] = [
             ],
           ],
           ['pods', 1, [{ type: 'Pods', pods: { metric: { name: 'requests' }, target: average } }]],
-          ['object', 1, [ofService({ type: 'Value', value: '4' })]],
-          ['object-average', 3, [ofService(average)]],
+          ['object', 1, [serviceMetric({ type: 'Value', value: '4' })]],
+          ['object-average', 3, [serviceMetric(average)]],
           ['external', 1, [external]],
         ]),
       );

@@ -1,7 +1,7 @@
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { cronJob } from './manifests.js';
-import { condition, count, endPod, reach, setSpec } from './steps.js';
+import { condition, count, exitPod, reach, setSpec } from './steps.js';
 
 const web = 'cronjobs/web';
 
@@ -14,13 +14,13 @@ async function makeDue(session: Session, month: number, sinceYear = 2020): Promi
   await setSpec(session, web, { suspend: false });
 }
 
-function jobsAreReady(session: Session): Promise<void> {
+function untilJobsReady(session: Session): Promise<void> {
   return session.until('the Jobs are ready', async () =>
     (await session.list<Job>('jobs')).every(({ status }) => status?.ready === 1),
   );
 }
 
-function lastJobEnds(session: Session): Promise<void> {
+function untilNoActiveJob(session: Session): Promise<void> {
   return reach(session, web, { active: 0 });
 }
 
@@ -31,10 +31,10 @@ export const cronJobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(cronJob({ timeZone: 'Asia/Kolkata' }));
       await makeDue(session, 1);
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await session.snapshot('active');
-      await endPod(session, 0);
-      await lastJobEnds(session);
+      await exitPod(session, 0);
+      await untilNoActiveJob(session);
       await session.snapshot('complete');
       await session.kubectl('get cronjobs -o wide');
       await setSpec(session, web, { successfulJobsHistoryLimit: 0 });
@@ -47,15 +47,15 @@ export const cronJobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(cronJob({ concurrencyPolicy: 'Forbid' }));
       await makeDue(session, 1);
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await makeDue(session, 2);
       await session.snapshot('forbidden');
       await setSpec(session, web, { concurrencyPolicy: 'Replace' });
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await session.snapshot('replaced');
       await setSpec(session, web, { concurrencyPolicy: 'Allow' });
       await makeDue(session, 3);
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await session.snapshot('allowed');
     },
   },
@@ -65,13 +65,13 @@ export const cronJobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(cronJob());
       await makeDue(session, 1);
-      await endPod(session, 1);
-      await lastJobEnds(session);
+      await exitPod(session, 1);
+      await untilNoActiveJob(session);
       await setSpec(session, web, { failedJobsHistoryLimit: 0 });
       await count(session, 'jobs', 0);
       await session.snapshot('a failed Job is removed');
       await makeDue(session, 2);
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await session.kubectl('delete jobs --all');
       await count(session, 'pods', 0);
       await session.snapshot('an active Job is missing');
@@ -83,9 +83,9 @@ export const cronJobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(cronJob());
       await session.kubectl('create job manual --from=cronjob/web');
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await session.snapshot('unexpected');
-      await endPod(session, 0);
+      await exitPod(session, 0);
       await condition(session, 'jobs/manual', 'Complete');
       await session.snapshot('complete');
     },
@@ -101,7 +101,7 @@ export const cronJobScenarios: readonly Scenario[] = [
       await makeDue(session, 1, 1900);
       await session.snapshot('too late');
       await setSpec(session, web, { startingDeadlineSeconds: null });
-      await jobsAreReady(session);
+      await untilJobsReady(session);
       await session.snapshot('too many missed runs');
     },
   },

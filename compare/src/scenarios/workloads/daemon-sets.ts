@@ -1,6 +1,6 @@
 import type { Scenario, Session } from '../../contract.js';
 import { daemonSet, labels, template } from './manifests.js';
-import { count, endPod, makeReady, reach, setImage, setSpec } from './steps.js';
+import { count, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const web = 'daemonsets/web';
 
@@ -70,10 +70,10 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await start(session, { updateStrategy: { type: 'OnDelete' } });
       await setImage(session, web, 'web:2');
       await session.snapshot('waiting');
-      await endPod(session, 1);
+      await exitPod(session, 1);
       await reach(session, web, { updatedNumberScheduled: 1, numberAvailable: 1 });
       await session.snapshot('a failed pod is replaced');
-      await endPod(session, 0);
+      await exitPod(session, 0);
       await session.snapshot('a succeeded pod is replaced');
     },
   },

@@ -1,14 +1,16 @@
 import type { Scenario, Session } from '../../contract.js';
 import { configMap, deployment, template } from './manifests.js';
-import { count, makeReady, referenceTo } from './steps.js';
+import { count, makeReady, ownerReferenceTo } from './steps.js';
 
-const keep = { finalizers: ['example.com/keep'] };
+const withFinalizer = { finalizers: ['example.com/keep'] };
 const blocking = { blockOwnerDeletion: true };
 const foreground = { propagationPolicy: 'Foreground' };
 
 async function ownedBy(session: Session, names: readonly string[], more: object = {}): Promise<object> {
   return {
-    ownerReferences: await Promise.all(names.map((name) => referenceTo(session, `configmaps/${name}`, more))),
+    ownerReferences: await Promise.all(
+      names.map((name) => ownerReferenceTo(session, `configmaps/${name}`, more)),
+    ),
   };
 }
 
@@ -62,9 +64,9 @@ export const garbageScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(configMap('owner'));
       await session.create(
-        configMap('blocks', { ...keep, ...(await ownedBy(session, ['owner'], blocking)) }),
+        configMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocking)) }),
       );
-      await session.create(configMap('free', { ...keep, ...(await ownedBy(session, ['owner'])) }));
+      await session.create(configMap('free', { ...withFinalizer, ...(await ownedBy(session, ['owner'])) }));
       await session.settle();
       await session.delete('configmaps/owner', foreground);
       await session.snapshot('blocked');
@@ -85,7 +87,7 @@ export const garbageScenarios: readonly Scenario[] = [
           configMap(name, { finalizers: [finalizer], ...(await ownedBy(session, ['top'])) }),
         );
         await session.create(
-          configMap(`below-${name}`, { ...keep, ...(await ownedBy(session, [name], blocking)) }),
+          configMap(`below-${name}`, { ...withFinalizer, ...(await ownedBy(session, [name], blocking)) }),
         );
       }
       await session.settle();
@@ -118,7 +120,9 @@ export const garbageScenarios: readonly Scenario[] = [
       const metadata = { name: `role:${session.namespace}`, ...(await ownedBy(session, ['a'])) };
       await session.create({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata });
       await session.create(
-        configMap('b', { ownerReferences: [await referenceTo(session, `clusterroles/${metadata.name}`)] }),
+        configMap('b', {
+          ownerReferences: [await ownerReferenceTo(session, `clusterroles/${metadata.name}`)],
+        }),
       );
       await session.settle();
       await session.delete('configmaps/a');
@@ -133,7 +137,7 @@ export const garbageScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(configMap('owner'), configMap('marked', { finalizers: ['orphan'] }));
       await session.create(
-        configMap('blocks', { ...keep, ...(await ownedBy(session, ['owner'], blocking)) }),
+        configMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocking)) }),
       );
       await session.create(configMap('below', await ownedBy(session, ['marked'])));
       await session.settle();

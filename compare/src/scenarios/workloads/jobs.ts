@@ -1,6 +1,6 @@
 import type { Scenario, Session } from '../../contract.js';
 import { job, jobTemplate, labels, pod } from './manifests.js';
-import { condition, count, endPod, reach, runningPod, setSpec } from './steps.js';
+import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'jobs/web';
 const indexed = (pods: number) => ({ completionMode: 'Indexed', completions: pods, parallelism: pods });
@@ -21,11 +21,11 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await start(session, 2, { completions: 3, parallelism: 2 });
       await session.snapshot('running');
-      await endPod(session, 0);
+      await exitPod(session, 0);
       await reach(session, web, { succeeded: 1, ready: 2 });
       await session.snapshot('one done');
-      await endPod(session, 0);
-      await endPod(session, 0);
+      await exitPod(session, 0);
+      await exitPod(session, 0);
       await condition(session, web, 'Complete');
       await session.snapshot('complete');
       await session.kubectl('get jobs -o wide');
@@ -36,11 +36,11 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await start(session, 2, { parallelism: 2 });
-      await endPod(session, 0);
+      await exitPod(session, 0);
       await reach(session, web, { succeeded: 1 });
       await setSpec(session, web, { parallelism: 0 });
       await session.snapshot('the other pod runs on');
-      await endPod(session, 1);
+      await exitPod(session, 1);
       await condition(session, web, 'Complete');
       await session.snapshot('complete');
     },
@@ -50,10 +50,10 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await start(session, 1, { backoffLimit: 1 });
-      await endPod(session, 1);
+      await exitPod(session, 1);
       await reach(session, web, { failed: 1 });
       await session.snapshot('waiting');
-      await endPod(session, 1);
+      await exitPod(session, 1);
       await condition(session, web, 'Failed');
       await session.snapshot('failed');
     },
@@ -94,14 +94,14 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await start(session, 4, indexed(4));
-      await endPod(session, 0, 0);
-      await endPod(session, 0, 3);
+      await exitPod(session, 0, 0);
+      await exitPod(session, 0, 3);
       await reach(session, web, { succeeded: 2 });
       await session.snapshot('two done');
       await setSpec(session, web, indexed(2));
       await reach(session, web, { active: 1, terminating: 0 });
       await session.snapshot('shrunk');
-      await endPod(session, 0, 1);
+      await exitPod(session, 0, 1);
       await condition(session, web, 'Complete');
       await session.snapshot('complete');
     },
@@ -115,14 +115,14 @@ export const jobScenarios: readonly Scenario[] = [
         backoffLimitPerIndex: 1,
         podFailurePolicy: { rules: [onExit(7, 'Ignore')] },
       });
-      await endPod(session, 1, 0);
-      await endPod(session, 7, 1);
+      await exitPod(session, 1, 0);
+      await exitPod(session, 7, 1);
       await reach(session, web, { ready: 0 });
       await session.snapshot('failed pods keep their finalizers');
       await reach(session, web, { ready: 2, failed: 1 });
       await session.snapshot('replaced');
-      await endPod(session, 1, 0);
-      await endPod(session, 0, 1);
+      await exitPod(session, 1, 0);
+      await exitPod(session, 0, 1);
       await condition(session, web, 'Failed');
       await session.snapshot('failed');
     },
@@ -137,10 +137,10 @@ export const jobScenarios: readonly Scenario[] = [
         maxFailedIndexes: 1,
         podFailurePolicy: { rules: [onExit(3, 'FailIndex')] },
       });
-      await endPod(session, 3, 1);
+      await exitPod(session, 3, 1);
       await reach(session, web, { failed: 1 });
       await session.snapshot('one index has failed');
-      await endPod(session, 3, 2);
+      await exitPod(session, 3, 2);
       await condition(session, web, 'Failed');
       await session.snapshot('failed');
     },
@@ -153,10 +153,10 @@ export const jobScenarios: readonly Scenario[] = [
         backoffLimit: 0,
         podFailurePolicy: { rules: [onExit(7, 'Ignore'), onExit(42, 'FailJob')] },
       });
-      await endPod(session, 7);
+      await exitPod(session, 7);
       await reach(session, web, { ready: 0 });
       await session.snapshot('an ignored failure delays the next pod');
-      await endPod(session, 42);
+      await exitPod(session, 42);
       await condition(session, web, 'Failed');
       await session.snapshot('failed');
     },
@@ -170,7 +170,7 @@ export const jobScenarios: readonly Scenario[] = [
         successPolicy: { rules: [{ succeededCount: 2 }, { succeededIndexes: '1' }] },
       });
       await session.kubelet.holdTermination(true);
-      await endPod(session, 0, 1);
+      await exitPod(session, 0, 1);
       await condition(session, web, 'SuccessCriteriaMet');
       await session.snapshot('the others terminate');
       await session.kubelet.holdTermination(false);
@@ -255,7 +255,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['ttl-after-finished'],
     run: async (session) => {
       await start(session, 1, { ttlSecondsAfterFinished: 500 });
-      await endPod(session, 0);
+      await exitPod(session, 0);
       await condition(session, web, 'Complete');
       await session.patch(web, {
         metadata: { finalizers: ['example.com/keep'] },
@@ -271,7 +271,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await start(session, 2, { parallelism: 2, completions: 2 });
-      await endPod(session, 1);
+      await exitPod(session, 1);
       await session.settle();
       await session.snapshot('one pod runs during the back-off');
     },

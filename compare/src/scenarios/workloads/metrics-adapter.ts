@@ -1,6 +1,6 @@
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Session } from '../../contract.js';
-import { newAuthority } from '../authority.js';
+import { createCa } from '../authority.js';
 import { condition } from './steps.js';
 
 const apis = [
@@ -33,7 +33,7 @@ async function respond(session: Session, { pathname, searchParams }: URL): Promi
 
 /** Serves the three metrics APIs on the loopback interface while `use` runs. */
 export async function withMetrics(session: Session, use: () => Promise<void>): Promise<void> {
-  const server = await serve(await newAuthority('metrics'), async (_body, response, request) => {
+  const server = await serve(await createCa('metrics'), async (_body, response, request) => {
     const body = await respond(session, new URL(request.url ?? '', 'https://metrics'));
     send(response, body, body === undefined ? 404 : 200);
   });

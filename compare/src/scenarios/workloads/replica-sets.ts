@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { labels, pod, replicaSet, replicationController, template } from './manifests.js';
-import { condition, count, endPod, reach, runningPod, setSpec } from './steps.js';
+import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const web = 'replicasets/web';
 
@@ -10,7 +10,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
     covers: ['replicaset'],
     run: async (session) => {
       await session.create(replicaSet());
-      await endPod(session, 1);
+      await exitPod(session, 1);
       await count(session, 'pods', 2);
       await session.snapshot('a failed pod stays');
       await session.kubelet.holdTermination(true);
@@ -31,7 +31,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.snapshot('adopted');
       await session.patch('pods/stray', { metadata: { labels: { app: 'debug' } } });
       await session.snapshot('released');
-      await endPod(session, 0);
+      await exitPod(session, 0);
       await session.snapshot('ended');
     },
   },

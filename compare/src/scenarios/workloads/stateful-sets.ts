@@ -19,7 +19,7 @@ const withClaims = {
   ],
 };
 /** This Event is repeated periodically. */
-const unbound = { random: ['Event:FailedBinding'] };
+const ignoreFailedBinding = { random: ['Event:FailedBinding'] };
 
 async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(statefulSet({ replicas, ...spec }));
@@ -148,12 +148,12 @@ export const statefulSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await start(session, 2, withClaims);
       await setSpec(session, web, { replicas: 1 });
-      await session.snapshot('retained', unbound);
+      await session.snapshot('retained', ignoreFailedBinding);
       await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
-      await session.snapshot('owned by the set', unbound);
+      await session.snapshot('owned by the set', ignoreFailedBinding);
       await session.delete(web);
       await count(session, 'persistentvolumeclaims', 1);
-      await session.snapshot('deleted', unbound);
+      await session.snapshot('deleted', ignoreFailedBinding);
     },
   },
   {
@@ -166,10 +166,10 @@ export const statefulSetScenarios: readonly Scenario[] = [
       });
       await session.kubelet.holdTermination(true);
       await setSpec(session, web, { replicas: 1 });
-      await session.snapshot('owned by the pod', unbound);
+      await session.snapshot('owned by the pod', ignoreFailedBinding);
       await session.kubelet.holdTermination(false);
       await count(session, 'persistentvolumeclaims', 1);
-      await session.snapshot('deleted', unbound);
+      await session.snapshot('deleted', ignoreFailedBinding);
     },
   },
   {

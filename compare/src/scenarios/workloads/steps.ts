@@ -63,7 +63,7 @@ export async function runningPod(session: Session, selector?: string): Promise<s
   return (await runningPods(session, selector))[0]?.metadata.name ?? 'none';
 }
 
-export async function endPod(session: Session, exitCode: number, index?: number): Promise<void> {
+export async function exitPod(session: Session, exitCode: number, index?: number): Promise<void> {
   const selector = index === undefined ? undefined : `batch.kubernetes.io/job-completion-index=${index}`;
   const state: PodState = exitCode === 0 ? 'succeeded' : 'failed';
   await session.kubelet.setPod(await runningPod(session, selector), state, { exitCode });
@@ -81,7 +81,7 @@ export async function makeReady(session: Session, pods = 1): Promise<void> {
   await session.settle();
 }
 
-export async function referenceTo(
+export async function ownerReferenceTo(
   session: Session,
   target: string,
   more: object = {},

@@ -45,8 +45,8 @@ export const clusterRole: BuiltInKind = {
 
 function subjectNames(kind: string) {
   return ({ subjects }: ClusterRoleBinding) => {
-    const fitting = (subjects ?? []).filter((subject) => subject.kind === kind);
-    return fitting
+    const matching = (subjects ?? []).filter((subject) => subject.kind === kind);
+    return matching
       .map((subject) =>
         kind === 'ServiceAccount' ? `${subject.namespace ?? ''}/${subject.name}` : subject.name,
       )

@@ -16,12 +16,12 @@ import { cronJobWarner, podOwnerWarner } from '../warnings/workloads.js';
 import type { BuiltInKind } from './contract.js';
 
 function jobStatus({ metadata, status }: Job): string {
-  const holds = (type: string) =>
+  const hasCondition = (type: string) =>
     (status?.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
-  if (holds('Complete')) return 'Complete';
-  if (holds('Failed')) return 'Failed';
+  if (hasCondition('Complete')) return 'Complete';
+  if (hasCondition('Failed')) return 'Failed';
   if (metadata.deletionTimestamp !== undefined) return 'Terminating';
-  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(holds) ?? 'Running';
+  return ['Suspended', 'FailureTarget', 'SuccessCriteriaMet'].find(hasCondition) ?? 'Running';
 }
 
 /** Completions such as `1/3`, or `0/1 of 4` for a parallel job without `completions`. */

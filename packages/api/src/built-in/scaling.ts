@@ -10,7 +10,7 @@ import type { BuiltInKind } from './contract.js';
 const metricsShown = 2;
 
 /** Formats a metric's value in the form that its target uses. */
-function amount(value: unknown, target: unknown): string {
+function formatMetricValue(value: unknown, target: unknown): string {
   const field =
     ['averageUtilization', 'averageValue', 'value'].find(
       (field) => isObject(target) && target[field] !== undefined,
@@ -20,7 +20,7 @@ function amount(value: unknown, target: unknown): string {
   return field === 'averageUtilization' ? `${String(found)}%` : String(found);
 }
 
-function average(type: string, target: unknown): string {
+function averageSuffix(type: string, target: unknown): string {
   const averaged = isObject(target) && target.averageValue !== undefined;
   return averaged && (type === 'External' || type === 'Object') ? ' (avg)' : '';
 }
@@ -31,11 +31,11 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
     const field = metric.type.charAt(0).toLowerCase() + metric.type.slice(1);
     const source = propertiesOf(metric)[field];
     const found = status?.currentMetrics?.[at];
-    const now: unknown = found === undefined ? undefined : propertiesOf(found)[field];
+    const sourceStatus: unknown = found === undefined ? undefined : propertiesOf(found)[field];
     const { name, target } = isObject(source) ? source : {};
-    const current = isObject(now) ? now.current : undefined;
+    const current = isObject(sourceStatus) ? sourceStatus.current : undefined;
     const prefix = typeof name === 'string' ? `${name}: ` : '';
-    return `${prefix}${amount(current, target)}/${amount(target, target)}${average(metric.type, target)}`;
+    return `${prefix}${formatMetricValue(current, target)}/${formatMetricValue(target, target)}${averageSuffix(metric.type, target)}`;
   });
   if (all.length === 0) return none;
   const shown = all.slice(0, metricsShown).join(', ');

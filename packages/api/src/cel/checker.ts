@@ -2,7 +2,7 @@ import type { Functions, Overload } from './functions.js';
 import { qualifiedName } from './parser.js';
 import { CompileError, type Expr, type Fold, type Item, type Problem, type Select } from './syntax.js';
 import { formatType, isOptional, listOf, mapOf, optionalOf, type Type, typeOf, types } from './types.js';
-import { Mapping, mostGeneral, renewed } from './unify.js';
+import { instantiate, mostGeneral, TypeBindings } from './unify.js';
 
 /** Types that expressions can name. */
 const typeNames: Readonly<Record<string, Type>> = {
@@ -63,7 +63,7 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
 }
 
 class Checker {
-  readonly mapping = new Mapping();
+  readonly mapping = new TypeBindings();
   readonly problems: Problem[] = [];
   readonly found = new Map<Expr, Type>();
   readonly overloads = new Map<Expr, readonly Overload[]>();
@@ -96,8 +96,8 @@ class Checker {
     return types.error;
   }
 
-  #mismatch(at: number, wanted: Type, given: Type): Type {
-    const [a, b] = [wanted, given].map((type) => formatType(this.mapping.resolve(type)));
+  #mismatch(at: number, expected: Type, actual: Type): Type {
+    const [a, b] = [expected, actual].map((type) => formatType(this.mapping.resolve(type)));
     return this.#report(at, `expected type '${a}' but found '${b}'`);
   }
 
@@ -106,21 +106,21 @@ class Checker {
       case 'const':
         return constantType(expr.value);
       case 'ident':
-        return this.#named(expr, expr.name) ?? this.#undeclared(expr.at, expr.name);
+        return this.#resolveName(expr, expr.name) ?? this.#undeclared(expr.at, expr.name);
       case 'select':
         return this.#select(expr);
       case 'call':
         return this.#call(expr);
       case 'list':
-        return listOf(this.#joined(expr.items, ({ value }) => value, this.#mixed.has(expr)));
+        return listOf(this.#commonType(expr.items, ({ value }) => value, this.#mixed.has(expr)));
       case 'map': {
-        const key = this.#joined(
+        const key = this.#commonType(
           expr.entries.map(({ key: value }) => ({ value, isOptional: false })),
           ({ value }) => value,
         );
         return mapOf(
           key,
-          this.#joined(expr.entries, ({ value }) => value),
+          this.#commonType(expr.entries, ({ value }) => value),
         );
       }
       case 'struct':
@@ -137,7 +137,7 @@ class Checker {
   }
 
   /** Returns undefined if there is no variable or type with the name. */
-  #named(expr: Expr, written: string): Type | undefined {
+  #resolveName(expr: Expr, written: string): Type | undefined {
     const name = written.replace(/^\./, '');
     const local = this.#locals.findLast(([known]) => known === written);
     if (local !== undefined) return local[1];
@@ -152,16 +152,16 @@ class Checker {
   #select(expr: Select): Type {
     const name = qualifiedName(expr);
     const isLocal = this.#locals.some(([known]) => known === name?.split('.')[0]);
-    const named = name === undefined || isLocal ? undefined : this.#named(expr, name);
+    const named = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
     if (named !== undefined) return named;
     const type = this.#field(expr.at, expr.operand, expr.field);
     return expr.isTest ? types.bool : this.mapping.resolve(type);
   }
 
   #field(at: number, operand: Expr, field: string, isOptionalSelection = false): Type {
-    const given = this.mapping.resolve(this.typeOf(operand));
-    const wasOptional = isOptional(given);
-    const target = wasOptional ? (given.params[0] ?? types.dyn) : given;
+    const actual = this.mapping.resolve(this.typeOf(operand));
+    const wasOptional = isOptional(actual);
+    const target = wasOptional ? (actual.params[0] ?? types.dyn) : actual;
     const type = this.#fieldOf(at, target, field);
     return wasOptional || isOptionalSelection ? optionalOf(type) : type;
   }
@@ -192,41 +192,41 @@ class Checker {
       return operand === undefined ? types.error : this.#field(at, operand, text, true);
     }
     if (name === 'format') for (const arg of args) this.#mixed.add(arg);
-    const given = args.map((arg) => this.typeOf(arg));
-    if (target === undefined) return this.#overload(expr, name.replace(/^\./, ''), given, false);
+    const actual = args.map((arg) => this.typeOf(arg));
+    if (target === undefined) return this.#overload(expr, name.replace(/^\./, ''), actual, false);
     // `a.b.c()` calls the function a.b.c if it exists, and otherwise the member function c of a.b.
     const qualified = qualifiedName(target);
     if (qualified !== undefined && functions.has(`${qualified}.${name}`)) {
       this.names.set(expr, `${qualified}.${name}`);
-      return this.#overload(expr, `${qualified}.${name}`, given, false);
+      return this.#overload(expr, `${qualified}.${name}`, actual, false);
     }
-    return this.#overload(expr, name, [this.typeOf(target), ...given], true);
+    return this.#overload(expr, name, [this.typeOf(target), ...actual], true);
   }
 
-  #overload(expr: Expr, name: string, given: readonly Type[], isMember: boolean): Type {
+  #overload(expr: Expr, name: string, actual: readonly Type[], isMember: boolean): Type {
     const declared = this.#declarations.functions.get(name);
     if (declared === undefined) return this.#undeclared(expr.at, name);
-    const fitting: Overload[] = [];
+    const matching: Overload[] = [];
     let result: Type | undefined;
     for (const overload of declared) {
       if (overload.isMember !== isMember) continue;
       const names = new Map<string, Type>();
-      const wanted = overload.args.map((type) => renewed(type, names, this.mapping));
-      if (!this.mapping.assign(given, wanted)) continue;
-      fitting.push(overload);
-      const resultType = this.mapping.resolve(renewed(overload.result, names, this.mapping));
+      const expected = overload.args.map((type) => instantiate(type, names, this.mapping));
+      if (!this.mapping.assign(actual, expected)) continue;
+      matching.push(overload);
+      const resultType = this.mapping.resolve(instantiate(overload.result, names, this.mapping));
       if (result === undefined) result = resultType;
       else if (result.kind !== 'dyn' && formatType(result) !== formatType(resultType)) result = types.dyn;
     }
-    this.overloads.set(expr, fitting);
+    this.overloads.set(expr, matching);
     if (result !== undefined) return result;
-    const shown = given.map((type) => formatType(this.mapping.resolve(type, true)));
+    const shown = actual.map((type) => formatType(this.mapping.resolve(type, true)));
     const signature = isMember ? `${shown[0]}.(${shown.slice(1).join(', ')})` : `(${shown.join(', ')})`;
     return this.#report(expr.at, `found no matching overload for '${name}' applied to '${signature}'`);
   }
 
   /** The common type of the elements of a list or map. Kubernetes does not allow mixed types. */
-  #joined<T extends Item>(items: readonly T[], expr: (item: T) => Expr, isExempt = false): Type {
+  #commonType<T extends Item>(items: readonly T[], expr: (item: T) => Expr, isExempt = false): Type {
     const mayMix = isExempt || this.#declarations.allowsMixed;
     let joined: Type | undefined;
     for (const item of items) {
@@ -248,14 +248,14 @@ class Checker {
   #struct({ at, name, fields }: Expr & { readonly node: 'struct' }): Type {
     const type = this.#declarations.structOf(name);
     if (type === undefined) return this.#undeclared(at, name);
-    for (const { field, value, at: place, isOptional: mayMiss } of fields) {
+    for (const { field, value, at: position, isOptional: isOptionalField } of fields) {
       const known = this.typeOf(value);
-      const given = mayMiss && isOptional(known) ? (known.params[0] ?? types.dyn) : known;
-      const wanted = declaredType(type, field);
-      if (wanted === undefined) this.#report(place, `undefined field '${field}'`);
-      else if (!this.mapping.assign([given], [wanted])) {
-        const [a, b] = [wanted, given].map((type) => formatType(this.mapping.resolve(type)));
-        this.#report(place, `expected type of field '${field}' is '${a}' but provided type is '${b}'`);
+      const actual = isOptionalField && isOptional(known) ? (known.params[0] ?? types.dyn) : known;
+      const expected = declaredType(type, field);
+      if (expected === undefined) this.#report(position, `undefined field '${field}'`);
+      else if (!this.mapping.assign([actual], [expected])) {
+        const [a, b] = [expected, actual].map((type) => formatType(this.mapping.resolve(type)));
+        this.#report(position, `expected type of field '${field}' is '${a}' but provided type is '${b}'`);
       }
     }
     return type;
@@ -276,17 +276,17 @@ class Checker {
     return this.mapping.resolve(result);
   }
 
-  #require(expr: Expr, wanted: Type): void {
-    const given = this.typeOf(expr);
-    if (!this.mapping.assign([wanted], [given])) this.#mismatch(expr.at, wanted, given);
+  #require(expr: Expr, expected: Type): void {
+    const actual = this.typeOf(expr);
+    if (!this.mapping.assign([expected], [actual])) this.#mismatch(expr.at, expected, actual);
   }
 
   /** The types of the variables of a comprehension. */
-  #elements(at: number, range: Type, hasTwo: boolean): readonly [Type, Type] {
+  #elements(at: number, range: Type, hasTwoVariables: boolean): readonly [Type, Type] {
     const [first = types.dyn, second = types.dyn] = range.params;
     switch (range.kind) {
       case 'list':
-        return hasTwo ? [types.int, first] : [first, first];
+        return hasTwoVariables ? [types.int, first] : [first, first];
       case 'map':
         return [first, second];
       case 'dyn':

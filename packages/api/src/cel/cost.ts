@@ -9,25 +9,25 @@ export interface Range {
 
 /** cel-go's costs are 64-bit integers, which saturate at this value. */
 const costMax = 2 ** 64;
-const limited = (value: number) => Math.min(value, costMax);
+const saturate = (value: number) => Math.min(value, costMax);
 
 export const exactly = (value: number): Range => ({ min: value, max: value });
 export const unknownSize: Range = { min: 0, max: costMax };
 export const sum = (...ranges: readonly Range[]): Range => ({
-  min: limited(ranges.reduce((total, { min }) => total + min, 0)),
-  max: limited(ranges.reduce((total, { max }) => total + max, 0)),
+  min: saturate(ranges.reduce((total, { min }) => total + min, 0)),
+  max: saturate(ranges.reduce((total, { max }) => total + max, 0)),
 });
 export const product = (a: Range, b: Range): Range => ({
-  min: limited(a.min * b.min),
-  max: limited(a.max * b.max),
+  min: saturate(a.min * b.min),
+  max: saturate(a.max * b.max),
 });
 export const union = (a: Range, b: Range): Range => ({
   min: Math.min(a.min, b.min),
   max: Math.max(a.max, b.max),
 });
 export const scaled = ({ min, max }: Range, factor: number): Range => ({
-  min: limited(Math.ceil(min * factor)),
-  max: limited(Math.ceil(max * factor)),
+  min: saturate(Math.ceil(min * factor)),
+  max: saturate(Math.ceil(max * factor)),
 });
 
 /** An argument of a function when its cost is estimated. The target of a member function is the first one. */
@@ -48,9 +48,9 @@ export interface CostRule {
 /** Reading a character costs 0.1. A regex match multiplies that cost by 0.25 per pattern character. */
 const perCharacter = 0.1;
 const perPattern = 0.25;
-const read = (size: number) => Math.ceil(size * perCharacter);
+const readCost = (size: number) => Math.ceil(size * perCharacter);
 const sizeAt = (args: readonly Operand[], at: number) => args[at]?.size ?? unknownSize;
-const at = (args: readonly Value[], index: number) => sizeOf(args[index] ?? null);
+const valueSizeAt = (args: readonly Value[], index: number) => sizeOf(args[index] ?? null);
 
 export const constantCost = (units: number): CostRule => ({
   actual: () => units,
@@ -63,7 +63,7 @@ export const constantCost = (units: number): CostRule => ({
  */
 export function readingCost(times = 1, keepsSize = false): CostRule {
   return {
-    actual: (args) => Math.ceil(at(args, 0) * times * perCharacter),
+    actual: (args) => Math.ceil(valueSizeAt(args, 0) * times * perCharacter),
     estimate: (args) => ({
       cost: scaled(sizeAt(args, 0), times * perCharacter),
       ...(keepsSize ? { size: sizeAt(args, 0) } : {}),
@@ -76,28 +76,29 @@ export function readingCost(times = 1, keepsSize = false): CostRule {
  * Kubernetes rejects some rules that we accept.
  */
 export const parsingCost: CostRule = {
-  actual: (args) => read(at(args, 0)),
+  actual: (args) => readCost(valueSizeAt(args, 0)),
   estimate: () => ({ cost: exactly(1) }),
 };
 
 export const prefixCost: CostRule = {
-  actual: (args) => read(at(args, 0)),
+  actual: (args) => readCost(valueSizeAt(args, 0)),
   estimate: (args) => ({ cost: scaled(sizeAt(args, 1), perCharacter) }),
 };
 
 export const containsCost: CostRule = {
-  actual: (args) => read(at(args, 0)) * read(at(args, 1)),
+  actual: (args) => readCost(valueSizeAt(args, 0)) * readCost(valueSizeAt(args, 1)),
   estimate: (args) => ({
     cost: product(scaled(sizeAt(args, 0), perCharacter), scaled(sizeAt(args, 1), perCharacter)),
   }),
 };
 
-const matching = (text: number, pattern: number) => read(text + 1) * Math.ceil(pattern * perPattern);
+const matchCost = (text: number, pattern: number) => readCost(text + 1) * Math.ceil(pattern * perPattern);
 
 /** `patternSize` replaces the size of the second argument, for functions that have a pattern of their own. */
 export function patternCost(patternSize?: (args: readonly Value[]) => number): CostRule {
   return {
-    actual: (args) => matching(at(args, patternSize ? 1 : 0), patternSize?.(args) ?? at(args, 1)),
+    actual: (args) =>
+      matchCost(valueSizeAt(args, patternSize ? 1 : 0), patternSize?.(args) ?? valueSizeAt(args, 1)),
     estimate: (args) => {
       const text = scaled(sum(sizeAt(args, patternSize ? 1 : 0), exactly(1)), perCharacter);
       const pattern = patternSize === undefined ? sizeAt(args, 1) : exactly(60);
@@ -115,7 +116,7 @@ export const findCost: CostRule = {
 };
 
 export const comparisonCost: CostRule = {
-  actual: (args) => read(Math.min(at(args, 0), at(args, 1))),
+  actual: (args) => readCost(Math.min(valueSizeAt(args, 0), valueSizeAt(args, 1))),
   estimate: (args) => {
     // Addresses and quantities have no size that a schema could limit.
     if (args.some(({ type }) => type.kind === 'opaque' && !isOptional(type))) return { cost: exactly(1) };
@@ -129,12 +130,12 @@ export const comparisonCost: CostRule = {
  * cheap expression could fill the memory by doubling a list 30 times.
  */
 const freeLength = 1_000;
-const listCopyCost = (length: number) => 1 + read(Math.max(0, length - freeLength));
+const listCopyCost = (length: number) => 1 + readCost(Math.max(0, length - freeLength));
 
 export const concatenationCost: CostRule = {
   actual: (args) => {
-    const size = at(args, 0) + at(args, 1);
-    return isList(args[0] ?? null) ? listCopyCost(size) : read(size);
+    const size = valueSizeAt(args, 0) + valueSizeAt(args, 1);
+    return isList(args[0] ?? null) ? listCopyCost(size) : readCost(size);
   },
   estimate: (args) => {
     const size = sum(sizeAt(args, 0), sizeAt(args, 1));
@@ -143,24 +144,24 @@ export const concatenationCost: CostRule = {
 };
 
 export const membershipCost: CostRule = {
-  actual: (args) => at(args, 1),
+  actual: (args) => valueSizeAt(args, 1),
   estimate: (args) => ({ cost: sizeAt(args, 1) }),
 };
 
 /** The cost of visiting everything in a value. */
-function traversal(value: Value): number {
+function traversalCost(value: Value): number {
   visit(1);
   if (typeof value === 'string' || value instanceof Uint8Array)
     return Math.floor(sizeOf(value) * perCharacter);
-  if (isList(value)) return value.reduce<number>((total, element) => total + traversal(element), 0);
+  if (isList(value)) return value.reduce<number>((total, element) => total + traversalCost(element), 0);
   if (!(value instanceof MapValue)) return 1;
   let total = 0;
-  for (const key of value.keys()) total += traversal(key) + traversal(value.get(key) ?? null);
+  for (const key of value.keys()) total += traversalCost(key) + traversalCost(value.get(key) ?? null);
   return total;
 }
 
 export const listCost: CostRule = {
-  actual: ([list = null]) => traversal(list),
+  actual: ([list = null]) => traversalCost(list),
   estimate: (args) => {
     const [list] = args;
     if (list?.type.kind !== 'list') return { cost: scaled(sizeAt(args, 0), perCharacter) };
@@ -173,7 +174,7 @@ export const listCost: CostRule = {
 
 /** For functions that compare each element of one list with each of another. */
 export const setCost = (factor: number): CostRule => ({
-  actual: (args) => at(args, 0) * at(args, 1) * factor + 1,
+  actual: (args) => valueSizeAt(args, 0) * valueSizeAt(args, 1) * factor + 1,
   estimate: (args) => ({
     cost: sum(scaled(product(sizeAt(args, 0), sizeAt(args, 1)), factor), exactly(1)),
   }),
@@ -192,7 +193,7 @@ export const joinCost: CostRule = {
 };
 
 export const splitCost: CostRule = {
-  actual: (args) => Math.ceil(at(args, 0) * 2 * perCharacter),
+  actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * perCharacter),
   estimate: (args) => ({
     cost: scaled(sizeAt(args, 0), 2 * perCharacter),
     size: { min: 0, max: sizeAt(args, 0).max },
@@ -201,12 +202,12 @@ export const splitCost: CostRule = {
 
 /** The result is longest if the shortest possible texts are replaced by the longest possible ones. */
 export const replaceCost: CostRule = {
-  actual: (args) => Math.ceil(at(args, 0) * 2 * perCharacter),
+  actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * perCharacter),
   estimate: (args) => {
     const [text, from, to] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
     const max =
       from.min === 0
-        ? { count: limited(text.max + 1), kept: text.max }
+        ? { count: saturate(text.max + 1), kept: text.max }
         : to.max <= from.min
           ? { count: 0, kept: text.max }
           : { count: Math.ceil(text.max / from.min), kept: 0 };
@@ -217,8 +218,8 @@ export const replaceCost: CostRule = {
           ? { count: 0, kept: text.min }
           : { count: Math.ceil(text.min / from.max), kept: 0 };
     const size = {
-      min: limited(min.count * to.min + min.kept),
-      max: limited(max.count * to.max + max.kept),
+      min: saturate(min.count * to.min + min.kept),
+      max: saturate(max.count * to.max + max.kept),
     };
     return { cost: scaled(text, 2 * perCharacter), size };
   },
@@ -226,12 +227,12 @@ export const replaceCost: CostRule = {
 
 /** For conversions between texts and bytes. A character has up to four bytes. */
 export const encodingCost = (shrink: number, grow: number): CostRule => ({
-  actual: (args) => read(at(args, 0)),
+  actual: (args) => readCost(valueSizeAt(args, 0)),
   estimate: (args) => {
     const size = sizeAt(args, 0);
     return {
       cost: scaled(size, perCharacter),
-      size: { min: Math.floor(size.min / shrink), max: limited(size.max * grow) },
+      size: { min: Math.floor(size.min / shrink), max: saturate(size.max * grow) },
     };
   },
 });

@@ -147,7 +147,7 @@ export class CelProgram {
 }
 
 /** Functions whose literal arguments are checked when the expression is compiled. */
-const literals: Readonly<Record<string, (text: string) => unknown>> = {
+const literalParsers: Readonly<Record<string, (text: string) => unknown>> = {
   duration: parseDuration,
   timestamp: parseTimestamp,
   matches: compilePattern,
@@ -161,17 +161,17 @@ function literalProblems(expr: Expr): Problem[] {
   const visit = (part: Expr): void => {
     if (seen.has(part)) return;
     seen.add(part);
-    for (const inner of partsOf(part)) visit(inner);
-    if (part.node !== 'call' || !Object.hasOwn(literals, part.name)) return;
+    for (const inner of childrenOf(part)) visit(inner);
+    if (part.node !== 'call' || !Object.hasOwn(literalParsers, part.name)) return;
     const arg = part.target === undefined ? part.args.at(-1) : part.args[0];
     if (arg?.node !== 'const' || typeof arg.value !== 'string') return;
     try {
-      getField(literals, part.name)?.(arg.value);
+      getField(literalParsers, part.name)?.(arg.value);
     } catch (error) {
       // Like Kubernetes, omits the reason for an invalid pattern of matches(), unless the pattern only
       // exceeds one of kubelab's own limits.
-      const isBare = part.name === 'matches' && String(error).includes('error parsing regexp');
-      const why = error instanceof SyntaxError && !isBare ? `: ${error.message}` : '';
+      const omitsReason = part.name === 'matches' && String(error).includes('error parsing regexp');
+      const why = error instanceof SyntaxError && !omitsReason ? `: ${error.message}` : '';
       problems.push({ at: arg.at, message: `invalid ${part.name} argument${why}` });
     }
   };
@@ -179,7 +179,7 @@ function literalProblems(expr: Expr): Problem[] {
   return problems;
 }
 
-function partsOf(expr: Expr): Expr[] {
+function childrenOf(expr: Expr): Expr[] {
   switch (expr.node) {
     case 'select':
       return [expr.operand];

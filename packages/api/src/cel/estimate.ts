@@ -24,9 +24,9 @@ interface Entries {
 }
 
 /** Costs of creating a list, a map and an object. */
-const created = { list: exactly(10), map: exactly(30), struct: exactly(40) };
-const access = exactly(1);
-const nothing = exactly(0);
+const creationCost = { list: exactly(10), map: exactly(30), struct: exactly(40) };
+const accessCost = exactly(1);
+const zero = exactly(0);
 
 /**
  * Estimates the cost of an expression with the rules of cel-go's checker
@@ -41,7 +41,7 @@ class Estimator {
   readonly #checked: Checked;
   readonly #locals: (readonly [string, Estimate])[] = [];
   /** Caches the parts that a macro uses several times. The variables in scope are the same each time. */
-  readonly #known = new Map<Expr, Estimate>();
+  readonly #cache = new Map<Expr, Estimate>();
   readonly #self: Source;
 
   constructor(checked: Checked) {
@@ -50,11 +50,11 @@ class Estimator {
   }
 
   of(expr: Expr): Estimate {
-    const known = this.#known.get(expr);
+    const known = this.#cache.get(expr);
     if (known !== undefined) return known;
-    const found = this.#of(expr);
+    const found = this.#estimate(expr);
     const estimate = { ...found, size: found.size ?? sizeFor(found.source) ?? this.#sizeOfType(expr) };
-    this.#known.set(expr, estimate);
+    this.#cache.set(expr, estimate);
     return estimate;
   }
 
@@ -75,10 +75,10 @@ class Estimator {
     return from === 'undeclared' ? from : (next(from) ?? 'undeclared');
   }
 
-  #of(expr: Expr): Estimate {
+  #estimate(expr: Expr): Estimate {
     switch (expr.node) {
       case 'const':
-        return { cost: nothing, size: exactly(sizeOf(expr.value)) };
+        return { cost: zero, size: exactly(sizeOf(expr.value)) };
       case 'ident':
         return this.#ident(expr);
       case 'select': {
@@ -88,7 +88,7 @@ class Estimator {
         const { kind } = this.#checked.typeOf(expr.operand);
         const isCharged = kind === 'map' || kind === 'struct' || kind === 'param';
         return {
-          cost: isCharged ? sum(operand.cost, access) : operand.cost,
+          cost: isCharged ? sum(operand.cost, accessCost) : operand.cost,
           source: this.#step(operand.source, ({ fields }) => {
             const field = fields?.get(expr.field);
             return field?.isAlias === true ? undefined : field?.type;
@@ -100,7 +100,7 @@ class Estimator {
       case 'list': {
         const items = expr.items.map(({ value }) => this.of(value));
         return {
-          cost: sum(created.list, ...items.map(({ cost }) => cost)),
+          cost: sum(creationCost.list, ...items.map(({ cost }) => cost)),
           size: exactly(items.length),
           entries: { key: exactly(1), value: unionOf(items) },
         };
@@ -109,13 +109,13 @@ class Estimator {
         const keys = expr.entries.map(({ key }) => this.of(key));
         const values = expr.entries.map(({ value }) => this.of(value));
         return {
-          cost: sum(created.map, ...[...keys, ...values].map(({ cost }) => cost)),
+          cost: sum(creationCost.map, ...[...keys, ...values].map(({ cost }) => cost)),
           size: exactly(keys.length),
           entries: { key: unionOf(keys), value: unionOf(values) },
         };
       }
       case 'struct':
-        return { cost: sum(created.struct, ...expr.fields.map(({ value }) => this.of(value).cost)) };
+        return { cost: sum(creationCost.struct, ...expr.fields.map(({ value }) => this.of(value).cost)) };
       case 'fold':
         return this.#fold(expr);
       default:
@@ -128,12 +128,12 @@ class Estimator {
     const local = this.#locals.findLast(([known]) => known === name);
     if (local !== undefined) {
       const size = sizeFor(local[1].source) ?? this.#sizeOfType(expr) ?? local[1].size;
-      return { ...local[1], size, cost: access };
+      return { ...local[1], size, cost: accessCost };
     }
     const variable = this.#checked.nameOf(expr);
     const isVariable = variable !== undefined && this.#checked.variables.has(variable);
     // The name of a type, as in `type(self) == string`, is a path of one step, so it leads to `self` (#step).
-    return { cost: access, source: isVariable ? this.#checked.typeOf(expr) : this.#self };
+    return { cost: accessCost, source: isVariable ? this.#checked.typeOf(expr) : this.#self };
   }
 
   #call(expr: Call): Estimate {
@@ -144,26 +144,28 @@ class Estimator {
     const estimates = all.map((arg) => this.of(arg));
     const [first, second, third] = estimates;
     const total = sum(...estimates.map(({ cost }) => cost));
-    if (name === 'dyn' && first !== undefined) return { ...first, cost: sum(access, total) };
+    if (name === 'dyn' && first !== undefined) return { ...first, cost: sum(accessCost, total) };
     if ((name === '_&&_' || name === '_||_') && first !== undefined)
       return { cost: { min: first.cost.min, max: total.max } };
     if (name === '_?_:_' && first !== undefined && second !== undefined && third !== undefined)
       return {
         cost: sum(first.cost, union(second.cost, third.cost)),
         size: union(second.size ?? unknownSize, third.size ?? unknownSize),
-        entries: joined(second.entries, third.entries),
+        entries: unionEntries(second.entries, third.entries),
       };
-    if (overloads.length === 0) return { cost: sum(access, total) };
+    if (overloads.length === 0) return { cost: sum(accessCost, total) };
     const operands = estimates.map((estimate, at) => this.#operand(all[at], estimate));
     const found = overloads.map(({ cost }) => cost.estimate(operands));
     const sizes = found.flatMap(({ size }) => size ?? []);
-    const own = {
+    const callEstimate = {
       cost: sum(total, found.map(({ cost }) => cost).reduce(union)),
       size: sizes.length === 0 ? undefined : sizes.reduce(union),
     };
     if (name === '_[_]')
-      return { ...own, size: first?.entries?.value, source: this.#step(first?.source, elementOf) };
-    return name === '_+_' ? { ...own, entries: joined(first?.entries, second?.entries) } : own;
+      return { ...callEstimate, size: first?.entries?.value, source: this.#step(first?.source, elementOf) };
+    return name === '_+_'
+      ? { ...callEstimate, entries: unionEntries(first?.entries, second?.entries) }
+      : callEstimate;
   }
 
   #operand(expr: Expr | undefined, { size, source }: Estimate): Operand {
@@ -178,15 +180,19 @@ class Estimator {
   #fold(fold: Fold): Estimate {
     const range = this.of(fold.range);
     const init = this.of(fold.init);
-    this.#locals.push([fold.accumulator, { ...init, cost: access }]);
+    this.#locals.push([fold.accumulator, { ...init, cost: accessCost }]);
     if (isBinding(fold)) {
       const result = this.of(fold.result);
       this.#locals.pop();
       return { ...result, cost: sum(range.cost, init.cost, result.cost) };
     }
     const { kind } = this.#checked.typeOf(fold.range);
-    const value = { cost: access, size: range.entries?.value, source: this.#step(range.source, elementOf) };
-    const key = { cost: access, size: range.entries?.key, source: this.#step(range.source, keyOf) };
+    const value = {
+      cost: accessCost,
+      size: range.entries?.value,
+      source: this.#step(range.source, elementOf),
+    };
+    const key = { cost: accessCost, size: range.entries?.key, source: this.#step(range.source, keyOf) };
     this.#locals.push([fold.variable, fold.variable2 === undefined && kind === 'list' ? value : key]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, value]);
     const condition = this.of(fold.condition);
@@ -224,10 +230,10 @@ function keyOf(type: Type): Type | undefined {
 }
 
 function unionOf(items: readonly Estimate[]): Range {
-  return items.length === 0 ? nothing : items.map(({ size }) => size ?? unknownSize).reduce(union);
+  return items.length === 0 ? zero : items.map(({ size }) => size ?? unknownSize).reduce(union);
 }
 
-function joined(a: Entries | undefined, b: Entries | undefined): Entries | undefined {
+function unionEntries(a: Entries | undefined, b: Entries | undefined): Entries | undefined {
   return a === undefined || b === undefined
     ? undefined
     : { key: union(a.key, b.key), value: union(a.value, b.value) };

@@ -79,8 +79,12 @@ function isMap(value: Value): value is MapValue {
 }
 
 /** Whether static type checking is enough for this type, so that accepts() can be skipped at run time. */
-export function isCertain({ kind, isNullable, params }: Type): boolean {
+export function isStaticallyChecked({ kind, isNullable, params }: Type): boolean {
   return (
-    kind !== 'dyn' && kind !== 'param' && kind !== 'error' && isNullable !== true && params.every(isCertain)
+    kind !== 'dyn' &&
+    kind !== 'param' &&
+    kind !== 'error' &&
+    isNullable !== true &&
+    params.every(isStaticallyChecked)
   );
 }

@@ -1,5 +1,5 @@
 import type { Checked } from './checker.js';
-import { accepts, isCertain, type Overload } from './functions.js';
+import { accepts, isStaticallyChecked, type Overload } from './functions.js';
 import { accumulatorName } from './macros.js';
 import type { Call, Expr, Fold, Select } from './syntax.js';
 import {
@@ -60,15 +60,15 @@ class Planner {
   /** Variables of comprehensions, in the order of `Run.locals`. */
   readonly #locals: string[] = [];
   /** Caches the parts that a macro uses several times. The variables in scope are the same each time. */
-  readonly #known = new Map<Expr, Step>();
+  readonly #cache = new Map<Expr, Step>();
 
   constructor(checked: Checked) {
     this.#checked = checked;
   }
 
   step(expr: Expr): Step {
-    const step = this.#known.get(expr) ?? this.#plan(expr);
-    this.#known.set(expr, step);
+    const step = this.#cache.get(expr) ?? this.#plan(expr);
+    this.#cache.set(expr, step);
     return step;
   }
 
@@ -157,7 +157,8 @@ class Planner {
     const isMember = target !== undefined && overloads[0]?.isMember === true;
     const operands = isMember ? [this.step(target), ...steps] : steps;
     const parts = isMember ? [target, ...args] : args;
-    const isKnown = overloads.length === 1 && parts.every((arg) => isCertain(this.#checked.typeOf(arg)));
+    const isKnown =
+      overloads.length === 1 && parts.every((arg) => isStaticallyChecked(this.#checked.typeOf(arg)));
     // Any number can be an index, so only the list or map selects the overload of an index operator.
     return invoke(operands, overloads, isKnown ? 0 : name.startsWith('_[') ? 1 : operands.length);
   }
@@ -282,7 +283,8 @@ function invoke(operands: readonly Step[], overloads: readonly Overload[], check
   const [only] = overloads;
   return (run) => {
     const values = operands.map((operand) => operand(run));
-    const chosen = checked === 0 ? only : overloads.find((overload) => fits(overload, values, checked));
+    const chosen =
+      checked === 0 ? only : overloads.find((overload) => matchesOverload(overload, values, checked));
     if (chosen === undefined) throw noOverload();
     const result = chosen.call(values);
     run.charge(chosen.cost.actual(values, result));
@@ -290,7 +292,7 @@ function invoke(operands: readonly Step[], overloads: readonly Overload[], check
   };
 }
 
-function fits({ args }: Overload, values: readonly Value[], checked: number): boolean {
+function matchesOverload({ args }: Overload, values: readonly Value[], checked: number): boolean {
   return args.every((type, at) => at >= checked || accepts(type, values[at] ?? null));
 }
 
@@ -363,12 +365,12 @@ function optionalField(run: Run, value: Value, field: Value): Value {
   return found === undefined ? Optional.none : new Optional(found);
 }
 
-function* elementsOf(range: Value, hasTwo: boolean): Iterable<readonly [Value, Value]> {
+function* elementsOf(range: Value, hasTwoVariables: boolean): Iterable<readonly [Value, Value]> {
   if (isList(range)) {
-    for (const [at, item] of range.entries()) yield hasTwo ? [BigInt(at), item] : [item, null];
+    for (const [at, item] of range.entries()) yield hasTwoVariables ? [BigInt(at), item] : [item, null];
     return;
   }
   if (!(range instanceof MapValue))
     throw new EvaluationError(`got '${typeNameOf(range)}', expected iterable type`);
-  for (const key of range.keys()) yield [key, hasTwo ? (range.get(key) ?? null) : null];
+  for (const key of range.keys()) yield [key, hasTwoVariables ? (range.get(key) ?? null) : null];
 }

@@ -41,7 +41,7 @@ const symbol = /==|!=|<=|>=|&&|\|\||[[\]{}().,?:+\-*/%<>!]/y;
 const intMax = 2n ** 63n;
 
 /** Splits an expression into tokens. The last one has the type `end`. */
-export function tokensOf(source: string): Token[] {
+export function tokenize(source: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;
   const match = (pattern: RegExp) => {
@@ -66,13 +66,13 @@ export function tokensOf(source: string): Token[] {
   }
 }
 
-const words: Readonly<Record<string, Value>> = { true: true, false: false, null: null };
+const keywordLiterals: Readonly<Record<string, Value>> = { true: true, false: false, null: null };
 
 function wordOrSymbol(match: (pattern: RegExp) => RegExpExecArray | null, at: number, source: string): Token {
   const word = match(ident);
   if (word !== null) {
     const [name] = word;
-    const value = Object.hasOwn(words, name) ? words[name] : undefined;
+    const value = Object.hasOwn(keywordLiterals, name) ? keywordLiterals[name] : undefined;
     if (value !== undefined) return { type: 'literal', text: name, at, value };
     return { type: name === 'in' ? 'symbol' : 'ident', text: name, at };
   }

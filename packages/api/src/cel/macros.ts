@@ -16,7 +16,7 @@ export function expandMacro(call: MacroCall): Expr | undefined {
     return expandBind(call);
   const isExtreme = target.node === 'ident' && target.name === 'math' && /^(least|greatest)$/.test(name);
   if (isExtreme && args.length > 2) {
-    const make = at(call.at);
+    const make = nodeFactory(call.at);
     return make.call(`math.${name}`, make.list(...args));
   }
   const key = `${name} ${args.length}`;
@@ -24,7 +24,7 @@ export function expandMacro(call: MacroCall): Expr | undefined {
 }
 
 /** Creates nodes at the position of a macro. */
-function at(position: number) {
+function nodeFactory(position: number) {
   const call = (name: string, ...args: Expr[]): Expr => ({
     node: 'call',
     at: position,
@@ -64,7 +64,7 @@ function expandHas({ at: position, args }: MacroCall): Expr {
 
 function expandBind({ at: position, args }: MacroCall): Expr {
   const [variable, init, result] = args;
-  const make = at(position);
+  const make = nodeFactory(position);
   if (variable?.node !== 'ident' || init === undefined || result === undefined)
     throw new SyntaxProblem(variable?.at ?? position, 'cel.bind() variable names must be simple identifiers');
   return make.fold({
@@ -85,16 +85,19 @@ function variableOf(arg: Expr | undefined, position: number): string {
 }
 
 /**
- * Splits a macro's arguments into variables, filter and body. With `two`, there are two variables: the index
- * or key, and the element.
+ * Splits a macro's arguments into variables, filter and body. With `hasTwoVariables`, there are two
+ * variables: the index or key, and the element.
  */
-function parts({ at: position, args, target }: MacroCall & { readonly target: Expr }, two: boolean) {
+function splitArguments(
+  { at: position, args, target }: MacroCall & { readonly target: Expr },
+  hasTwoVariables: boolean,
+) {
   const variable = variableOf(args[0], position);
-  const variable2 = two ? variableOf(args[1], position) : undefined;
+  const variable2 = hasTwoVariables ? variableOf(args[1], position) : undefined;
   if (variable === variable2)
     throw new SyntaxProblem(args[1]?.at ?? position, `duplicate variable name: ${variable}`);
-  const rest = args.slice(two ? 2 : 1);
-  const make = at(position);
+  const rest = args.slice(hasTwoVariables ? 2 : 1);
+  const make = nodeFactory(position);
   return {
     make,
     head: { range: target, variable, variable2 },
@@ -104,9 +107,9 @@ function parts({ at: position, args, target }: MacroCall & { readonly target: Ex
 }
 
 const all =
-  (two: boolean): Expand =>
+  (hasTwoVariables: boolean): Expand =>
   (macro) => {
-    const { make, head, body } = parts(macro, two);
+    const { make, head, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
       ...head,
       init: make.constant(true),
@@ -116,9 +119,9 @@ const all =
   };
 
 const exists =
-  (two: boolean): Expand =>
+  (hasTwoVariables: boolean): Expand =>
   (macro) => {
-    const { make, head, body } = parts(macro, two);
+    const { make, head, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
       ...head,
       init: make.constant(false),
@@ -128,9 +131,9 @@ const exists =
   };
 
 const existsOne =
-  (two: boolean): Expand =>
+  (hasTwoVariables: boolean): Expand =>
   (macro) => {
-    const { make, head, body } = parts(macro, two);
+    const { make, head, body } = splitArguments(macro, hasTwoVariables);
     return make.fold({
       ...head,
       init: make.constant(0n),
@@ -140,17 +143,17 @@ const existsOne =
     });
   };
 
-type Make = ReturnType<typeof at>;
+type NodeFactory = ReturnType<typeof nodeFactory>;
 
 /** Builds a list or map. `grow` returns the accumulator with one more element. */
 const transform =
   (
-    two: boolean,
-    init: (make: Make) => Expr,
-    grow: (make: Make, body: Expr, variable: string) => Expr,
+    hasTwoVariables: boolean,
+    init: (make: NodeFactory) => Expr,
+    grow: (make: NodeFactory, body: Expr, variable: string) => Expr,
   ): Expand =>
   (macro) => {
-    const { make, head, body, filter } = parts(macro, two);
+    const { make, head, body, filter } = splitArguments(macro, hasTwoVariables);
     const step = grow(make, body, head.variable);
     return make.fold({
       ...head,
@@ -160,8 +163,8 @@ const transform =
     });
   };
 
-const append = (make: Make, body: Expr) => make.call('_+_', make.result, make.list(body));
-const listOf = (two: boolean) => transform(two, (make) => make.list(), append);
+const append = (make: NodeFactory, body: Expr) => make.call('_+_', make.result, make.list(body));
+const transformList = (hasTwoVariables: boolean) => transform(hasTwoVariables, (make) => make.list(), append);
 const transformMap = transform(
   true,
   (make) => make.emptyMap,
@@ -174,7 +177,7 @@ const transformMapEntry = transform(
 );
 
 const filter: Expand = (macro) => {
-  const { make, head, body } = parts(macro, false);
+  const { make, head, body } = splitArguments(macro, false);
   const step = make.call('_?_:_', body, append(make, make.ident(head.variable)), make.result);
   return make.fold({ ...head, init: make.list(), condition: make.constant(true), step });
 };
@@ -187,7 +190,7 @@ const optionalMap =
   (isFlat: boolean): Expand =>
   ({ at: position, args, target, name }) => {
     const [variable, body] = args;
-    const make = at(position);
+    const make = nodeFactory(position);
     if (variable?.node !== 'ident' || body === undefined)
       throw new SyntaxProblem(
         variable?.at ?? position,
@@ -222,11 +225,11 @@ const macros: Readonly<Record<string, Expand>> = {
   'exists_one 3': existsOne(true),
   'existsOne 2': existsOne(false),
   'existsOne 3': existsOne(true),
-  'map 2': listOf(false),
-  'map 3': listOf(false),
+  'map 2': transformList(false),
+  'map 3': transformList(false),
   'filter 2': filter,
-  'transformList 3': listOf(true),
-  'transformList 4': listOf(true),
+  'transformList 3': transformList(true),
+  'transformList 4': transformList(true),
   'transformMap 3': transformMap,
   'transformMap 4': transformMap,
   'transformMapEntry 3': transformMapEntry,

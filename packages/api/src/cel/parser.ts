@@ -1,6 +1,13 @@
-import { SyntaxProblem, type Token, tokensOf } from './lexer.js';
+import { SyntaxProblem, type Token, tokenize } from './lexer.js';
 import { expandMacro } from './macros.js';
-import { CompileError, type Entry, type Expr, type Init, type Item, type Problem } from './syntax.js';
+import {
+  CompileError,
+  type Entry,
+  type Expr,
+  type FieldInitializer,
+  type Item,
+  type Problem,
+} from './syntax.js';
 
 /** Limits of cel-go. */
 const sourceLengthMax = 100_000;
@@ -24,7 +31,7 @@ export function parse(source: string): Expr {
       message: `expression code point size exceeds limit: size: ${length}, limit ${sourceLengthMax}`,
     });
   try {
-    return new Parser(tokensOf(source)).whole();
+    return new Parser(tokenize(source)).whole();
   } catch (error) {
     if (error instanceof SyntaxProblem) throw fail(error);
     throw error;
@@ -83,11 +90,11 @@ class Parser {
       this.#depth -= 1;
       return condition;
     }
-    const yes = this.#chain('||', '_||_', () => this.#chain('&&', '_&&_', () => this.#relation()));
+    const whenTrue = this.#chain('||', '_||_', () => this.#chain('&&', '_&&_', () => this.#relation()));
     this.#expect(':');
-    const no = this.#expr();
+    const whenFalse = this.#expr();
     this.#depth -= 1;
-    return call(question.at, '_?_:_', condition, yes, no);
+    return call(question.at, '_?_:_', condition, whenTrue, whenFalse);
   }
 
   /** Long chains become balanced trees, so that they are no deeper than necessary. */
@@ -241,11 +248,11 @@ class Parser {
 
   #struct(name: string): Expr {
     const { at } = this.#expect('{');
-    const fields = this.#items('}', (): Init => {
+    const fields = this.#items('}', (): FieldInitializer => {
       const isOptional = this.#accept('?') !== undefined;
-      const { text, type, at: place } = this.#take();
+      const { text, type, at: position } = this.#take();
       if (type !== 'ident' && type !== 'quoted')
-        throw new SyntaxProblem(place, `Syntax error: mismatched input '${text}' expecting IDENTIFIER`);
+        throw new SyntaxProblem(position, `Syntax error: mismatched input '${text}' expecting IDENTIFIER`);
       const colon = this.#expect(':');
       return { field: text, at: colon.at, value: this.#expr(), isOptional };
     });

@@ -6,13 +6,13 @@ import { EntryMap, isList, type Value, visit } from './values.js';
  * Types and functions of mutations in a MutatingAdmissionPolicy
  * (https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/).
  */
-const text: Field = { type: types.string, property: '' };
+const stringField: Field = { type: types.string, property: '' };
 const jsonPatchType = structOf(
   'JSONPatch',
   new Map([
-    ['op', text],
-    ['path', text],
-    ['from', text],
+    ['op', stringField],
+    ['path', stringField],
+    ['from', stringField],
     ['value', { type: types.dyn, property: '' }],
   ]),
 );
@@ -34,20 +34,23 @@ export const patchLibrary: Library = [
  * `spec` must have the type `Object.spec`. Lists and maps add nothing to the path, and the value of a JSON
  * patch can have any type.
  */
-export function misplacedTypes(value: Value, place?: string): string[] {
+export function misplacedTypes(value: Value, fieldPath?: string): string[] {
   if (isList(value)) {
     visit(value.length);
-    return value.flatMap((item) => misplacedTypes(item, place));
+    return value.flatMap((item) => misplacedTypes(item, fieldPath));
   }
   if (!(value instanceof EntryMap)) return [];
   visit(value.size);
   const isMap = value.typeName === 'map';
   const isPatch = value.typeName === jsonPatchType.name;
-  const here = place ?? value.typeName;
-  const inside = [...value.keys()].flatMap((key) =>
-    misplacedTypes(value.get(key) ?? null, isMap ? place : isPatch ? undefined : `${here}.${String(key)}`),
+  const expectedName = fieldPath ?? value.typeName;
+  const nestedProblems = [...value.keys()].flatMap((key) =>
+    misplacedTypes(
+      value.get(key) ?? null,
+      isMap ? fieldPath : isPatch ? undefined : `${expectedName}.${String(key)}`,
+    ),
   );
-  if (isMap || value.typeName === here) return inside;
-  const problem = `unexpected type name "${value.typeName}", expected "${here}", which matches field name path from root Object type`;
-  return [problem, ...inside];
+  if (isMap || value.typeName === expectedName) return nestedProblems;
+  const problem = `unexpected type name "${value.typeName}", expected "${expectedName}", which matches field name path from root Object type`;
+  return [problem, ...nestedProblems];
 }

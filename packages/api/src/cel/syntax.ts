@@ -8,7 +8,12 @@ export type Expr =
   | Call
   | { readonly node: 'list'; readonly at: number; readonly items: readonly Item[] }
   | { readonly node: 'map'; readonly at: number; readonly entries: readonly Entry[] }
-  | { readonly node: 'struct'; readonly at: number; readonly name: string; readonly fields: readonly Init[] }
+  | {
+      readonly node: 'struct';
+      readonly at: number;
+      readonly name: string;
+      readonly fields: readonly FieldInitializer[];
+    }
   | Fold;
 
 export interface Select {
@@ -39,7 +44,7 @@ export interface Entry extends Item {
   readonly key: Expr;
 }
 
-export interface Init extends Item {
+export interface FieldInitializer extends Item {
   readonly field: string;
   readonly at: number;
 }

@@ -8,8 +8,8 @@ const nullable = new Set(['opaque', 'struct', 'timestamp', 'duration']);
  * The types that were found for type parameters while an expression is checked. The rules are those of
  * cel-go's checker, so that the same expressions are accepted.
  */
-export class Mapping {
-  #known = new Map<string, Type>();
+export class TypeBindings {
+  #bindings = new Map<string, Type>();
   #count = 0;
 
   fresh(): Type {
@@ -19,10 +19,10 @@ export class Mapping {
 
   /** Whether each given type is assignable to its wanted type. Type parameters are bound only on success. */
   assign(given: readonly Type[], wanted: readonly Type[]): boolean {
-    const before = new Map(this.#known);
-    const fits = this.#areAssignable(given, wanted);
-    if (!fits) this.#known = before;
-    return fits;
+    const before = new Map(this.#bindings);
+    const isAssignable = this.#areAssignable(given, wanted);
+    if (!isAssignable) this.#bindings = before;
+    return isAssignable;
   }
 
   /** Replaces type parameters by their types. Unknown ones become dyn if `toDyn` is set. */
@@ -36,7 +36,7 @@ export class Mapping {
   }
 
   #find(type: Type): Type | undefined {
-    return type.kind === 'param' ? this.#known.get(type.name) : undefined;
+    return type.kind === 'param' ? this.#bindings.get(type.name) : undefined;
   }
 
   #areAssignable(given: readonly Type[], wanted: readonly Type[]): boolean {
@@ -67,13 +67,13 @@ export class Mapping {
     const known = this.#find(parameter);
     if (known === undefined) {
       if (this.#refersTo(type, parameter)) return false;
-      this.#known.set(parameter.name, type);
+      this.#bindings.set(parameter.name, type);
       return true;
     }
     if (sameType(type, known)) return true;
     if (!this.#isAssignable(type, known)) return false;
     const general = mostGeneral(type, known);
-    if (!this.#refersTo(general, parameter)) this.#known.set(parameter.name, general);
+    if (!this.#refersTo(general, parameter)) this.#bindings.set(parameter.name, general);
     return true;
   }
 
@@ -105,13 +105,13 @@ function isLessSpecific(a: Type, b: Type): boolean {
 }
 
 /** Replaces the type parameters of a declaration by new ones. */
-export function renewed(type: Type, names: Map<string, Type>, mapping: Mapping): Type {
+export function instantiate(type: Type, names: Map<string, Type>, mapping: TypeBindings): Type {
   if (type.kind === 'param') {
     const known = names.get(type.name) ?? mapping.fresh();
     names.set(type.name, known);
     return known;
   }
-  const params = type.params.map((param) => renewed(param, names, mapping));
+  const params = type.params.map((param) => instantiate(param, names, mapping));
   const [first = types.dyn, second = types.dyn] = params;
   switch (type.kind) {
     case 'list':

@@ -128,7 +128,7 @@ export class EntryMap extends MapValue {
 class JsonMap extends MapValue {
   readonly #json: Readonly<Record<string, unknown>>;
   readonly #type: Type;
-  readonly #read = new Map<string, Value>();
+  readonly #cache = new Map<string, Value>();
   override readonly typeName: string;
 
   constructor(json: Readonly<Record<string, unknown>>, type: Type) {
@@ -148,7 +148,7 @@ class JsonMap extends MapValue {
 
   override get(key: Value): Value | undefined {
     if (typeof key !== 'string') return undefined;
-    const known = this.#read.get(key);
+    const known = this.#cache.get(key);
     if (known !== undefined) return known;
     const { kind, fields, params } = this.#type;
     const field = fields?.get(key);
@@ -157,7 +157,7 @@ class JsonMap extends MapValue {
     const json = Object.hasOwn(this.#json, property) ? this.#json[property] : undefined;
     if (json === undefined) return undefined;
     const value = fromJson(json, field?.type ?? params[1] ?? types.dyn);
-    this.#read.set(key, value);
+    this.#cache.set(key, value);
     return value;
   }
 
@@ -170,23 +170,23 @@ class JsonMap extends MapValue {
 
 /** A map whose values are made when an expression reads them. The functions may throw EvaluationError. */
 export class LazyMap extends MapValue {
-  readonly #makers: ReadonlyMap<string, () => Value>;
+  readonly #factories: ReadonlyMap<string, () => Value>;
 
   constructor(makers: ReadonlyMap<string, () => Value>) {
     super();
-    this.#makers = makers;
+    this.#factories = makers;
   }
 
   override get size(): number {
-    return this.#makers.size;
+    return this.#factories.size;
   }
 
   override get(key: Value): Value | undefined {
-    return typeof key === 'string' ? this.#makers.get(key)?.() : undefined;
+    return typeof key === 'string' ? this.#factories.get(key)?.() : undefined;
   }
 
   override keys(): Iterable<Value> {
-    return this.#makers.keys();
+    return this.#factories.keys();
   }
 }
 
@@ -406,8 +406,8 @@ export function parseTimestamp(text: string): Timestamp {
   const parts = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?([Zz]|[+-]\d\d:\d\d)$/.exec(text);
   const [, date = '', time = '', fraction = '', zone = ''] = parts ?? [];
   const ms = parts === null ? Number.NaN : Date.parse(`${date}T${time}${zone.toUpperCase()}`);
-  const isDay = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(date.slice(8));
-  if (Number.isNaN(ms) || !isDay)
+  const isValidDay = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(date.slice(8));
+  if (Number.isNaN(ms) || !isValidDay)
     throw new EvaluationError(`parsing time ${JSON.stringify(text)} as "2006-01-02T15:04:05Z07:00"`);
   return timestampOf(BigInt(ms) * 1_000_000n + BigInt(fraction.slice(0, 9).padEnd(9, '0')));
 }

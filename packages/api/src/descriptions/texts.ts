@@ -21,7 +21,7 @@ import { textFiles } from '../generated/text-files.js';
 const require: (file: string) => unknown = createRequire(import.meta.url);
 
 /** `apps.v1.Deployment` or `apps.v1.DeploymentSpec/replicas`, with its text. */
-export type Described = readonly [key: string, text: string];
+export type DescriptionEntry = readonly [key: string, text: string];
 
 const loaded = new Map<string, ReadonlyMap<string, string>>();
 
@@ -44,22 +44,22 @@ export function groupOfKey(key: string): string {
 }
 
 /** Returns all texts, file by file. Repeated keys are kept. */
-export function readTexts(): readonly Described[] {
+export function readTexts(): readonly DescriptionEntry[] {
   return [...new Set([...textFiles.values()].flat())].flatMap(textsOfFile);
 }
 
 /** `name` has no extension. */
-export function textsOfFile(name: string): readonly Described[] {
+export function textsOfFile(name: string): readonly DescriptionEntry[] {
   const text = require(`./${name}.cjs`);
   if (typeof text !== 'string') throw new Error(`descriptions/${name}.cts does not export a text`);
   return parseTexts(text);
 }
 
-export function parseTexts(area: string): readonly Described[] {
-  const found: Described[] = [];
+export function parseTexts(area: string): readonly DescriptionEntry[] {
+  const found: DescriptionEntry[] = [];
   let prefix = '';
   let types: readonly string[] = [];
-  for (const line of joined(area)) {
+  for (const line of logicalLines(area)) {
     if (line.startsWith('@ ')) {
       prefix = `${line.slice(2)}.`;
       continue;
@@ -69,17 +69,17 @@ export function parseTexts(area: string): readonly Described[] {
     const name = line.slice(0, colon);
     const text = line.slice(colon + 1).trim();
     if (line.startsWith('  ')) {
-      found.push(...types.map((type): Described => [`${type}/${name.trim()}`, text]));
+      found.push(...types.map((type): DescriptionEntry => [`${type}/${name.trim()}`, text]));
     } else {
       types = name.split(', ').map((type) => (type.startsWith('*') ? type : prefix + type));
-      if (text !== '') found.push(...types.map((type): Described => [type, text]));
+      if (text !== '') found.push(...types.map((type): DescriptionEntry => [type, text]));
     }
   }
   return found;
 }
 
 /** Joins continued lines and removes empty ones. */
-function joined(area: string): readonly string[] {
+function logicalLines(area: string): readonly string[] {
   return area
     .replaceAll(/\n {4,}/g, ' ')
     .split('\n')

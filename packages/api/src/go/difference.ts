@@ -17,8 +17,8 @@ interface Span {
  * splits the texts at their longest common block (Ratcliff and Obershelp). Common diff libraries would
  * produce different hunks than Kubernetes.
  */
-export function goDifference(old: unknown, now: unknown): string {
-  const [before = [], after = []] = [old, now].map((value) =>
+export function goDifference(old: unknown, current: unknown): string {
+  const [before = [], after = []] = [old, current].map((value) =>
     escapedLikeGo(JSON.stringify(value, null, 1)).split('\n'),
   );
   const hunks: Span[][] = [];
@@ -50,9 +50,9 @@ function hunkText(changes: readonly Span[], before: readonly string[], after: re
 
 function changedSpans(before: readonly string[], after: readonly string[]): Span[] {
   const changes: Span[] = [];
-  const open: Span[] = [{ oldFrom: 0, oldTo: before.length, newFrom: 0, newTo: after.length }];
+  const pending: Span[] = [{ oldFrom: 0, oldTo: before.length, newFrom: 0, newTo: after.length }];
   let steps = 0;
-  for (let span = open.pop(); span !== undefined; span = open.pop()) {
+  for (let span = pending.pop(); span !== undefined; span = pending.pop()) {
     if (span.oldFrom === span.oldTo && span.newFrom === span.newTo) continue;
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
     const isAffordable = steps + cost <= stepsMax;
@@ -60,7 +60,7 @@ function changedSpans(before: readonly string[], after: readonly string[]): Span
     const common = (isAffordable ? longestBlock : outerBlock)(before, after, span);
     if (common === undefined) changes.push(span);
     else
-      open.push(
+      pending.push(
         { ...span, oldFrom: common.oldTo, newFrom: common.newTo },
         { ...span, oldTo: common.oldFrom, newTo: common.newFrom },
       );
@@ -88,10 +88,10 @@ function longestBlock(before: readonly string[], after: readonly string[], span:
 /** Returns the common lines at the start or else at the end, which takes linear time. */
 function outerBlock(before: readonly string[], after: readonly string[], span: Span): Span | undefined {
   const { oldFrom, oldTo, newFrom, newTo } = span;
-  const most = Math.min(oldTo - oldFrom, newTo - newFrom);
+  const lengthMax = Math.min(oldTo - oldFrom, newTo - newFrom);
   let length = 0;
-  while (length < most && before[oldFrom + length] === after[newFrom + length]) length += 1;
+  while (length < lengthMax && before[oldFrom + length] === after[newFrom + length]) length += 1;
   if (length > 0) return { ...span, oldTo: oldFrom + length, newTo: newFrom + length };
-  while (length < most && before[oldTo - length - 1] === after[newTo - length - 1]) length += 1;
+  while (length < lengthMax && before[oldTo - length - 1] === after[newTo - length - 1]) length += 1;
   return length > 0 ? { ...span, oldFrom: oldTo - length, newFrom: newTo - length } : undefined;
 }

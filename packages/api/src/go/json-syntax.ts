@@ -2,18 +2,18 @@
 type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma';
 
 /** The end of a token, or the position and the description of its syntax error. */
-type Scanned = readonly [at: number, context?: string];
+type ScanResult = readonly [at: number, context?: string];
 
 /** Returns the message with which Go refuses a text that is not JSON. It quotes one character at most. */
 export function jsonSyntaxError(text: string): string {
-  const [at, context] = firstFault(text);
+  const [at, context] = firstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';
   const character = text.charAt(at);
   const shown = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
   return `invalid character '${shown}' ${context}`;
 }
 
-function firstFault(text: string): Scanned {
+function firstError(text: string): ScanResult {
   const closers: string[] = [];
   let expected: Expected = 'value';
   for (let at = 0; at < text.length; at += 1) {
@@ -24,18 +24,22 @@ function firstFault(text: string): Scanned {
       expected = 'comma';
       continue;
     }
-    const context = misplaced(character, expected, closer);
+    const context = unexpectedTokenContext(character, expected, closer);
     if (context !== undefined) return [at, context];
     const [end, fault] = scanToken(text, at);
     if (fault !== undefined) return [end, fault];
     if ('[{'.includes(character)) closers.push(character === '[' ? ']' : '}');
-    expected = following(character, expected, closer);
+    expected = nextExpected(character, expected, closer);
     at = end - 1;
   }
   return [text.length];
 }
 
-function misplaced(character: string, expected: Expected, closer: string | undefined): string | undefined {
+function unexpectedTokenContext(
+  character: string,
+  expected: Expected,
+  closer: string | undefined,
+): string | undefined {
   if (expected.endsWith('value'))
     return /[-\d"[{tfn]/.test(character) ? undefined : 'looking for beginning of value';
   if (expected.endsWith('key'))
@@ -46,7 +50,7 @@ function misplaced(character: string, expected: Expected, closer: string | undef
   return closer === ']' ? 'after array element' : 'after object key:value pair';
 }
 
-function following(character: string, expected: Expected, closer: string | undefined): Expected {
+function nextExpected(character: string, expected: Expected, closer: string | undefined): Expected {
   if (character === '[') return 'first value';
   if (character === '{') return 'first key';
   if (character === ',') return closer === '}' ? 'key' : 'value';
@@ -54,15 +58,15 @@ function following(character: string, expected: Expected, closer: string | undef
   return expected.endsWith('key') ? 'colon' : 'comma';
 }
 
-function scanToken(text: string, at: number): Scanned {
+function scanToken(text: string, at: number): ScanResult {
   const character = text.charAt(at);
   if (character === '"') return scanString(text, at + 1);
   const literal = ['true', 'false', 'null'].find((word) => word.startsWith(character));
   if (literal !== undefined) {
-    const wrong = [...literal].findIndex((letter, offset) => text[at + offset] !== letter);
-    return wrong < 0
+    const mismatchAt = [...literal].findIndex((letter, offset) => text[at + offset] !== letter);
+    return mismatchAt < 0
       ? [at + literal.length]
-      : [at + wrong, `in literal ${literal} (expecting '${literal[wrong]}')`];
+      : [at + mismatchAt, `in literal ${literal} (expecting '${literal[mismatchAt]}')`];
   }
   if ('[{,:'.includes(character)) return [at + 1];
   const [number = '-'] = /^-?(0|[1-9]\d*)(\.(?!\d)|(\.\d+)?([eE][+-]?\d*)?)/.exec(text.slice(at)) ?? [];
@@ -75,7 +79,7 @@ function scanToken(text: string, at: number): Scanned {
   ];
 }
 
-function scanString(text: string, from: number): Scanned {
+function scanString(text: string, from: number): ScanResult {
   for (let at = from; ; at += 1) {
     const character = text.charAt(at);
     if (character === '"') return [at + 1];
@@ -83,7 +87,7 @@ function scanString(text: string, from: number): Scanned {
     if (character !== '\\') continue;
     at += 1;
     if (!/["\\/bfnrtu]/.test(text.charAt(at))) return [at, 'in string escape code'];
-    const wrong = text[at] === 'u' ? text.slice(at + 1, at + 5).search(/[^\da-f]/i) : -1;
-    if (wrong >= 0) return [at + 1 + wrong, 'in \\u hexadecimal character escape'];
+    const mismatchAt = text[at] === 'u' ? text.slice(at + 1, at + 5).search(/[^\da-f]/i) : -1;
+    if (mismatchAt >= 0) return [at + 1 + mismatchAt, 'in \\u hexadecimal character escape'];
   }
 }

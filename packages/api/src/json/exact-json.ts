@@ -45,7 +45,7 @@ export function parseExact(text: string): unknown {
     hasLarge = true;
     return `${escapedMark}${token}"`;
   });
-  return hasLarge ? unmarked(JSON.parse(marked)) : value;
+  return hasLarge ? restoreBigints(JSON.parse(marked)) : value;
 }
 
 /** Returns a bigint if the text is an int64 that no number holds exactly, else a number. */
@@ -56,16 +56,16 @@ export function exactInteger(text: string): number | bigint {
   return BigInt.asIntN(64, exact) === exact ? exact : number;
 }
 
-function unmarked(value: unknown): unknown {
+function restoreBigints(value: unknown): unknown {
   if (typeof value === 'string') {
     if (!value.startsWith(mark)) return value;
     return value.startsWith(mark, 1) ? value.slice(1) : BigInt(value.slice(1));
   }
-  if (Array.isArray(value)) return value.map(unmarked);
+  if (Array.isArray(value)) return value.map(restoreBigints);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value);
   return Object.fromEntries(
-    entries.map(([key, item]) => [key.startsWith(mark) ? key.slice(1) : key, unmarked(item)]),
+    entries.map(([key, item]) => [key.startsWith(mark) ? key.slice(1) : key, restoreBigints(item)]),
   );
 }
 

@@ -3,16 +3,16 @@ import { isObject } from './json.js';
 
 /** Like `json.Marshal`: keys are sorted, and the characters of HTML are escaped. */
 export function goJson(value: unknown, indent = ''): string {
-  const written = (item: unknown, margin: string): string => {
+  const serialize = (item: unknown, margin: string): string => {
     const inner = margin + indent;
     const body = (parts: string[]) => (parts.length === 0 ? '' : inner + parts.join(`,${inner}`) + margin);
-    if (Array.isArray(item)) return `[${body(item.map((part) => written(part, inner)))}]`;
+    if (Array.isArray(item)) return `[${body(item.map((part) => serialize(part, inner)))}]`;
     if (!isObject(item)) return typeof item === 'bigint' ? String(item) : JSON.stringify(item ?? null);
     const keys = Object.keys(item).filter((key) => item[key] !== undefined);
-    const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${written(item[key], inner)}`;
+    const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], inner)}`;
     return `{${body(keys.sort().map(pair))}}`;
   };
-  return written(value, indent && '\n').replace(
+  return serialize(value, indent && '\n').replace(
     /[<>&\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );

@@ -29,10 +29,10 @@ export function parseJsonPath(
   dialect: 'kubernetes' | 'forgiving' = 'forgiving',
 ): JsonPath | undefined {
   const isForgiving = dialect === 'forgiving';
-  const [path] = orNothing(() => parseTemplate(`{${text}}`, isForgiving));
+  const [path] = emptyOnError(() => parseTemplate(`{${text}}`, isForgiving));
   if (path === undefined || path.some(({ is }) => is === 'word' || (isForgiving && is === 'constant')))
     return undefined;
-  return (value) => orNothing(() => new Search(isForgiving, objectValuesMax).follow(path, [value]));
+  return (value) => emptyOnError(() => new Search(isForgiving, objectValuesMax).follow(path, [value]));
 }
 
 /** Prints a result as `kubectl get -o jsonpath` does. */
@@ -41,7 +41,7 @@ export function jsonPathText(value: unknown): string {
   return typeof value === 'string' ? value : goJson(value);
 }
 
-function orNothing<T>(find: () => T[]): T[] {
+function emptyOnError<T>(find: () => T[]): T[] {
   try {
     return find();
   } catch (error) {
@@ -73,7 +73,7 @@ class Search {
   template(paths: readonly Path[], value: unknown, depth: number): unknown[][] {
     if (depth > rangeDepthMax) fail(`ranges are nested deeper than ${rangeDepthMax} levels`);
     let end = -1;
-    return this.#counted(paths).flatMap((path, at) => {
+    return this.#chargeValues(paths).flatMap((path, at) => {
       if (at <= end) return [];
       if (keywordOf(path) !== 'range') return [this.follow(path, [value])];
       // Without an {end}, the rest is printed for each item, and once more for the value itself.
@@ -87,14 +87,16 @@ class Search {
     return path.reduce((values, step) => this.#step(step, values), start);
   }
 
-  #counted<T>(values: readonly T[]): readonly T[] {
+  #chargeValues<T>(values: readonly T[]): readonly T[] {
     this.#valuesLeft -= values.length;
     return this.#valuesLeft < 0 ? fail('the path leads to too many values') : values;
   }
 
   #step(step: Step, values: unknown[]): unknown[] {
     const each = (take: (value: unknown) => unknown[], from = values) =>
-      from.flatMap((value) => this.#counted(this.#isForgiving ? orNothing(() => take(value)) : take(value)));
+      from.flatMap((value) =>
+        this.#chargeValues(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),
+      );
     switch (step.is) {
       case 'word':
         return fail(
@@ -130,7 +132,7 @@ class Search {
       case 'filter':
         return each((value) =>
           Array.isArray(value)
-            ? this.#counted(value).filter((item) => this.#holds(step, item))
+            ? this.#chargeValues(value).filter((item) => this.#matchesFilter(step, item))
             : fail(`${goText(value)} is not array or slice and cannot be filtered`),
         );
       default:
@@ -138,19 +140,19 @@ class Search {
     }
   }
 
-  #holds({ left, operator, right }: Step & { is: 'filter' }, item: unknown): boolean {
+  #matchesFilter({ left, operator, right }: Step & { is: 'filter' }, item: unknown): boolean {
     if (operator === '') {
       // In Kubernetes, a path that fails counts as present.
-      const [isPresent = true] = orNothing(() => [this.follow(left, [item]).length > 0]);
+      const [isPresent = true] = emptyOnError(() => [this.follow(left, [item]).length > 0]);
       return isPresent;
     }
     const a = this.#operand(left, item);
     const b = a && this.#operand(right, item);
     if (a === undefined || b === undefined) return false;
     const signs = operators.get(operator) ?? fail(`unrecognized filter operator ${operator}`);
-    const obstacle = obstacleOf(a.type, b.type, operator);
-    if (obstacle === undefined) return signs.includes(signOf(a.value, b.value));
-    return this.#isForgiving ? operator === '!=' : fail(obstacle);
+    const error = comparisonError(a.type, b.type, operator);
+    if (error === undefined) return signs.includes(signOf(a.value, b.value));
+    return this.#isForgiving ? operator === '!=' : fail(error);
   }
 
   #operand(path: Path, item: unknown): { value: unknown; type: string } | undefined {
@@ -167,7 +169,7 @@ const operators = new Map(
   Object.entries({ '<': [-1], '<=': [-1, 0], '==': [0], '!=': [-1, 1], '>=': [0, 1], '>': [1] }),
 );
 
-function obstacleOf(a: string, b: string, operator: string): string | undefined {
+function comparisonError(a: string, b: string, operator: string): string | undefined {
   const invalid = 'invalid type for comparison';
   if (`${a}${b}`.includes('interface')) return invalid;
   if (a !== b) return 'incompatible types for comparison';
@@ -201,11 +203,11 @@ function descendants(value: unknown): unknown[] {
 function slice(step: Step & { is: 'index' | 'slice' }, list: unknown): unknown[] {
   if (!Array.isArray(list)) fail(`${goTypeOf(list)} is not array or slice`);
   const { length } = list;
-  const placed = (at: number) => (at < 0 ? at + length : at);
+  const resolveIndex = (at: number) => (at < 0 ? at + length : at);
   const [from, to, stride] =
     step.is === 'index'
-      ? [placed(step.at), placed(step.at) + 1, 1]
-      : [placed(step.from), placed(step.to ?? length), step.stride];
+      ? [resolveIndex(step.at), resolveIndex(step.at) + 1, 1]
+      : [resolveIndex(step.from), resolveIndex(step.to ?? length), step.stride];
   if (from === to) return [];
   if (from < 0 || from >= length) fail(`array index out of bounds: index ${from}, length ${length}`);
   if (to < 0 || to > length) fail(`array index out of bounds: index ${to - 1}, length ${length}`);

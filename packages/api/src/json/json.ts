@@ -32,13 +32,13 @@ export function parseJsonStrictly(bytes: Uint8Array): { value: unknown; duplicat
 export function parseTextStrictly(text: string): { value: unknown; duplicates: string[] } {
   const value = parseBodyText(text);
   // JSON.parse keeps one of repeated keys, so the value then has fewer keys than the text.
-  return { value, duplicates: keysIn(value) === keysInText(text) ? [] : duplicateFields(text) };
+  return { value, duplicates: countKeys(value) === countKeysInText(text) ? [] : duplicateFields(text) };
 }
 
-function keysIn(value: unknown): number {
+function countKeys(value: unknown): number {
   let keys = 0;
-  if (Array.isArray(value)) for (const item of value) keys += keysIn(item);
-  else if (isObject(value)) for (const key in value) keys += 1 + keysIn(value[key]);
+  if (Array.isArray(value)) for (const item of value) keys += countKeys(item);
+  else if (isObject(value)) for (const key in value) keys += 1 + countKeys(value[key]);
   return keys;
 }
 
@@ -47,7 +47,7 @@ const quote = 0x22;
 const backslash = 0x5c;
 
 /** Counts the colons outside of strings. `text` must be valid JSON. */
-function keysInText(text: string): number {
+function countKeysInText(text: string): number {
   let keys = 0;
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);

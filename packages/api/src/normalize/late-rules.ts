@@ -21,7 +21,7 @@ interface TypeRule extends Rule {
   readonly off?: FeatureName;
 }
 
-function defaulting(type: string, name: string, fallback: (value: JsonObject) => unknown): TypeRule {
+function defaultRule(type: string, name: string, fallback: (value: JsonObject) => unknown): TypeRule {
   return {
     type,
     applies: (value) => value[name] === undefined,
@@ -38,14 +38,14 @@ function dropImageVolumes(spec: Partial<PodSpec>): void {
 }
 
 const typeRules: readonly TypeRule[] = [
-  defaulting('core.v1.ObjectFieldSelector', 'apiVersion', () => 'v1'),
-  defaulting('core.v1.FileKeySelector', 'optional', () => false),
-  defaulting('core.v1.ImageVolumeSource', 'pullPolicy', ({ reference }: ImageVolumeSource) =>
+  defaultRule('core.v1.ObjectFieldSelector', 'apiVersion', () => 'v1'),
+  defaultRule('core.v1.FileKeySelector', 'optional', () => false),
+  defaultRule('core.v1.ImageVolumeSource', 'pullPolicy', ({ reference }: ImageVolumeSource) =>
     defaultPullPolicy(reference),
   ),
   {
     on: 'MaxUnavailableStatefulSetDefault',
-    ...defaulting('apps.v1.RollingUpdateStatefulSetStrategy', 'maxUnavailable', () => 1),
+    ...defaultRule('apps.v1.RollingUpdateStatefulSetStrategy', 'maxUnavailable', () => 1),
   },
   {
     off: 'ImageVolume',
@@ -72,7 +72,7 @@ const typeRules: readonly TypeRule[] = [
 ];
 
 function rulesOfType(cluster: Versioned, typeName: string): Rule[] {
-  const ofFields = [...goType(typeName).fields.values()].flatMap((field): Rule[] => {
+  const fieldRules = [...goType(typeName).fields.values()].flatMap((field): Rule[] => {
     const feature = featureOfField(typeName, field);
     if (feature === undefined) return [];
     const applies = (value: JsonObject) => value[field.name] !== undefined;
@@ -80,9 +80,9 @@ function rulesOfType(cluster: Versioned, typeName: string): Rule[] {
     const warning = featureWarning(cluster, feature, `the field ${field.name}`);
     return warning === undefined ? [] : [{ applies, warning }];
   });
-  const holds = ({ type, on, off }: TypeRule) =>
+  const isActive = ({ type, on, off }: TypeRule) =>
     type === shortType(typeName) && (!on || hasFeature(cluster, on)) && !(off && hasFeature(cluster, off));
-  return [...ofFields, ...typeRules.filter(holds)];
+  return [...fieldRules, ...typeRules.filter(isActive)];
 }
 
 /**
@@ -97,20 +97,20 @@ export function applyLateRules(
   cluster: Versioned = {},
 ): string[] {
   if (kind.custom !== undefined) return [];
-  const isCopy =
+  const isOwnedByDeployment =
     kind.kind === 'ReplicaSet' &&
     object.metadata.ownerReferences?.some((owner) => owner.kind === 'Deployment');
   const plan = planOf(cluster, kind.schema);
-  const found = matches(
+  const found = collectMatches(
     plan,
-    isCopy || object.spec === old?.spec ? { ...object, spec: undefined } : object,
+    isOwnedByDeployment || object.spec === old?.spec ? { ...object, spec: undefined } : object,
     [],
   );
   if (found.length === 0) return [];
-  const rulesToSkip = new Set(matches(plan, old, []).map(([rule]) => rule));
-  const due = found.filter(([rule]) => !rulesToSkip.has(rule));
-  for (const [rule, value] of due) rule.apply?.(value);
-  return [...new Set(due.flatMap(([rule]) => rule.warning ?? []))];
+  const rulesToSkip = new Set(collectMatches(plan, old, []).map(([rule]) => rule));
+  const toApply = found.filter(([rule]) => !rulesToSkip.has(rule));
+  for (const [rule, value] of toApply) rule.apply?.(value);
+  return [...new Set(toApply.flatMap(([rule]) => rule.warning ?? []))];
 }
 
 /** The rules of a type, and its fields that lead to further rules. */
@@ -140,14 +140,14 @@ function planOf(cluster: Versioned, typeName: string): Plan {
 type Match = readonly [Rule, JsonObject];
 
 /** Adds to `found`, and returns it. */
-function matches(plan: Plan, value: unknown, found: Match[]): Match[] {
-  if (Array.isArray(value)) for (const item of value) matches(plan, item, found);
+function collectMatches(plan: Plan, value: unknown, found: Match[]): Match[] {
+  if (Array.isArray(value)) for (const item of value) collectMatches(plan, item, found);
   if (!isObject(value)) return found;
   for (const rule of plan.rules) if (rule.applies(value)) found.push([rule, value]);
   for (const field of plan.fields) {
     const inner = value[field.name];
     if (inner === undefined) continue;
-    matches(field.plan, field.isMap && isObject(inner) ? Object.values(inner) : inner, found);
+    collectMatches(field.plan, field.isMap && isObject(inner) ? Object.values(inner) : inner, found);
   }
   return found;
 }

@@ -6,7 +6,7 @@ import { roundUp } from '../values/quantity.js';
 const roundingGroups = ['', 'apps', 'batch'];
 
 /** A ResourceList entry that is more precise than 1m. */
-interface FineAmount {
+interface SubMilliQuantity {
   readonly list: JsonObject;
   readonly name: string;
   readonly text: string;
@@ -25,9 +25,13 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   if (kind.kind === 'ReplicaSet' && owners.some((owner) => owner.kind === 'Deployment')) return;
   const plan = planOf({ is: 'object', name: kind.schema });
   if (plan === undefined) return;
-  const found = fineAmounts(plan, object.spec === old?.spec ? { ...object, spec: undefined } : object, []);
+  const found = collectSubMilliQuantities(
+    plan,
+    object.spec === old?.spec ? { ...object, spec: undefined } : object,
+    [],
+  );
   if (found.length === 0) return;
-  const stored = new Set(fineAmounts(plan, old, []).map(({ text }) => text));
+  const stored = new Set(collectSubMilliQuantities(plan, old, []).map(({ text }) => text));
   for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
 }
 
@@ -53,11 +57,15 @@ function planOf(type: FieldType): Plan | undefined {
 }
 
 /** Adds to `found`, and returns it. */
-function fineAmounts(plan: Plan, value: unknown, found: FineAmount[]): FineAmount[] {
-  if (Array.isArray(value)) for (const item of value) fineAmounts(plan, item, found);
+function collectSubMilliQuantities(
+  plan: Plan,
+  value: unknown,
+  found: SubMilliQuantity[],
+): SubMilliQuantity[] {
+  if (Array.isArray(value)) for (const item of value) collectSubMilliQuantities(plan, item, found);
   if (!isObject(value)) return found;
   if (plan !== 'resources') {
-    for (const field of plan) fineAmounts(field.plan, value[field.name], found);
+    for (const field of plan) collectSubMilliQuantities(field.plan, value[field.name], found);
     return found;
   }
   for (const name in value) {

@@ -25,22 +25,27 @@ const untyped: FieldType = { is: 'scalar', scalar: 'any' };
  * `.spec.selector` (https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy).
  */
 export function atomicFields(typeName: string, object: JsonObject): string[] {
-  return inValue({ is: 'object', name: typeName }, undefined, object, '');
+  return atomicPathsIn({ is: 'object', name: typeName }, undefined, object, '');
 }
 
-function inValue(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
+function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
   if (Array.isArray(value)) {
     const isMerged = field?.listType === 'map' || field?.listType === 'set';
-    const of = type.is === 'list' ? type.of : untyped;
-    const inside = value.flatMap((item, at) => inValue(of, undefined, item, `${path}[${at}]`));
-    return isMerged ? inside : [path, ...inside];
+    const itemType = type.is === 'list' ? type.of : untyped;
+    const nested = value.flatMap((item, at) => atomicPathsIn(itemType, undefined, item, `${path}[${at}]`));
+    return isMerged ? nested : [path, ...nested];
   }
   if (!isObject(value)) return [];
   const isItem = field === undefined && isAtomicItem(type);
   const fields = type.is === 'object' ? objectType(type.name) : undefined;
-  const inside = Object.entries(value).flatMap(([name, item]) => {
+  const nested = Object.entries(value).flatMap(([name, item]) => {
     const inner = fields?.get(name);
-    return inValue(type.is === 'map' ? type.of : (inner?.type ?? untyped), inner, item, `${path}.${name}`);
+    return atomicPathsIn(
+      type.is === 'map' ? type.of : (inner?.type ?? untyped),
+      inner,
+      item,
+      `${path}.${name}`,
+    );
   });
-  return isItem || field?.listType === 'atomic' ? [path, ...inside] : inside;
+  return isItem || field?.listType === 'atomic' ? [path, ...nested] : nested;
 }

@@ -42,7 +42,7 @@ export function isEmptyContainer(value: unknown): boolean {
   return true;
 }
 
-interface Versions {
+interface BeforeAndAfter {
   readonly was: unknown;
   readonly is: unknown;
 }
@@ -54,17 +54,17 @@ class Comparison implements Changes {
 
   fields(type: FieldType, before: JsonObject, after: JsonObject): void {
     const fields = type.is === 'object' ? elementsOf(type.name) : undefined;
-    const others = type.is === 'map' ? type.of : deducedType;
+    const defaultType = type.is === 'map' ? type.of : deducedType;
     const compare = (name: string, was: unknown, is: unknown) => {
       if (was === is) return;
       const known = fields?.get(name);
-      this.value(known?.element ?? `f:${name}`, known?.field.type ?? others, known?.field, { was, is });
+      this.value(known?.element ?? `f:${name}`, known?.field.type ?? defaultType, known?.field, { was, is });
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
   }
 
-  value(element: string, type: FieldType, field: Field | undefined, { was, is }: Versions): void {
+  value(element: string, type: FieldType, field: Field | undefined, { was, is }: BeforeAndAfter): void {
     if (was === undefined || is === undefined) {
       const set = was === undefined ? this.changed : this.removed;
       set[element] = valueSet(type, field, was === undefined ? is : was, 'all') ?? emptySet;
@@ -87,10 +87,10 @@ class Comparison implements Changes {
     if (!isEmpty(inner.removed)) this.removed[element] = inner.removed;
   }
 
-  #items(of: FieldType, field: Field, lists: Versions): void {
+  #items(itemType: FieldType, field: Field, lists: BeforeAndAfter): void {
     const was = itemsByElement(field, lists.was);
     const is = itemsByElement(field, lists.is);
-    const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : of;
+    const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : itemType;
     const whole = (items: readonly unknown[]) =>
       (items.length > 1 ? undefined : valueSet(type, undefined, items[0], 'all')) ?? emptySet;
     for (const [element, items] of is) {

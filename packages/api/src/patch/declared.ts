@@ -36,7 +36,7 @@ export function decodeIntent(
   const checkTypes = () => {
     if (!isKubeObject(intent) || intent.kind !== kind.kind) return;
     const messages = mistypedValues(kind.schema, intent);
-    if (messages.length > 0) throw untypedIntent(kind, intent, errorsText(messages));
+    if (messages.length > 0) throw untypedIntentError(kind, intent, errorsText(messages));
   };
   // Decoding only notices wrong types in built-in kinds.
   if (kind.custom !== undefined) checkTypes();
@@ -58,14 +58,14 @@ function errorsText(messages: readonly string[]): string {
 function undeclaredFields(typeName: string, object: JsonObject, path: string, cluster?: Versioned): string[] {
   const fields = objectType(typeName);
   return Object.entries(object).flatMap(([name, value]) => {
-    const here = `${path}.${name}`;
+    const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
-    if (field === undefined || (cluster && !knowsField(cluster, typeName, field))) return [here];
-    return ofValue(field.type, field, value, here, cluster);
+    if (field === undefined || (cluster && !knowsField(cluster, typeName, field))) return [fieldPath];
+    return undeclaredInValue(field.type, field, value, fieldPath, cluster);
   });
 }
 
-function ofValue(
+function undeclaredInValue(
   type: FieldType,
   field: Field | undefined,
   value: unknown,
@@ -75,13 +75,13 @@ function ofValue(
   if (type.is === 'object') return isObject(value) ? undeclaredFields(type.name, value, path, cluster) : [];
   if (type.is === 'map' && isObject(value))
     return Object.entries(value).flatMap(([key, item]) =>
-      ofValue(type.of, undefined, item, `${path}.${key}`, cluster),
+      undeclaredInValue(type.of, undefined, item, `${path}.${key}`, cluster),
     );
   if (type.is !== 'list' || !Array.isArray(value)) return [];
   return value.flatMap((item, at) => {
     const isKeyed = field?.listType === 'map' && isObject(item);
     const element = isKeyed ? pathText([itemKey(field, item)]) : `[${at}]`;
-    return ofValue(type.of, undefined, item, `${path}${element}`, cluster);
+    return undeclaredInValue(type.of, undefined, item, `${path}${element}`, cluster);
   });
 }
 
@@ -92,7 +92,7 @@ export function isUntypedIntent(error: ApiError): boolean {
 }
 
 /** The error for an intent that does not fit the schema. Kubernetes gives it code 500 and no reason. */
-export function untypedIntent(
+export function untypedIntentError(
   { group, version, kind }: KindInfo,
   { metadata: { namespace, name } }: KubeObject,
   why: string,

@@ -15,7 +15,7 @@ export interface VersionedSet {
   readonly set: FieldSet;
 }
 
-interface Versions {
+interface ConversionContext {
   readonly kind: KindInfo;
   /** Needed if the kind has a conversion webhook. */
   readonly convert?: ConvertVersion;
@@ -45,8 +45,8 @@ export function isOfGroup(kind: KindInfo, { apiVersion }: VersionedSet): boolean
   return (otherVersion(kind, apiVersion) ?? kind).group === kind.group;
 }
 
-function converted(
-  { convert }: Versions,
+function convertObjects(
+  { convert }: ConversionContext,
   objects: readonly KubeObject[],
   { from, to }: { readonly from: KindInfo; readonly to: KindInfo },
 ): readonly KubeObject[] {
@@ -61,9 +61,17 @@ function converted(
  * Compares two objects in another version, because an entry names the fields of the version in which it was
  * written.
  */
-export function changesIn(other: KindInfo, versions: Versions, before: KubeObject, after: KubeObject) {
-  const [was = before, is = after] = converted(versions, [before, after], { from: versions.kind, to: other });
-  return compareObjects(other.schema, was, is);
+export function changesIn(
+  other: KindInfo,
+  context: ConversionContext,
+  before: KubeObject,
+  after: KubeObject,
+) {
+  const [oldObject = before, newObject = after] = convertObjects(context, [before, after], {
+    from: context.kind,
+    to: other,
+  });
+  return compareObjects(other.schema, oldObject, newObject);
 }
 
 /**
@@ -73,47 +81,55 @@ export function changesIn(other: KindInfo, versions: Versions, before: KubeObjec
  * (structured-merge-diff, Updater.prune)
  */
 export function abandonedFields(
-  versions: Versions,
+  context: ConversionContext,
   merged: KubeObject,
   last: VersionedSet,
   owners: readonly VersionedSet[],
 ): FieldSet {
-  const { kind } = versions;
+  const { kind } = context;
   const kindOf = ({ apiVersion }: VersionedSet) => otherVersion(kind, apiVersion) ?? kind;
-  const nobody = { owned: emptySet, wanted: emptySet };
+  const noOwners = { owned: emptySet, wanted: emptySet };
   let from = kindOf(last);
-  const [first = merged] = converted(versions, [merged], { from: kind, to: from });
-  let left = deepClone(first);
-  removePaths(from.schema, left, last.set, nobody);
+  const [first = merged] = convertObjects(context, [merged], { from: kind, to: from });
+  let remaining = deepClone(first);
+  removePaths(from.schema, remaining, last.set, noOwners);
   const others = new Set([from, ...owners.map(kindOf)]);
   others.delete(kind);
   for (const to of [...others, kind]) {
-    const [whole = merged] = converted(versions, [merged], { from: kind, to });
-    const [rest = left] = converted(versions, [left], { from, to });
+    const [whole = merged] = convertObjects(context, [merged], { from: kind, to });
+    const [rest = remaining] = convertObjects(context, [remaining], { from, to });
     const owned = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { set }) => union(all, set), emptySet);
     const retained = union(fieldsOf(to.schema, rest), owned);
     if (to === kind)
-      return removableIn(kindOf(last), versions, merged, difference(fieldsOf(to.schema, whole), retained));
-    left = reducedTo(to, whole, retained);
+      return removableIn(kindOf(last), context, merged, difference(fieldsOf(to.schema, whole), retained));
+    remaining = reducedTo(to, whole, retained);
     from = to;
   }
   return emptySet;
 }
 
 /**
- * Returns the paths in `gone` that may be removed. A path is kept if it lies inside a remaining value that is
- * atomic in the version of the previous apply.
+ * Returns the paths in `candidates` that may be removed. A path is kept if it lies inside a remaining value
+ * that is atomic in the version of the previous apply.
  */
-function removableIn(previous: KindInfo, versions: Versions, merged: KubeObject, gone: FieldSet): FieldSet {
-  const { kind } = versions;
-  if (previous === kind || isEmpty(gone)) return gone;
-  const pruned = reducedTo(kind, merged, difference(fieldsOf(kind.schema, merged), gone));
-  const [whole = merged, rest = pruned] = converted(versions, [merged, pruned], { from: kind, to: previous });
-  const left = reducedTo(previous, whole, fieldsOf(previous.schema, rest));
-  const [result = left] = converted(versions, [left], { from: previous, to: kind });
-  return difference(gone, fieldsOf(kind.schema, result));
+function removableIn(
+  previous: KindInfo,
+  context: ConversionContext,
+  merged: KubeObject,
+  candidates: FieldSet,
+): FieldSet {
+  const { kind } = context;
+  if (previous === kind || isEmpty(candidates)) return candidates;
+  const pruned = reducedTo(kind, merged, difference(fieldsOf(kind.schema, merged), candidates));
+  const [whole = merged, rest = pruned] = convertObjects(context, [merged, pruned], {
+    from: kind,
+    to: previous,
+  });
+  const remaining = reducedTo(previous, whole, fieldsOf(previous.schema, rest));
+  const [result = remaining] = convertObjects(context, [remaining], { from: previous, to: kind });
+  return difference(candidates, fieldsOf(kind.schema, result));
 }
 
 function reducedTo({ schema }: KindInfo, object: KubeObject, retained: FieldSet): KubeObject {

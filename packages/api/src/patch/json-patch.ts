@@ -40,7 +40,7 @@ class NotApplicable extends Error {
 export function jsonPatch(
   target: unknown,
   patch: unknown,
-  errorOf: (failed: FailedOperation) => Error = rejected,
+  errorOf: (failed: FailedOperation) => Error = rejectedError,
 ): unknown {
   if (!Array.isArray(patch) || !patch.every((operation) => operation === null || isObject(operation)))
     throw statusErrors.badRequest('error decoding patch: a JSON patch is a list of operations');
@@ -63,7 +63,7 @@ export function jsonPatch(
 }
 
 /** Kubernetes' error for an operation that cannot be applied. It contains no details. */
-function rejected() {
+function rejectedError() {
   return apiError('Invalid', 'the server rejected our request due to an error in our request', {
     details: {},
   });
@@ -75,7 +75,7 @@ function tooDeep() {
 }
 
 /** For each operation, the message for a path whose parent does not exist. */
-const missingParent: Readonly<Record<string, (path: string) => string>> = {
+const missingParentMessages: Readonly<Record<string, (path: string) => string>> = {
   add: (path) => `doc is missing path: "${path}"`,
   remove: (path) => `doc is missing path: "${path}"`,
   replace: (path) => `doc is missing path: ${path}`,
@@ -85,7 +85,7 @@ const missingParent: Readonly<Record<string, (path: string) => string>> = {
 };
 
 /** A field or an item, which need not exist. */
-interface Place {
+interface Location {
   readonly parent: JsonObject | unknown[];
   readonly key: string;
   /** The prefix of error messages about this location. */
@@ -102,13 +102,13 @@ class Document {
 
   apply({ op: given, path, from, value = null }: JsonObject): void {
     const op = typeof given === 'string' ? given : 'unknown';
-    const describe = getField(missingParent, op);
+    const describe = getField(missingParentMessages, op);
     if (describe === undefined) throw new NotApplicable(`Unexpected kind: ${op}`);
     if (typeof path !== 'string')
       throw new NotApplicable(`${op} operation failed to decode path: missing value`);
     const target = () => this.#find(op, path, describe(path));
     if (op === 'add') insert(target(), deepClone(value));
-    else if (op === 'remove') take(target());
+    else if (op === 'remove') removeAt(target());
     else if (op === 'test') {
       if (!deepEqual(path === '' ? this.root : read(target()), value))
         throw new NotApplicable(`testing value ${path} failed: test failed`);
@@ -124,9 +124,9 @@ class Document {
       throw new NotApplicable(
         `${op} operation failed to decode from: operation, missing from field: missing value`,
       );
-    const place = this.#find(op, from, `doc is missing from path: ${from}`);
-    if (op === 'move') return take({ ...place, about: `error in move for path: '${place.key}'` });
-    const copied = read({ ...place, about: `error in copy for from: '${from}'` });
+    const location = this.#find(op, from, `doc is missing from path: ${from}`);
+    if (op === 'move') return removeAt({ ...location, about: `error in move for path: '${location.key}'` });
+    const copied = read({ ...location, about: `error in copy for from: '${from}'` });
     if (isDeeperThan(copied, depthMax)) throw tooDeep();
     this.#copiedBytes += jsonText(copied).length;
     if (this.#copiedBytes <= copiedBytesMax) return deepClone(copied);
@@ -135,7 +135,7 @@ class Document {
     );
   }
 
-  #find(op: string, path: string, missing: string): Place {
+  #find(op: string, path: string, missing: string): Location {
     const keys = path
       .split('/')
       .slice(1)
@@ -156,35 +156,37 @@ function child(parent: unknown, key: string): unknown {
 }
 
 /** Returns one of `count` positions. */
-function positionOf({ key, about }: Place, count: number): number {
+function positionOf({ key, about }: Location, count: number): number {
   if (!integer.test(key)) throw new NotApplicable(`${about}: strconv.Atoi: parsing "${key}": invalid syntax`);
   const index = Number(key);
   if (index >= -count && index < count) return (index + count) % count;
   throw new NotApplicable(`${about}: Unable to access invalid index: ${index}: invalid index referenced`);
 }
 
-function read(place: Place): unknown {
-  const { parent, key } = place;
-  return Array.isArray(parent) ? parent[positionOf(place, parent.length)] : (getField(parent, key) ?? null);
+function read(location: Location): unknown {
+  const { parent, key } = location;
+  return Array.isArray(parent)
+    ? parent[positionOf(location, parent.length)]
+    : (getField(parent, key) ?? null);
 }
 
-function insert(place: Place, value: unknown): void {
-  const { parent, key } = place;
+function insert(location: Location, value: unknown): void {
+  const { parent, key } = location;
   if (!Array.isArray(parent)) parent[key] = value;
-  else parent.splice(key === '-' ? parent.length : positionOf(place, parent.length + 1), 0, value);
+  else parent.splice(key === '-' ? parent.length : positionOf(location, parent.length + 1), 0, value);
 }
 
-function replace(place: Place, path: string, value: unknown): void {
-  const { parent, key } = place;
+function replace(location: Location, path: string, value: unknown): void {
+  const { parent, key } = location;
   if (!Array.isArray(parent)) parent[key] = value;
-  else if (child(parent, key) !== undefined) parent[positionOf(place, parent.length)] = value;
+  else if (child(parent, key) !== undefined) parent[positionOf(location, parent.length)] = value;
   else
     throw new NotApplicable(`replace operation does not apply: doc is missing key: ${path}: missing value`);
 }
 
-function take(place: Place): unknown {
-  const { parent, key, about } = place;
-  if (Array.isArray(parent)) return parent.splice(positionOf(place, parent.length), 1)[0];
+function removeAt(location: Location): unknown {
+  const { parent, key, about } = location;
+  if (Array.isArray(parent)) return parent.splice(positionOf(location, parent.length), 1)[0];
   const value = getField(parent, key);
   if (value === undefined)
     throw new NotApplicable(`${about}: Unable to remove nonexistent key: ${key}: missing value`);

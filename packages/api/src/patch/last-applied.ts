@@ -21,14 +21,14 @@ function lastApplied(object: KubeObject): string | undefined {
 
 /** Returns the fields whose live value is still the one in the annotation. */
 export function lastAppliedFields(schema: string, live: KubeObject): FieldSet {
-  const applied = parsed(lastApplied(live));
+  const applied = parseAnnotation(lastApplied(live));
   if (applied === undefined) return {};
   const { changed, removed } = compareObjects(schema, applied, live);
   return difference(fieldsOf(schema, applied, 'applied'), union(changed, removed));
 }
 
 /** Ignores annotations that are not a JSON object, because kubectl did not write them. */
-function parsed(text: string | undefined): Record<string, unknown> | undefined {
+function parseAnnotation(text: string | undefined): Record<string, unknown> | undefined {
   if (text === undefined) return undefined;
   try {
     const value: unknown = parseExact(text);
@@ -38,7 +38,7 @@ function parsed(text: string | undefined): Record<string, unknown> | undefined {
   }
 }
 
-export function keepLastApplied(result: KubeObject, intent: KubeObject): void {
+export function updateLastApplied(result: KubeObject, intent: KubeObject): void {
   const { annotations } = result.metadata;
   if (annotations === undefined || lastApplied(result) === undefined) return;
   const { managedFields: _fields, annotations: given, ...metadata } = intent.metadata;

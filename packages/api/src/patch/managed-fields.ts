@@ -9,8 +9,8 @@ import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects, isEmptyContainer } from './compare.js';
-import { untypedIntent } from './declared.js';
-import { type Entry, managedFieldsFault, readEntries, writeEntries } from './entries.js';
+import { untypedIntentError } from './declared.js';
+import { type Entry, managedFieldsError, readEntries, writeEntries } from './entries.js';
 import {
   difference,
   elementOf,
@@ -31,10 +31,10 @@ import {
   isOfGroup,
   otherVersion,
 } from './field-versions.js';
-import { keepLastApplied, kubectlManager, lastAppliedFields } from './last-applied.js';
+import { kubectlManager, lastAppliedFields, updateLastApplied } from './last-applied.js';
 import { mergeOrder } from './merge-order.js';
 import { removePaths } from './remove-paths.js';
-import { asSent } from './sent-values.js';
+import { restoreSentValues } from './sent-values.js';
 
 export interface WriteContext {
   readonly kind: KindInfo;
@@ -46,7 +46,7 @@ export interface WriteContext {
   readonly convert?: ConvertVersion;
 }
 
-function isSame(entry: Entry, context: WriteContext, operation: Entry['operation']): boolean {
+function isWritersEntry(entry: Entry, context: WriteContext, operation: Entry['operation']): boolean {
   const { manager, subresource, kind } = context;
   return (
     entry.manager === manager &&
@@ -80,19 +80,23 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   }
   const touched = union(changed, removed);
   const others = entries
-    .filter((entry) => !isSame(entry, context, 'Update') && isOfGroup(kind, entry))
+    .filter((entry) => !isWritersEntry(entry, context, 'Update') && isOfGroup(kind, entry))
     .map((entry) => {
       const other = otherVersion(kind, entry.apiVersion);
-      const theirs = other === undefined ? undefined : changesIn(other, context, before ?? after, after);
+      const inEntryVersion =
+        other === undefined ? undefined : changesIn(other, context, before ?? after, after);
       return {
         ...entry,
-        set: difference(entry.set, theirs ? union(theirs.changed, theirs.removed) : touched),
+        set: difference(
+          entry.set,
+          inEntryVersion ? union(inEntryVersion.changed, inEntryVersion.removed) : touched,
+        ),
       };
     });
-  const mine = entries.find((entry) => isSame(entry, context, 'Update'));
+  const mine = entries.find((entry) => isWritersEntry(entry, context, 'Update'));
   const set = union(difference(mine?.set ?? emptySet, removed), changed);
   const time = mine !== undefined && isEmpty(changed) ? mine.time : timestamp(context.nowMs);
-  writeEntries(after, [...others, { time, set, ...identity(context, 'Update') }]);
+  writeEntries(after, [...others, { time, set, ...entryIdentity(context, 'Update') }]);
 }
 
 const emptyObjects = new WeakMap<KindInfo, KubeObject>();
@@ -121,11 +125,11 @@ function managedFieldsSource(
   after: KubeObject,
 ): KubeObject {
   const given = after.metadata.managedFields ?? [];
-  const areValid = managedFieldsFault(given) === undefined;
+  const areValid = managedFieldsError(given) === undefined;
   return subresource === '' && areValid && given.length > 0 ? after : before;
 }
 
-function identity(context: WriteContext, operation: Entry['operation']) {
+function entryIdentity(context: WriteContext, operation: Entry['operation']) {
   const { manager, subresource, kind } = context;
   return { manager, operation, apiVersion: groupVersionOf(kind), subresource };
 }
@@ -142,16 +146,19 @@ export function applyIntent(
 ): KubeObject {
   const { kind, sent } = context;
   const repeated = repeatedItem(kind.schema, intent);
-  if (repeated !== undefined) throw untypedIntent(kind, intent, repeated);
+  if (repeated !== undefined) throw untypedIntentError(kind, intent, repeated);
   const wanted = fieldsOf(kind.schema, intent, 'applied');
   const start: KubeObject =
     live === undefined
       ? { apiVersion: intent.apiVersion, kind: intent.kind, metadata: { name: intent.metadata.name } }
       : live;
-  const entries = live === undefined ? [] : withFirstOwner(context, live);
-  const mine = entries.find((entry) => isSame(entry, context, 'Apply'));
+  const entries = live === undefined ? [] : entriesBeforeApply(context, live);
+  const mine = entries.find((entry) => isWritersEntry(entry, context, 'Apply'));
   const others = entries.filter((entry) => entry !== mine);
-  const merged = toObject(mergeIntent(kind.schema, deepClone(start), asSent(intent, sent)), intent);
+  const merged = toObject(
+    mergeIntent(kind.schema, deepClone(start), restoreSentValues(intent, sent)),
+    intent,
+  );
   // Values are compared as sent: `cpu: 0.5` changes `500m`, and a null changes and clears its field.
   const [before, result] =
     sent === undefined ? [start, merged] : [withNulls(kind, start), decodeObject(kind, merged).object];
@@ -161,8 +168,8 @@ export function applyIntent(
       : compareObjects(kind.schema, before, merged).changed;
   const conflicts = others.map((entry) => {
     const other = otherVersion(kind, entry.apiVersion);
-    const theirs = other === undefined ? changed : changesIn(other, context, start, result).changed;
-    return { entry, set: intersection(entry.set, theirs) };
+    const inEntryVersion = other === undefined ? changed : changesIn(other, context, start, result).changed;
+    return { entry, set: intersection(entry.set, inEntryVersion) };
   });
   if (!context.force) {
     const appliedFields =
@@ -174,19 +181,19 @@ export function applyIntent(
   }
   const abandoned =
     mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others, wanted });
-  if (context.manager === kubectlManager) keepLastApplied(result, sent ?? intent);
+  if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
-  const left = conflicts.map(({ entry, set }) => {
+  const remainingEntries = conflicts.map(({ entry, set }) => {
     const other = otherVersion(kind, entry.apiVersion);
-    const theirs = other === undefined ? removed : changesIn(other, context, start, result).removed;
-    return { ...entry, set: difference(entry.set, union(set, theirs)) };
+    const inEntryVersion = other === undefined ? removed : changesIn(other, context, start, result).removed;
+    return { ...entry, set: difference(entry.set, union(set, inEntryVersion)) };
   });
   const time =
     live !== undefined && isEmpty(changed) && sameContent(start, result)
       ? (mine?.time ?? '')
       : timestamp(context.nowMs);
   const set = sent === undefined ? wanted : fieldsOf(kind.schema, sent, 'applied');
-  writeEntries(result, [...left, { time, set, ...identity(context, 'Apply') }]);
+  writeEntries(result, [...remainingEntries, { time, set, ...entryIdentity(context, 'Apply') }]);
   return result;
 }
 
@@ -202,13 +209,15 @@ function removeAbandoned(
 ): FieldSet {
   const { kind } = context;
   const ownedBy = (entries: readonly Entry[]) => entries.reduce((all, { set }) => union(all, set), emptySet);
-  const isMixed = [mine, ...others].some(({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined);
-  const abandoned = isMixed
+  const hasMixedVersions = [mine, ...others].some(
+    ({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined,
+  );
+  const abandoned = hasMixedVersions
     ? abandonedFields(context, merged, mine, [...others, { apiVersion: groupVersionOf(kind), set: wanted }])
     : others.reduce((rest, { set }) => difference(rest, set), difference(mine.set, wanted));
   if (isEmpty(abandoned)) return abandoned;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
-  const owned = isMixed ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
+  const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
   const applied = ownedBy(others.filter(({ operation }) => operation === 'Apply'));
   removePaths(kind.schema, merged, abandoned, {
     owned,
@@ -242,7 +251,7 @@ function toObject(merged: unknown, intent: KubeObject): KubeObject {
  * If an object has no managedFields, all of its fields belong to a manager that
  * stands for the earlier writers.
  */
-function withFirstOwner(context: WriteContext, live: KubeObject): Entry[] {
+function entriesBeforeApply(context: WriteContext, live: KubeObject): Entry[] {
   const entries = readEntries(context.kind, live);
   if (entries.length > 0) return entries.filter((entry) => isOfGroup(context.kind, entry));
   const { kind, subresource } = context;
@@ -252,7 +261,7 @@ function withFirstOwner(context: WriteContext, live: KubeObject): Entry[] {
   const set = kind.hasStatus ? changeable : changed;
   return [
     {
-      ...identity({ ...context, manager: 'before-first-apply', subresource: '' }, 'Update'),
+      ...entryIdentity({ ...context, manager: 'before-first-apply', subresource: '' }, 'Update'),
       time: timestamp(context.nowMs),
       set,
     },

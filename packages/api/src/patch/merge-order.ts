@@ -2,7 +2,7 @@
  * An item of a merged list. It comes from the live list only, or from the intent.
  * Items that both contain are merged.
  */
-export interface Placed {
+export interface MergedItem {
   readonly key: string;
   readonly from: 'live' | 'intent';
   /** Position in the list from which it comes. */
@@ -14,28 +14,32 @@ export interface Placed {
  * the intent have its order. Other items keep their position before the next item that both lists contain.
  * Live [a, b, c], intent [c, x, a] -> [b, c, x, a].
  */
-export function mergeOrder(live: readonly string[], intent: readonly string[]): Placed[] {
-  const wanted = new Set(intent);
-  const known = new Set(live);
-  const shared = intent.filter((key) => known.has(key));
-  const result: Placed[] = [];
-  let next = shared.shift();
-  let left = 0;
-  let right = 0;
-  while (left < live.length || right < intent.length) {
-    const here = live[left];
-    const given = intent[right];
-    if (here !== undefined && !wanted.has(here)) {
-      result.push({ key: here, from: 'live', at: left });
-      left += 1;
-    } else if (here !== undefined && here !== given && (given === undefined || here !== next)) {
+export function mergeOrder(live: readonly string[], intent: readonly string[]): MergedItem[] {
+  const intentKeys = new Set(intent);
+  const liveKeys = new Set(live);
+  const shared = intent.filter((key) => liveKeys.has(key));
+  const result: MergedItem[] = [];
+  let nextShared = shared.shift();
+  let liveIndex = 0;
+  let intentIndex = 0;
+  while (liveIndex < live.length || intentIndex < intent.length) {
+    const liveKey = live[liveIndex];
+    const intentKey = intent[intentIndex];
+    if (liveKey !== undefined && !intentKeys.has(liveKey)) {
+      result.push({ key: liveKey, from: 'live', at: liveIndex });
+      liveIndex += 1;
+    } else if (
+      liveKey !== undefined &&
+      liveKey !== intentKey &&
+      (intentKey === undefined || liveKey !== nextShared)
+    ) {
       // Both lists contain this item, but it belongs to another position in the intent's order.
-      left += 1;
-    } else if (given !== undefined) {
-      result.push({ key: given, from: 'intent', at: right });
-      right += 1;
-      if (here === given) left += 1;
-      if (given === next) next = shared.shift();
+      liveIndex += 1;
+    } else if (intentKey !== undefined) {
+      result.push({ key: intentKey, from: 'intent', at: intentIndex });
+      intentIndex += 1;
+      if (liveKey === intentKey) liveIndex += 1;
+      if (intentKey === nextShared) nextShared = shared.shift();
     }
   }
   return result;

@@ -32,8 +32,8 @@ export function removePaths(
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(wanted, path)) !== undefined;
-    const stays = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfRetained(owned, path);
-    if (isItem || !stays) removePath(removal, object, path);
+    const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfRetained(owned, path);
+    if (isItem || !shouldKeep) removePath(removal, object, path);
   }
 }
 
@@ -104,12 +104,12 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const step = steps[length - 1];
     if (step === undefined) return;
     // The size is cached, because counting the members after each removal would take quadratic time.
-    const left = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
-    sizes.set(step.inside, left);
+    const remaining = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
+    sizes.set(step.inside, remaining);
     step.remove();
     const outer = path.slice(0, length - 1);
     const isField = outer.at(-1)?.startsWith('f:') === true;
-    if (!isField || left > 0) return;
+    if (!isField || remaining > 0) return;
     const parent = steps[length - 2]?.inside;
     if (removal.isCustom && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
       setField(parent, outer.at(-1)?.slice(2) ?? '', null);

@@ -9,43 +9,47 @@ type ReplicasPath = (apiVersion: string | undefined) => readonly string[];
 
 const setOf = (path: readonly string[]) =>
   path.reduceRight<FieldSet>((inner, name) => ({ [`f:${name}`]: inner }), emptySet);
-const inScale = ['spec', 'replicas'];
+const scaleReplicasPath = ['spec', 'replicas'];
 const isFieldSet = (value: unknown): value is FieldSet => isObject(value);
 const fieldsIn = ({ fieldsV1 }: ManagedFieldsEntry) => (isFieldSet(fieldsV1) ? fieldsV1 : emptySet);
 const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
   `${operation} ${subresource} ${manager}`;
 
-function ownersOf({ metadata }: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
+function replicaManagersOf({ metadata }: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
   return (metadata.managedFields ?? []).filter(
     (entry) => !isEmpty(intersection(fieldsIn(entry), setOf(pathIn(entry.apiVersion)))),
   );
 }
 
 /** Returns the managedFields of the object's Scale. */
-export function ownersOfScale(object: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
-  return ownersOf(object, pathIn).map((entry) => ({
+export function managedFieldsOfScale(object: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
+  return replicaManagersOf(object, pathIn).map((entry) => ({
     ...entry,
     apiVersion: 'autoscaling/v1',
-    fieldsV1: setOf(inScale),
+    fieldsV1: setOf(scaleReplicasPath),
   }));
 }
 
 /** Returns the object's managedFields after a write of its Scale. As in Kubernetes, new ones have no time. */
-export function ownersFromScale(
+export function managedFieldsFromScale(
   object: KubeObject,
   pathIn: ReplicasPath,
   scale: KubeObject,
 ): ManagedFieldsEntry[] {
-  const owners = new Map(ownersOf(scale, () => inScale).map((entry) => [keyOf(entry), entry]));
-  const known = (object.metadata.managedFields ?? []).map((entry) => {
-    const change = owners.delete(keyOf(entry)) ? union : difference;
+  const managers = new Map(
+    replicaManagersOf(scale, () => scaleReplicasPath).map((entry) => [keyOf(entry), entry]),
+  );
+  const existing = (object.metadata.managedFields ?? []).map((entry) => {
+    const change = managers.delete(keyOf(entry)) ? union : difference;
     return { ...entry, fieldsV1: change(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
   });
-  const added = [...owners.values()].map(({ time: _time, ...entry }) => ({
+  const added = [...managers.values()].map(({ time: _time, ...entry }) => ({
     ...entry,
     apiVersion: object.apiVersion,
     fieldsV1: setOf(pathIn(object.apiVersion)),
   }));
   const rank = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
-  return [...added, ...known].filter(({ fieldsV1 }) => !isEmpty(fieldsV1)).sort((a, b) => rank(a) - rank(b));
+  return [...added, ...existing]
+    .filter(({ fieldsV1 }) => !isEmpty(fieldsV1))
+    .sort((a, b) => rank(a) - rank(b));
 }

@@ -5,7 +5,7 @@ import { getField, isObject, type JsonObject } from '../json/json.js';
  * Puts back what decoding has changed in an apply, except in the object's metadata: nulls, and the spelling
  * of quantities, times and bytes.
  */
-export function asSent(intent: KubeObject, sent: KubeObject | undefined): JsonObject {
+export function restoreSentValues(intent: KubeObject, sent: KubeObject | undefined): JsonObject {
   return sent === undefined ? intent : { ...restoreFields(intent, sent), metadata: intent.metadata };
 }
 

@@ -43,7 +43,7 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
     const order = orderOf(patch, key);
     const list = result[key];
     if (order === undefined || Object.hasOwn(patch, key) || !Array.isArray(list)) continue;
-    result[key] = ordered(list, order, list, fields?.get(key)?.mergeKey);
+    result[key] = sortMergedList(list, order, list, fields?.get(key)?.mergeKey);
   }
   return result;
 }
@@ -62,10 +62,10 @@ function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   if (keys === undefined) return undefined;
   if (!isStrings(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
   const retained = new Set(keys);
-  const strays = Object.entries(patch).filter(
+  const unlisted = Object.entries(patch).filter(
     ([key, value]) => !key.startsWith('$') && value !== null && !retained.has(key),
   );
-  if (strays.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
+  if (unlisted.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
   return retained;
 }
 
@@ -87,9 +87,9 @@ function mergeField(
   order: readonly unknown[] | undefined,
 ): unknown {
   if (isObject(value)) {
-    const of = field?.type.is === 'object' ? field.type.name : undefined;
+    const typeName = field?.type.is === 'object' ? field.type.name : undefined;
     if (field?.strategies.includes('replace') === true) return withoutDirectives(value);
-    return mergeObject(of, isObject(current) ? current : {}, value);
+    return mergeObject(typeName, isObject(current) ? current : {}, value);
   }
   if (!Array.isArray(value)) return value;
   if (field === undefined || !field.strategies.includes('merge'))
@@ -100,7 +100,7 @@ function mergeField(
   assertInOrder(value, order, undefined);
   const all = [...list, ...value];
   const first = positionsIn(all, undefined);
-  return ordered(
+  return sortMergedList(
     all.filter((item, at) => first(item) === at),
     order ?? value,
     list,
@@ -119,32 +119,32 @@ function mergeList(
   if (items.length !== patch.length) throw statusErrors.badRequest(`${field.name} is a list of objects`);
   if (items.some((item) => item.$patch === 'merge'))
     throw apiError('', 'merging lists cannot yet be specified in the patch');
-  const plain = items.filter((item) => directiveOf(item) === 'merge');
-  if (items.some((item) => item.$patch === 'replace')) return plain.map(withoutDirectives);
+  const toMerge = items.filter((item) => directiveOf(item) === 'merge');
+  if (items.some((item) => item.$patch === 'replace')) return toMerge.map(withoutDirectives);
   for (const item of items) {
     if (item[mergeKey] !== undefined && item[mergeKey] !== null) continue;
     throw apiError('', `map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
   }
-  assertInOrder(plain, order, mergeKey);
-  const of = field.type.is === 'list' && field.type.of.is === 'object' ? field.type.of.name : undefined;
-  const inGone = positionsIn(
+  assertInOrder(toMerge, order, mergeKey);
+  const typeName = field.type.is === 'list' && field.type.of.is === 'object' ? field.type.of.name : undefined;
+  const indexInDeleted = positionsIn(
     items.filter((item) => item.$patch === 'delete'),
     mergeKey,
   );
-  const live = current.filter((element) => !(isObject(element) && inGone(element) >= 0));
-  const inLive = positionsIn(live, mergeKey);
-  const inPatch = positionsIn(plain, mergeKey);
+  const live = current.filter((element) => !(isObject(element) && indexInDeleted(element) >= 0));
+  const indexInLive = positionsIn(live, mergeKey);
+  const indexInPatch = positionsIn(toMerge, mergeKey);
   const result = [...live];
   /** For each new merge key, the position at which the patch's first item with that key was added. */
   const added = new Map<number, number>();
-  for (const item of plain) {
-    const [liveAt, patchAt] = [inLive(item), inPatch(item)];
+  for (const item of toMerge) {
+    const [liveAt, patchAt] = [indexInLive(item), indexInPatch(item)];
     const at = liveAt >= 0 ? liveAt : (added.get(patchAt) ?? result.length);
     const found = result[at];
-    result[at] = isObject(found) ? mergeObject(of, found, item) : withoutDirectives(item);
+    result[at] = isObject(found) ? mergeObject(typeName, found, item) : withoutDirectives(item);
     if (liveAt < 0) added.set(patchAt, at);
   }
-  return ordered(result, order ?? plain, live, mergeKey);
+  return sortMergedList(result, order ?? toMerge, live, mergeKey);
 }
 
 function keyBy(mergeKey: string | undefined): (item: unknown) => unknown {
@@ -186,7 +186,7 @@ function assertInOrder(
  * counts, so containers that a patch adds come first: live [a, b], patch [x] -> [x, a, b]. (Kubernetes design
  * proposal "preserve order in strategic merge patch")
  */
-function ordered(
+function sortMergedList(
   list: readonly unknown[],
   order: readonly unknown[],
   live: readonly unknown[],

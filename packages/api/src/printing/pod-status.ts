@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../generated/types.js';
 import { age, none } from './column.js';
 
-const holds = ({ status }: Pod, type: string) =>
+const hasCondition = ({ status }: Pod, type: string) =>
   status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
 const sidecarsOf = ({ spec }: Pod) =>
   (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
@@ -23,7 +23,7 @@ function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly Co
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const awaited = awaitedIndex(pod);
   const init = initContainerStatuses.slice(0, awaited < 0 ? undefined : awaited + 1);
-  if (awaited >= 0 && !holds(pod, 'Initialized')) return { init, main: [] };
+  if (awaited >= 0 && !hasCondition(pod, 'Initialized')) return { init, main: [] };
   return { init: init.filter((status) => isSidecar(pod, status)), main: containerStatuses };
 }
 
@@ -37,8 +37,8 @@ export function readyText(pod: Pod): string {
 
 export function readinessGatesText(pod: Pod): string {
   const gates = pod.spec?.readinessGates ?? [];
-  const open = gates.filter(({ conditionType }) => holds(pod, conditionType));
-  return gates.length === 0 ? none : `${open.length}/${gates.length}`;
+  const passed = gates.filter(({ conditionType }) => hasCondition(pod, conditionType));
+  return gates.length === 0 ? none : `${passed.length}/${gates.length}`;
 }
 
 /** Marks the row of a pod that has terminated. */
@@ -54,8 +54,8 @@ export function restartsText(pod: Pod, nowMs: number): string {
   const { init, main } = countedStatuses(pod);
   const statuses = [...init, ...main];
   const restarts = statuses.reduce((sum, status) => sum + status.restartCount, 0);
-  const ends = statuses.flatMap((status) => status.lastState?.terminated?.finishedAt ?? []).sort();
-  const last = ends.at(-1);
+  const finishTimes = statuses.flatMap((status) => status.lastState?.terminated?.finishedAt ?? []).sort();
+  const last = finishTimes.at(-1);
   return restarts === 0 || last === undefined ? String(restarts) : `${restarts} (${age(last, nowMs)} ago)`;
 }
 
@@ -71,7 +71,7 @@ export function statusText(pod: Pod): string {
   const base = gated ? 'SchedulingGated' : (status?.reason ?? status?.phase ?? 'Unknown');
   // Sidecars may fail after the pod's work is done, so the other containers determine
   // the status of an initialized pod.
-  const isInitialized = holds(pod, 'Initialized');
+  const isInitialized = hasCondition(pod, 'Initialized');
   const init = initText(pod);
   const text = init === undefined || isInitialized ? containersText(pod, init ?? base) : init;
   if (metadata.deletionTimestamp === undefined) return text;
@@ -84,7 +84,7 @@ function initText(pod: Pod): string | undefined {
   const index = awaitedIndex(pod);
   if (index < 0) return undefined;
   const { terminated, waiting } = pod.status?.initContainerStatuses?.[index]?.state ?? {};
-  if (terminated !== undefined) return `Init:${endText(terminated)}`;
+  if (terminated !== undefined) return `Init:${terminationText(terminated)}`;
   const reason = waiting?.reason ?? '';
   if (reason !== '' && reason !== 'PodInitializing') return `Init:${reason}`;
   return `Init:${index}/${pod.spec?.initContainers?.length ?? 0}`;
@@ -95,14 +95,16 @@ function containersText(pod: Pod, base: string): string {
   let running = false;
   for (const { state, ready } of [...(pod.status?.containerStatuses ?? [])].reverse()) {
     if ((state?.waiting?.reason ?? '') !== '') text = state?.waiting?.reason ?? text;
-    else if (state?.terminated !== undefined) text = endText(state.terminated);
+    else if (state?.terminated !== undefined) text = terminationText(state.terminated);
     else if (ready && state?.running !== undefined) running = true;
   }
   if (text !== 'Completed' || !running) return text;
-  return holds(pod, 'Ready') ? 'Running' : 'NotReady';
+  return hasCondition(pod, 'Ready') ? 'Running' : 'NotReady';
 }
 
-function endText(terminated: NonNullable<NonNullable<ContainerStatus['state']>['terminated']>): string {
+function terminationText(
+  terminated: NonNullable<NonNullable<ContainerStatus['state']>['terminated']>,
+): string {
   if ((terminated.reason ?? '') !== '') return terminated.reason ?? '';
   return (terminated.signal ?? 0) !== 0 ? `Signal:${terminated.signal}` : `ExitCode:${terminated.exitCode}`;
 }

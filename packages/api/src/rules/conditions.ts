@@ -5,7 +5,7 @@ import { isObject, type JsonObject } from '../json/json.js';
  * those of the tables, in place.
  */
 export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) => void>> = {
-  'apps.v1.DaemonSetUpdateStrategy': rolling,
+  'apps.v1.DaemonSetUpdateStrategy': defaultRollingUpdate,
   /** `rollingUpdate` is defaulted only if the strategy's type is unset. */
   'apps.v1.StatefulSetSpec': ({ updateStrategy }) => {
     if (isObject(updateStrategy) && updateStrategy.type === undefined) updateStrategy.rollingUpdate ??= {};
@@ -23,10 +23,10 @@ export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) =
 
   'core.v1.LimitRangeItem': (item) => {
     if (item.type !== 'Container') return;
-    const of = (field: string) => (isObject(item[field]) ? item[field] : {});
-    const limits = { ...of('max'), ...of('default') };
+    const resourcesOf = (field: string) => (isObject(item[field]) ? item[field] : {});
+    const limits = { ...resourcesOf('max'), ...resourcesOf('default') };
     // The default request is the default limit or, without one, the minimum.
-    const requests = { ...of('min'), ...limits, ...of('defaultRequest') };
+    const requests = { ...resourcesOf('min'), ...limits, ...resourcesOf('defaultRequest') };
     if (Object.keys(limits).length > 0) item.default = limits;
     if (Object.keys(requests).length > 0) item.defaultRequest = requests;
   },
@@ -49,12 +49,12 @@ export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) =
     };
   },
   'networking.v1.NetworkPolicySpec': (spec) => {
-    const egress = Array.isArray(spec.egress) && spec.egress.length > 0;
-    const given = Array.isArray(spec.policyTypes) && spec.policyTypes.length > 0;
-    if (!given) spec.policyTypes = ['Ingress', ...(egress ? ['Egress'] : [])];
+    const hasEgress = Array.isArray(spec.egress) && spec.egress.length > 0;
+    const hasPolicyTypes = Array.isArray(spec.policyTypes) && spec.policyTypes.length > 0;
+    if (!hasPolicyTypes) spec.policyTypes = ['Ingress', ...(hasEgress ? ['Egress'] : [])];
   },
-  'resource.v1.ExactDeviceRequest': exactCount,
-  'resource.v1.DeviceSubRequest': exactCount,
+  'resource.v1.ExactDeviceRequest': defaultExactCount,
+  'resource.v1.DeviceSubRequest': defaultExactCount,
   'apiextensions.v1.CustomResourceDefinitionSpec': (spec) => {
     if (!isObject(spec.names) || typeof spec.names.kind !== 'string') return;
     spec.names.singular ??= spec.names.kind.toLowerCase();
@@ -67,11 +67,11 @@ export function cpuMetric(averageUtilization = 80): JsonObject {
   return { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization } } };
 }
 
-function rolling(strategy: JsonObject): void {
+function defaultRollingUpdate(strategy: JsonObject): void {
   if (strategy.type === 'RollingUpdate') strategy.rollingUpdate ??= {};
 }
 
-function exactCount(request: JsonObject): void {
+function defaultExactCount(request: JsonObject): void {
   if (request.allocationMode === 'ExactCount') request.count ??= 1;
 }
 

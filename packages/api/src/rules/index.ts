@@ -26,7 +26,7 @@ export function shortType(name: string): string {
 }
 
 /** All types with rules. Tests compare them with the schema. */
-export const ruledTypes = Object.keys(tables);
+export const typesWithRules = Object.keys(tables);
 
 export function rulesOf(typeName: string): Required<TypeRules> {
   const known = rulesByType.get(typeName);

@@ -3,8 +3,8 @@ import type { CustomResourceDefinition } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
 
 const annotation = 'api-approved.kubernetes.io';
-const demand = `protected groups must have approval annotation "${annotation}"`;
-const source = 'see https://github.com/kubernetes/enhancements/pull/1111';
+const requirement = `protected groups must have approval annotation "${annotation}"`;
+const reference = 'see https://github.com/kubernetes/enhancements/pull/1111';
 
 /** Groups of the Kubernetes project need an approval. CRDs of other groups have no such condition. */
 export function approvalCondition({ metadata, spec }: CustomResourceDefinition) {
@@ -16,13 +16,13 @@ export function approvalCondition({ metadata, spec }: CustomResourceDefinition) 
     reason: `${state}Annotation`,
     message,
   });
-  if (given === '') return condition('Missing', `${demand}, ${source}`);
+  if (given === '') return condition('Missing', `${requirement}, ${reference}`);
   if (given.startsWith('unapproved'))
     return condition('Unapproved', `not approved: ${JSON.stringify(given)}`);
   if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(given)) return condition('Approved', `approved in ${given}`);
   return condition(
     'Invalid',
-    `${demand} with either a URL or a reason starting with "unapproved", ${source}`,
+    `${requirement} with either a URL or a reason starting with "unapproved", ${reference}`,
   );
 }
 

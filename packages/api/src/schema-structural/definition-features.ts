@@ -19,7 +19,7 @@ const unsupported = [
 ] as const;
 const { forbidden, invalid, notSupported, required } = fieldErrors;
 
-interface Place {
+interface SchemaLocation {
   readonly path: string;
   readonly isRoot?: boolean;
   /** The schema describes the apiVersion, the kind or a part of the metadata of a resource. */
@@ -38,18 +38,24 @@ export function hasUnsupported(schema: Schema): boolean {
   );
 }
 
-export function usageErrors(schema: Schema, place: Place): FieldError[] {
-  const { path } = place;
+export function usageErrors(schema: Schema, location: SchemaLocation): FieldError[] {
+  const { path } = location;
   return [
-    ...keywordErrors(schema, place),
-    ...childSchemas(schema).flatMap(([step, inner]) => usageErrors(inner, placeBelow(schema, place, step))),
+    ...keywordErrors(schema, location),
+    ...childSchemas(schema).flatMap(([step, inner]) =>
+      usageErrors(inner, childLocation(schema, location, step)),
+    ),
     ...extensionErrors(schema, path),
     ...(schema['x-kubernetes-validations'] === undefined ? [] : ruleErrors(schema, path)),
   ];
 }
 
-function placeBelow(schema: Schema, { path: above, isRoot, isMeta, noDefaults }: Place, step: string): Place {
-  const path = `${above}.${step}`;
+function childLocation(
+  schema: Schema,
+  { path: parentPath, isRoot, isMeta, noDefaults }: SchemaLocation,
+  step: string,
+): SchemaLocation {
+  const path = `${parentPath}.${step}`;
   if (isMeta && step === 'additionalProperties')
     return { path, isMeta, noDefaults: 'inside additionalProperties applying to object metadata' };
   const name = (isRoot || isEmbedded(schema)) && /^properties\[(apiVersion|kind|metadata)\]$/.exec(step)?.[1];
@@ -57,7 +63,7 @@ function placeBelow(schema: Schema, { path: above, isRoot, isMeta, noDefaults }:
   return { path, isMeta: true, noDefaults: isRoot ? `in top-level ${name}` : noDefaults };
 }
 
-function* keywordErrors(schema: Schema, { path, isMeta, noDefaults }: Place): Iterable<FieldError> {
+function* keywordErrors(schema: Schema, { path, isMeta, noDefaults }: SchemaLocation): Iterable<FieldError> {
   const { type, additionalProperties = true } = schema;
   if (type && !types.includes(type)) yield notSupported(`${path}.type`, type, types);
   if (schema.default !== undefined && noDefaults)
@@ -87,21 +93,24 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
   const { type, 'x-kubernetes-list-type': listType, 'x-kubernetes-map-type': mapType } = schema;
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   const items = itemsOf(schema);
-  const wrong = (name: 'type' | 'x-kubernetes-list-type', why: string) =>
+  const invalidOrRequired = (name: 'type' | 'x-kubernetes-list-type', why: string) =>
     schema[name] ? invalid(`${path}.${name}`, schema[name], why) : required(`${path}.${name}`, why);
   if (schema['x-kubernetes-preserve-unknown-fields'] === false)
     yield invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, 'must be true or undefined');
   if (mapType !== undefined && type !== 'object')
-    yield wrong('type', 'must be object if x-kubernetes-map-type is specified');
+    yield invalidOrRequired('type', 'must be object if x-kubernetes-map-type is specified');
   if (mapType !== undefined && !mapTypes.includes(mapType))
     yield notSupported(`${path}.x-kubernetes-map-type`, mapType, mapTypes);
   if (listType !== undefined && type !== 'array')
-    yield wrong('type', 'must be array if x-kubernetes-list-type is specified');
+    yield invalidOrRequired('type', 'must be array if x-kubernetes-list-type is specified');
   else if (listType === 'set' && items !== undefined) yield* setItemErrors(items, `${path}.items`);
   if (listType !== undefined && !listTypes.includes(listType))
     yield notSupported(`${path}.x-kubernetes-list-type`, listType, listTypes);
   if (keys.length > 0 && listType !== 'map')
-    yield wrong('x-kubernetes-list-type', 'must be map if x-kubernetes-list-map-keys is non-empty');
+    yield invalidOrRequired(
+      'x-kubernetes-list-type',
+      'must be map if x-kubernetes-list-map-keys is non-empty',
+    );
   if (listType === 'map') yield* mapListErrors(items, path, keys);
   if (items?.nullable && (listType === 'set' || listType === 'map'))
     yield forbidden(

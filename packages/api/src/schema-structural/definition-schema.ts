@@ -4,7 +4,7 @@ import { fieldErrors } from '../status-errors.js';
 import { hasUnsupported, usageErrors } from './definition-features.js';
 import { completenessErrors, levelErrors } from './definition-structure.js';
 import { embeddedErrors } from './embedded.js';
-import { definitionPart } from './go-structs.js';
+import { toCrdGoStruct } from './go-structs.js';
 import { allSchemas, isEmbedded, itemsOf, propertiesOf, type Schema } from './model.js';
 import { prune } from './prune.js';
 import { schemaValueErrors } from './value.js';
@@ -40,12 +40,12 @@ function statusRootErrors(schema: Schema, path: string): FieldError[] {
     return [
       fieldErrors.invalid(`${path}.type`, schema.type, `only "object" is allowed as the type ${where}`),
     ];
-  const fields = Object.entries(definitionPart('schema', { ...schema, properties: undefined }));
+  const fields = Object.entries(toCrdGoStruct('schema', { ...schema, properties: undefined }));
   if (fields.every(([name, value]) => !value || allowedAtRoot.split(' ').includes(name))) return [];
   return [
     fieldErrors.invalid(
       path,
-      definitionPart('schema', schema),
+      toCrdGoStruct('schema', schema),
       `only [${allowedAtRoot}] fields are allowed ${where}`,
     ),
   ];

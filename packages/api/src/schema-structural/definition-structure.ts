@@ -132,7 +132,7 @@ function valueRuleErrors(schema: Schema, path: string): FieldError[] {
     errors.push(...nestedErrors(branch, `${path}.oneOf[${at}]`));
   if (schema.not !== undefined) errors.push(...nestedErrors(schema.not, `${path}.not`));
   if ((schema.pattern ?? '') !== '') {
-    const why = patternFault(schema.pattern ?? '');
+    const why = patternError(schema.pattern ?? '');
     if (why !== undefined)
       errors.push(
         fieldErrors.invalid(
@@ -145,7 +145,7 @@ function valueRuleErrors(schema: Schema, path: string): FieldError[] {
   return errors;
 }
 
-function patternFault(pattern: string): string | undefined {
+function patternError(pattern: string): string | undefined {
   try {
     compilePattern(pattern);
     return undefined;

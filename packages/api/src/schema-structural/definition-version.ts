@@ -9,13 +9,13 @@ import { resolveFieldPath } from './path.js';
 const selectableFieldsMax = 8;
 const warningBytesMax = 256;
 const partNames = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const;
-type Parts = Pick<Version, (typeof partNames)[number]>;
+type VersionFields = Pick<Version, (typeof partNames)[number]>;
 
 /**
  * Kubernetes moves a field that is equal in all versions of a CRD up to `spec`, and reports its errors there.
  */
-export function splitShared(versions: readonly Version[]): { shared: Parts; own: Version[] } {
-  const shared: Parts = { ...versions[0] };
+export function splitShared(versions: readonly Version[]): { shared: VersionFields; own: Version[] } {
+  const shared: VersionFields = { ...versions[0] };
   const own = versions.map((version) => ({ ...version }));
   for (const name of partNames) {
     const isShared = versions.every((version) => deepEqual(version[name], shared[name]));
@@ -38,7 +38,7 @@ export function versionSchemas(versions: readonly Version[]): { schema: Schema; 
 }
 
 /** `path` is that of a version, or `spec` for the shared parts. */
-export function partErrors(parts: Parts, path: string, hasStatus: boolean): FieldError[] {
+export function versionFieldErrors(parts: VersionFields, path: string, hasStatus: boolean): FieldError[] {
   const schema = parts.schema?.openAPIV3Schema;
   return [
     ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatus)),
@@ -79,7 +79,7 @@ const scaleRoots = [
   ['labelSelectorPath', /^$|^\.(spec|status)\./, 'either .spec or .status'],
 ] as const;
 
-function scaleErrors({ subresources }: Parts, path: string): FieldError[] {
+function scaleErrors({ subresources }: VersionFields, path: string): FieldError[] {
   const scale = subresources?.scale;
   if (scale === undefined) return [];
   return scaleRoots.flatMap(([name, valid, roots]) => {
@@ -95,7 +95,7 @@ function scaleErrors({ subresources }: Parts, path: string): FieldError[] {
 const columnTypes = ['boolean', 'date', 'integer', 'number', 'string'];
 const columnFormats = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password'];
 
-function* columnErrors({ additionalPrinterColumns = [] }: Parts, path: string): Iterable<FieldError> {
+function* columnErrors({ additionalPrinterColumns = [] }: VersionFields, path: string): Iterable<FieldError> {
   for (const [at, { name, type, format, jsonPath }] of additionalPrinterColumns.entries()) {
     const field = `${path}[${at}]`;
     if (!name) yield fieldErrors.required(`${field}.name`);
@@ -109,7 +109,10 @@ function* columnErrors({ additionalPrinterColumns = [] }: Parts, path: string): 
   }
 }
 
-function* selectableErrors({ selectableFields = [], schema }: Parts, path: string): Iterable<FieldError> {
+function* selectableErrors(
+  { selectableFields = [], schema }: VersionFields,
+  path: string,
+): Iterable<FieldError> {
   if (selectableFields.length === 0) return;
   const root = schema?.openAPIV3Schema;
   if (root === undefined) {

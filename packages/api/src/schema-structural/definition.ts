@@ -5,10 +5,10 @@ import { immutableErrors } from '../validate/common.js';
 import { dns1035Label, dnsSubdomain } from '../validate/formats.js';
 import { approvalErrors } from './definition-approval.js';
 import { conversionErrors } from './definition-conversion.js';
-import { deprecationErrors, partErrors, splitShared, versionSchemas } from './definition-version.js';
+import { deprecationErrors, splitShared, versionFieldErrors, versionSchemas } from './definition-version.js';
 import { kindErrors } from './embedded.js';
 import { isKnownFormat } from './formats.js';
-import { definitionPart } from './go-structs.js';
+import { toCrdGoStruct } from './go-structs.js';
 import { allSchemas, type Schema } from './model.js';
 
 type Spec = CustomResourceDefinition['spec'];
@@ -46,12 +46,12 @@ export function* definitionErrors(
 
 /** Warns of each string with a format that is not checked, unless `old` has that format too. */
 export function formatWarnings(spec: Spec | undefined, old: Spec | undefined): string[] {
-  const unknown = (of: Spec | undefined) =>
-    schemasOf(of).flatMap(({ type, format }) =>
+  const unknownFormats = (crdSpec: Spec | undefined) =>
+    schemasOf(crdSpec).flatMap(({ type, format }) =>
       type === 'string' && format && !isKnownFormat(format) ? format : [],
     );
-  const before = new Set(unknown(old));
-  return unknown(spec).flatMap((format) =>
+  const before = new Set(unknownFormats(old));
+  return unknownFormats(spec).flatMap((format) =>
     before.has(format) ? [] : `unrecognized format ${JSON.stringify(format)}`,
   );
 }
@@ -86,12 +86,12 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
     const path = `spec.versions[${at}]`;
     yield* labelErrors(`${path}.name`, version.name);
     yield* deprecationErrors(version, path);
-    yield* partErrors(version, path, hasStatus[at] === true);
+    yield* versionFieldErrors(version, path, hasStatus[at] === true);
   }
   const invalid = (why: string) =>
     fieldErrors.invalid(
       'spec.versions',
-      own.length === 0 ? null : own.map((version) => definitionPart('version', version)),
+      own.length === 0 ? null : own.map((version) => toCrdGoStruct('version', version)),
       why,
     );
   if (new Set(own.map(({ name }) => name)).size < own.length)
@@ -102,7 +102,7 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
     if (!names[name]) yield fieldErrors.required(`spec.names.${name}`);
   yield* namesErrors(names, 'spec.names');
-  yield* partErrors(shared, 'spec', hasStatus.includes(true));
+  yield* versionFieldErrors(shared, 'spec', hasStatus.includes(true));
 }
 
 function labelErrors(field: string, name: string): FieldError[] {

@@ -28,7 +28,7 @@ const zeros: JsonObject = { "'": '', '!': false, 0: 0, '*': null };
 const isLayout = (name: string): name is Layout => Object.hasOwn(layouts, name);
 
 /** Returns a part of a CRD as Kubernetes prints it in an error. */
-export function definitionPart(layout: Layout, part: object): JsonObject {
+export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
   const given = new Map(
     Object.entries(part).map(([name, value]) => [name.replace(/kubernetes|\W/g, '').toLowerCase(), value]),
   );
@@ -43,7 +43,7 @@ export function definitionPart(layout: Layout, part: object): JsonObject {
 }
 
 function nested(name: string, layout: Layout, value: unknown): unknown {
-  const print = (part: unknown) => (isObject(part) ? definitionPart(layout, part) : null);
+  const print = (part: unknown) => (isObject(part) ? toCrdGoStruct(layout, part) : null);
   const list = Array.isArray(value) ? value.map(print) : null;
   if (name === 'Items') return { Schema: print(value), JSONSchemas: list };
   if (name === 'AdditionalProperties') return { Allows: value !== false, Schema: print(value) };

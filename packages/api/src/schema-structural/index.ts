@@ -4,7 +4,7 @@ export { approvalCondition } from './definition-approval.js';
 export { versionSchemas } from './definition-version.js';
 export { embeddedErrors, mistypedEmbedded } from './embedded.js';
 export { isOfFormat } from './formats.js';
-export { definitionPart } from './go-structs.js';
+export { toCrdGoStruct } from './go-structs.js';
 export { listTypeErrors } from './list-types.js';
 export {
   additionalOf,

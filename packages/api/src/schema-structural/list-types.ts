@@ -23,12 +23,12 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
 function duplicates(schema: Schema, list: readonly unknown[], path: string): FieldError[] {
   const type = schema['x-kubernetes-list-type'];
   if (type !== 'set' && type !== 'map') return [];
-  const stray = type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
-  if (stray >= 0)
+  const nonObjectIndex = type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
+  if (nonObjectIndex >= 0)
     return [
       fieldErrors.invalid(
-        `${path}[${stray}]`,
-        list[stray],
+        `${path}[${nonObjectIndex}]`,
+        list[nonObjectIndex],
         'must be an object for an array of list-type map',
       ),
     ];
@@ -37,8 +37,8 @@ function duplicates(schema: Schema, list: readonly unknown[], path: string): Fie
     const key = type === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
     if (key === undefined) return [];
     const text = equalityText(key);
-    const before = seen.get(text) ?? 0;
-    seen.set(text, before + 1);
-    return before === 1 ? [fieldErrors.duplicate(`${path}[${at}]`, key)] : [];
+    const timesSeen = seen.get(text) ?? 0;
+    seen.set(text, timesSeen + 1);
+    return timesSeen === 1 ? [fieldErrors.duplicate(`${path}[${at}]`, key)] : [];
   });
 }

@@ -3,7 +3,7 @@ import { normalize } from '../normalize/normalize.js';
 import { type FieldType, objectType } from '../schema.js';
 import { additionalOf, isEmbedded, itemsOf, preservesUnknown, propertyOf, type Schema } from './model.js';
 
-const ofEveryResource = new Set(['apiVersion', 'kind', 'metadata']);
+const resourceFields = new Set(['apiVersion', 'kind', 'metadata']);
 const metadataType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } as const;
 
 /**
@@ -27,37 +27,37 @@ function pruneValue(
   dropped: string[],
   isRetained = false,
 ): void {
-  const keeps = isRetained || preservesUnknown(schema);
+  const keepsUnknown = isRetained || preservesUnknown(schema);
   if (Array.isArray(value)) {
     const items = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())
-      pruneValue(items, item, `${path}[${at}]`, isEmbedded(items), dropped, keeps);
-  } else if (isObject(value)) pruneObject(schema, value, path, isResource, dropped, keeps);
+      pruneValue(items, item, `${path}[${at}]`, isEmbedded(items), dropped, keepsUnknown);
+  } else if (isObject(value)) pruneObject(schema, value, path, isResource, dropped, keepsUnknown);
 }
 
-/** `keeps` preserves unknown fields, but not below the properties that the schema describes. */
+/** `keepsUnknown` preserves unknown fields, but not below the properties that the schema describes. */
 function pruneObject(
   schema: Schema,
   object: JsonObject,
   path: string,
   isResource: boolean,
   dropped: string[],
-  keeps: boolean,
+  keepsUnknown: boolean,
 ): void {
   const additional = additionalOf(schema);
   for (const [name, value] of Object.entries(object)) {
-    const here = path === '' ? name : `${path}.${name}`;
-    if (isResource && ofEveryResource.has(name)) {
-      if (name === 'metadata') pruneTyped(metadataType, value, here, dropped);
+    const fieldPath = path === '' ? name : `${path}.${name}`;
+    if (isResource && resourceFields.has(name)) {
+      if (name === 'metadata') pruneTyped(metadataType, value, fieldPath, dropped);
       if (name === 'metadata' && path !== '' && isObject(value)) normalize(metadataType.name, value);
       continue;
     }
     const inner = propertyOf(schema, name) ?? additional;
     if (inner !== undefined)
-      pruneValue(inner, value, here, isEmbedded(inner), dropped, inner === additional && keeps);
-    else if (!keeps && schema.additionalProperties === undefined) {
+      pruneValue(inner, value, fieldPath, isEmbedded(inner), dropped, inner === additional && keepsUnknown);
+    else if (!keepsUnknown && schema.additionalProperties === undefined) {
       delete object[name];
-      dropped.push(here);
+      dropped.push(fieldPath);
     }
   }
 }
@@ -71,12 +71,12 @@ function pruneTyped(type: FieldType, value: unknown, path: string, dropped: stri
   if (type.is !== 'object' || !isObject(value)) return;
   const fields = objectType(type.name);
   for (const [name, inner] of Object.entries(value)) {
-    const here = `${path}.${name}`;
+    const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
-    if (field !== undefined) pruneTyped(field.type, inner, here, dropped);
+    if (field !== undefined) pruneTyped(field.type, inner, fieldPath, dropped);
     else {
       delete value[name];
-      dropped.push(here);
+      dropped.push(fieldPath);
     }
   }
 }

@@ -86,24 +86,24 @@ function typeInvalid(path: string, wanted: string, given: string): FieldError {
   const quoted = JSON.stringify(given);
   return {
     reason: 'FieldValueTypeInvalid',
-    field: shown(path),
+    field: displayPath(path),
     message: `Invalid value: ${quoted}: ${path} in body must be of type ${wanted}: ${quoted}`,
   };
 }
 
 function invalid(path: string, value: unknown, what: string): FieldError {
-  return fieldErrors.invalid(shown(path), value, `${path} in body ${what}`);
+  return fieldErrors.invalid(displayPath(path), value, `${path} in body ${what}`);
 }
 
 /** Kubernetes prints this for an empty path. */
 const noPath = '<nil>';
 
-function shown(path: string): string {
+function displayPath(path: string): string {
   return path === '' ? noPath : path;
 }
 
 /** Like in Kubernetes, these errors have no field: the path is in the message. */
-function composite(path: string, what: string): FieldError {
+function compositeError(path: string, what: string): FieldError {
   return { reason: 'FieldValueInvalid', field: noPath, message: `Invalid value: "": "${path}" ${what}` };
 }
 
@@ -119,44 +119,45 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   const oneOf = schema.oneOf ?? [];
   const anyOf = schema.anyOf ?? [];
   if (anyOf.length > 0) {
-    const tried = anyOf.map((branch) => check(branch, value, path, undefined));
-    const first = tried.find((outcome) => outcome.errors.length === 0);
-    if (first === undefined) errors.push(composite(path, 'must validate at least one schema (anyOf)'));
-    add(result, first ?? nearest(tried));
+    const results = anyOf.map((branch) => check(branch, value, path, undefined));
+    const first = results.find((outcome) => outcome.errors.length === 0);
+    if (first === undefined) errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
+    add(result, first ?? bestMatch(results));
   }
   if (oneOf.length > 0) {
-    const tried = oneOf.map((branch) => check(branch, value, path, undefined));
-    const valid = tried.filter((outcome) => outcome.errors.length === 0);
+    const results = oneOf.map((branch) => check(branch, value, path, undefined));
+    const valid = results.filter((outcome) => outcome.errors.length === 0);
     const [first] = valid;
     if (valid.length !== 1) {
       const many = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
-      errors.push(composite(path, `must validate one and only one schema (oneOf). ${many}`));
+      errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${many}`));
     }
-    if (first === undefined) add(result, nearest(tried));
+    if (first === undefined) add(result, bestMatch(results));
     else if (valid.length === 1) add(result, first);
   }
   if (allOf.length > 0) {
-    const tried = allOf.map((branch) => check(branch, value, path, undefined));
-    for (const outcome of tried) add(result, outcome);
-    const wrong = tried.filter((outcome) => outcome.errors.length > 0).length;
-    const none = wrong === tried.length ? '. None validated' : '';
-    if (wrong > 0) errors.push(composite(path, `must validate all the schemas (allOf)${none}`));
+    const results = allOf.map((branch) => check(branch, value, path, undefined));
+    for (const outcome of results) add(result, outcome);
+    const failures = results.filter((outcome) => outcome.errors.length > 0).length;
+    const none = failures === results.length ? '. None validated' : '';
+    if (failures > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${none}`));
   }
   if (not !== undefined && check(not, value, path, undefined).errors.length === 0)
-    errors.push(composite(path, 'must not validate the schema (not)'));
+    errors.push(compositeError(path, 'must not validate the schema (not)'));
 }
 
-function nearest(tried: readonly Result[]): Result {
-  return tried.reduce(
+function bestMatch(results: readonly Result[]): Result {
+  return results.reduce(
     (best, outcome) => (outcome.matches > best.matches ? outcome : best),
-    tried[0] ?? { errors: [], matches: 0 },
+    results[0] ?? { errors: [], matches: 0 },
   );
 }
 
 function checkString(schema: Schema, text: string, path: string, { errors }: Result): void {
   const { maxLength, minLength, pattern, format } = schema;
   const length = maxLength === undefined && minLength === undefined ? 0 : [...text].length;
-  if (maxLength !== undefined && length > maxLength) errors.push(fieldErrors.tooLong(shown(path), maxLength));
+  if (maxLength !== undefined && length > maxLength)
+    errors.push(fieldErrors.tooLong(displayPath(path), maxLength));
   else if (minLength !== undefined && length < minLength)
     errors.push(invalid(path, text, `should be at least ${minLength} chars long`));
   else if (pattern !== undefined && pattern !== '' && !compilePattern(pattern).test(text))
@@ -166,20 +167,24 @@ function checkString(schema: Schema, text: string, path: string, { errors }: Res
 
 function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: Result): void {
   const { multipleOf, maximum, minimum, exclusiveMaximum = false, exclusiveMinimum = false } = schema;
-  const shown = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : goFloat(limit));
+  const formatLimit = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : goFloat(limit));
   if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf))
-    errors.push(invalid(path, value, `should be a multiple of ${shown(multipleOf)}`));
+    errors.push(invalid(path, value, `should be a multiple of ${formatLimit(multipleOf)}`));
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))
     errors.push(
       invalid(
         path,
         value,
-        `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${shown(minimum)}`,
+        `should be greater than ${exclusiveMinimum ? '' : 'or equal to '}${formatLimit(minimum)}`,
       ),
     );
   if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
     errors.push(
-      invalid(path, value, `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${shown(maximum)}`),
+      invalid(
+        path,
+        value,
+        `should be less than ${exclusiveMaximum ? '' : 'or equal to '}${formatLimit(maximum)}`,
+      ),
     );
 }
 
@@ -204,14 +209,14 @@ function checkList(
   if (minItems !== undefined && list.length < minItems)
     result.errors.push(invalid(path, list.length, `should have at least ${minItems} items`));
   if (maxItems !== undefined && list.length > maxItems)
-    result.errors.push(fieldErrors.tooMany(shown(path), list.length, maxItems));
+    result.errors.push(fieldErrors.tooMany(displayPath(path), list.length, maxItems));
 }
 
 function checkEnum(schema: Schema, value: unknown, path: string, { errors }: Result): void {
   const values = schema.enum ?? [];
   if (values.length === 0 || values.some((allowed) => deepEqual(allowed, value))) return;
   const supported = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
-  errors.push(fieldErrors.notSupported(shown(path), value, supported));
+  errors.push(fieldErrors.notSupported(displayPath(path), value, supported));
 }
 
 function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: Result): void {
@@ -221,14 +226,16 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
   if (minProperties !== undefined && count < minProperties)
     errors.push(invalid(path, count, `should have at least ${minProperties} properties`));
   if (maxProperties !== undefined && count > maxProperties)
-    errors.push(fieldErrors.tooMany(shown(path), count, maxProperties));
+    errors.push(fieldErrors.tooMany(displayPath(path), count, maxProperties));
   const at = (name: string) => (path === '' ? name : `${path}.${name}`);
   const additional = additionalOf(schema);
   const before = isObject(old) ? old : {};
   if (schema.additionalProperties === false && !preservesUnknown(schema))
     for (const name of Object.keys(object))
       if (propertyOf(schema, name) === undefined)
-        errors.push(fieldErrors.invalid(shown(path), name, `${at(name)} in body is a forbidden property`));
+        errors.push(
+          fieldErrors.invalid(displayPath(path), name, `${at(name)} in body is a forbidden property`),
+        );
   for (const [name, property] of propertiesOf(schema))
     if (Object.hasOwn(object, name)) add(result, check(property, object[name], at(name), before[name]));
   if (additional !== undefined)

@@ -47,23 +47,23 @@ export function parseLabelSelector(text: string): Requirement[] {
     const next = parser.peek();
     if (next.type === 'end') return requirements;
     if (next.type !== 'identifier' && next.type !== '!')
-      throw statusErrors.badRequest(`${found(next)}, expected: !, identifier, or 'end of string'`);
+      throw statusErrors.badRequest(`${foundText(next)}, expected: !, identifier, or 'end of string'`);
     requirements.push(parser.requirement());
     const after = parser.take();
     if (after.type === 'end') return requirements;
     if (after.type !== ',')
-      throw statusErrors.badRequest(`${found(after)}, expected: ',' or 'end of string'`);
+      throw statusErrors.badRequest(`${foundText(after)}, expected: ',' or 'end of string'`);
     const following = parser.peek();
     if (following.type !== 'identifier' && following.type !== '!')
-      throw statusErrors.badRequest(`${found(following)}, expected: identifier after ','`);
+      throw statusErrors.badRequest(`${foundText(following)}, expected: identifier after ','`);
   }
 }
 
-function found({ text }: Token): string {
+function foundText({ text }: Token): string {
   return `found '${text}'`;
 }
 
-function unreadable(why: string): Error {
+function parseError(why: string): Error {
   return statusErrors.badRequest(`unable to parse requirement: ${why}`);
 }
 
@@ -72,7 +72,7 @@ class Parser {
   #at = 0;
 
   constructor(text: string) {
-    this.#tokens = tokensOf(text);
+    this.#tokens = tokenize(text);
   }
 
   /** `in` and `notin` are operators only after a key. Elsewhere they are ordinary words. */
@@ -92,7 +92,7 @@ class Parser {
     let next = this.take();
     const negated = next.type === '!';
     if (negated) next = this.take();
-    if (next.type !== 'identifier') throw unreadable(`${found(next)}, expected: identifier`);
+    if (next.type !== 'identifier') throw parseError(`${foundText(next)}, expected: identifier`);
     const key = next.text;
     assertKey(key);
     const end = this.peek();
@@ -100,7 +100,8 @@ class Parser {
     if (end.type === 'end' || end.type === ',') return { key, operator: 'Exists', values: [] };
     const token = this.take(true);
     const operator = operators[token.type];
-    if (operator === undefined) throw unreadable(`${found(token)}, expected: in, notin, =, ==, !=, gt, lt`);
+    if (operator === undefined)
+      throw parseError(`${foundText(token)}, expected: in, notin, =, ==, !=, gt, lt`);
     const values = token.type === 'in' || token.type === 'notin' ? this.#values() : [this.#value()];
     assertValues(key, operator, values);
     return { key, operator, values };
@@ -110,16 +111,16 @@ class Parser {
     const next = this.peek();
     if (next.type === 'end' || next.type === ',') return '';
     this.#at += 1;
-    if (next.type !== 'identifier') throw unreadable(`${found(next)}, expected: identifier`);
+    if (next.type !== 'identifier') throw parseError(`${foundText(next)}, expected: identifier`);
     return next.text;
   }
 
   #values(): string[] {
     const open = this.take();
-    if (open.type !== '(') throw unreadable(`${found(open)} expected: '('`);
+    if (open.type !== '(') throw parseError(`${foundText(open)} expected: '('`);
     const first = this.peek();
     if (![')', ',', 'identifier'].includes(first.type))
-      throw unreadable(`${found(first)}, expected: ',', ')' or identifier`);
+      throw parseError(`${foundText(first)}, expected: ',', ')' or identifier`);
     const values = new Set<string>();
     // Empty texts between commas or next to a parenthesis count as values.
     for (let commas = 0; ; commas += 1) {
@@ -128,11 +129,11 @@ class Parser {
       const mayClose = commas === 0 || commas % 2 === 1;
       if (next.type === 'identifier') commas = 0;
       else if (next.type !== ',' && !(next.type === ')' && mayClose))
-        throw unreadable(`${found(next)}, expected: ',', or identifier`);
+        throw parseError(`${foundText(next)}, expected: ',', or identifier`);
       values.add(next.type === 'identifier' ? this.take().text : '');
       const after = this.take();
       if (after.type === ')') return [...values];
-      if (after.type !== ',') throw unreadable(`${found(after)}, expected: ',' or ')'`);
+      if (after.type !== ',') throw parseError(`${foundText(after)}, expected: ',' or ')'`);
     }
   }
 }
@@ -140,7 +141,7 @@ class Parser {
 function assertKey(key: string): void {
   const why = qualifiedName(key).join('; ');
   if (why === '') return;
-  throw unreadable(`<nil>: Invalid value: ${goQuoted(key)}: ${why}`);
+  throw parseError(`<nil>: Invalid value: ${goQuoted(key)}: ${why}`);
 }
 
 function assertValues(key: string, operator: Requirement['operator'], values: readonly string[]): void {
@@ -154,10 +155,10 @@ function assertValues(key: string, operator: Requirement['operator'], values: re
       ...(why === '' ? [] : [`values[${at}][${key}]: ${invalid}: ${why}`]),
     ];
   });
-  if (errors.length > 0) throw unreadable(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`);
+  if (errors.length > 0) throw parseError(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`);
 }
 
-function tokensOf(text: string): Token[] {
+function tokenize(text: string): Token[] {
   return (text.match(/[=!]=|[=!(),<>]|[^ \t\r\n=!(),<>]+/g) ?? []).map((word) => ({
     type: symbols.find((symbol) => symbol === word) ?? 'identifier',
     text: word,

@@ -134,7 +134,7 @@ function unescaped(value: string): string {
   });
 }
 
-const everyKind = ['metadata.name', 'metadata.namespace'];
+const commonFields = ['metadata.name', 'metadata.namespace'];
 /** Fields that selectors can use for a kind, besides name and namespace. */
 const selectable: Readonly<Record<string, readonly string[]>> = {
   Pod: [
@@ -197,7 +197,7 @@ export function assertSelectable(
     // Cluster-scoped kinds with fields of their own do not know the namespace.
     const isKnown =
       field === 'metadata.name' || namespaced !== false || (kindFields.length === 0 && custom === undefined);
-    if ((everyKind.includes(field) && isKnown) || kindFields.includes(field)) continue;
+    if ((commonFields.includes(field) && isKnown) || kindFields.includes(field)) continue;
     throw statusErrors.badRequest(
       unsupportedField(`${group} ${kind}`, field, kindFields.length > 0 || custom !== undefined),
     );
@@ -207,9 +207,9 @@ export function assertSelectable(
 /**
  * Kubernetes has different texts for jobs, for kinds with their own selectable fields, and for all others.
  */
-function unsupportedField(kind: string, field: string, hasOwn: boolean): string {
+function unsupportedField(kind: string, field: string, hasKindFields: boolean): string {
   if (kind === 'batch Job') return `field label ${JSON.stringify(field)} not supported for Job`;
-  if (hasOwn) return `field label not supported: ${field}`;
+  if (hasKindFields) return `field label not supported: ${field}`;
   return `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
 

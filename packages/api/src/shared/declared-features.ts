@@ -5,7 +5,7 @@ import type { Versioned } from '../version.js';
 /** A node needs this feature for pods that mayRestartAll(). */
 export const restartAllFeature = 'RestartAllContainersOnContainerExits';
 
-const ofKubelets = [
+const kubeletFeatures = [
   'InPlacePodLevelResourcesVerticalScaling',
   'InPlacePodVerticalScalingInitContainers',
   restartAllFeature,
@@ -14,7 +14,7 @@ const ofKubelets = [
 /** Returns the part of a node's status in which kubelab's kubelets declare their features (KEP-5328). */
 export function declaredFeaturesOf(cluster: Versioned): Pick<NodeStatus, 'declaredFeatures'> {
   if (!hasFeature(cluster, 'NodeDeclaredFeatures')) return {};
-  return { declaredFeatures: ofKubelets.filter((name) => hasFeature(cluster, name)) };
+  return { declaredFeatures: kubeletFeatures.filter((name) => hasFeature(cluster, name)) };
 }
 
 export function mayRestartAll({ spec }: Pod): boolean {

@@ -28,10 +28,10 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
 
 /** Whether a wanted port is already taken, with the same protocol and an overlapping address. */
 export function hostPortsConflict(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
-  return taken.length > 0 && wanted.some((port) => taken.some((other) => isSame(port, other)));
+  return taken.length > 0 && wanted.some((port) => taken.some((other) => overlaps(port, other)));
 }
 
-function isSame(a: HostPort, b: HostPort): boolean {
+function overlaps(a: HostPort, b: HostPort): boolean {
   return (
     a.port === b.port &&
     a.protocol === b.protocol &&

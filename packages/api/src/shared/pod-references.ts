@@ -1,7 +1,7 @@
 import type { Pod } from '../generated/types.js';
 
 /** Lists all objects to which a pod refers by name: `secrets/default/s`, `configmaps/default/c`. */
-export function namedBy({ metadata, spec }: Pod): string[] {
+export function referencedObjects({ metadata, spec }: Pod): string[] {
   if (spec === undefined) return [];
   const found: string[] = [];
   const add = (resource: string, name: string | undefined) => {
@@ -46,8 +46,8 @@ export function namedBy({ metadata, spec }: Pod): string[] {
 
 /** Returns the first resource type that the pod refers to, such as `secrets`. */
 export function firstReference(pod: Pod): string | undefined {
-  const named = namedBy(pod).map((reference) => reference.split('/')[0]);
-  const ofVolumes = (pod.spec?.volumes ?? []).map(
+  const resources = referencedObjects(pod).map((reference) => reference.split('/')[0]);
+  const volumeResources = (pod.spec?.volumes ?? []).map(
     ({ csi, glusterfs, persistentVolumeClaim, ephemeral, projected }) =>
       (projected?.sources?.find((source) => source.clusterTrustBundle) && 'clustertrustbundles') ??
       (projected?.sources?.find((source) => source.podCertificate) && 'podcertificates') ??
@@ -58,7 +58,7 @@ export function firstReference(pod: Pod): string | undefined {
   );
   return (
     ['serviceaccounts', 'secrets', 'configmaps', 'resourceclaims'].find((resource) =>
-      named.includes(resource),
-    ) ?? ofVolumes.find(Boolean)
+      resources.includes(resource),
+    ) ?? volumeResources.find(Boolean)
   );
 }

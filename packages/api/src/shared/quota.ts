@@ -86,7 +86,7 @@ export function quotaUsage(kind: KindInfo, object: KubeObject, nowMs = 0): Resou
     case 'services':
       return { ...count, ...serviceUsage(object as Service) };
     case 'persistentvolumeclaims':
-      return { ...count, ...claimUsage(object as PersistentVolumeClaim) };
+      return { ...count, ...pvcUsage(object as PersistentVolumeClaim) };
     default:
       return countedByPlural.has(kind.resource) ? { ...count, [kind.resource]: '1' } : count;
   }
@@ -154,36 +154,36 @@ export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resou
  * alongside the following ones (KEP-753).
  */
 export function containerResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
-  const of = (container: Container): Resources => container.resources?.[which] ?? {};
+  const resourcesOf = (container: Container): Resources => container.resources?.[which] ?? {};
   let sidecars: Resources = {};
   let peak: Resources = {};
   for (const container of spec.initContainers ?? []) {
     if (container.restartPolicy === 'Always') {
-      sidecars = addResources(sidecars, of(container));
+      sidecars = addResources(sidecars, resourcesOf(container));
       peak = maxResources(peak, sidecars);
-    } else peak = maxResources(peak, addResources(sidecars, of(container)));
+    } else peak = maxResources(peak, addResources(sidecars, resourcesOf(container)));
   }
   // A pod that is not validated yet may lack `containers`.
-  const together = (spec.containers ?? []).reduce(
-    (sum, container) => addResources(sum, of(container)),
+  const running = (spec.containers ?? []).reduce(
+    (sum, container) => addResources(sum, resourcesOf(container)),
     sidecars,
   );
-  return maxResources(together, peak);
+  return maxResources(running, peak);
 }
 
 function maxResources(a: Resources, b: Resources): Resources {
-  const most: Record<string, string> = { ...a };
+  const result: Record<string, string> = { ...a };
   for (const [name, value] of Object.entries(b))
-    if (compareQuantities(value, most[name] ?? '0') > 0 || most[name] === undefined) most[name] = value;
-  return most;
+    if (compareQuantities(value, result[name] ?? '0') > 0 || result[name] === undefined) result[name] = value;
+  return result;
 }
 
 function serviceUsage({ spec }: Service): Resources {
   const ports = spec?.ports ?? [];
-  const given = ports.filter((port) => (port.nodePort ?? 0) !== 0).length;
-  const balanced = spec?.allocateLoadBalancerNodePorts === false ? given : ports.length;
+  const explicitNodePorts = ports.filter((port) => (port.nodePort ?? 0) !== 0).length;
+  const loadBalancerPorts = spec?.allocateLoadBalancerNodePorts === false ? explicitNodePorts : ports.length;
   const isBalancer = spec?.type === 'LoadBalancer';
-  const nodePorts = spec?.type === 'NodePort' ? ports.length : isBalancer ? balanced : 0;
+  const nodePorts = spec?.type === 'NodePort' ? ports.length : isBalancer ? loadBalancerPorts : 0;
   return {
     services: '1',
     'services.nodeports': String(nodePorts),
@@ -191,18 +191,19 @@ function serviceUsage({ spec }: Service): Resources {
   };
 }
 
-function claimUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources {
+function pvcUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources {
   const requested = spec?.resources?.requests?.storage ?? '0';
-  const given = status?.allocatedResources?.storage ?? '0';
+  const allocated = status?.allocatedResources?.storage ?? '0';
   // While a claim is being reduced, it still counts with its allocated size (KEP-1790).
-  const storage = roundUp(compareQuantities(given, requested) > 0 ? given : requested, '1');
-  const named = metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;
+  const storage = roundUp(compareQuantities(allocated, requested) > 0 ? allocated : requested, '1');
+  const className =
+    metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;
   const plain = { persistentvolumeclaims: '1', 'requests.storage': storage };
-  if ((named ?? '') === '') return plain;
+  if ((className ?? '') === '') return plain;
   return {
     ...plain,
-    [`${named}${storageClassSuffix}persistentvolumeclaims`]: '1',
-    [`${named}${storageClassSuffix}requests.storage`]: storage,
+    [`${className}${storageClassSuffix}persistentvolumeclaims`]: '1',
+    [`${className}${storageClassSuffix}requests.storage`]: storage,
   };
 }
 
@@ -225,7 +226,7 @@ export function matchesQuotaScopes(quota: ResourceQuota, kind: KindInfo, object:
 }
 
 /** Returns the fields by which an update can move an object from one quota's scope to another's. */
-export function changingScopes(kind: KindInfo, object: KubeObject): unknown {
+export function mutableScopeFields(kind: KindInfo, object: KubeObject): unknown {
   if (qualifiedResource(kind) === 'persistentvolumeclaims') return attributesClassesOf(object);
   return qualifiedResource(kind) === 'pods' && (object as Pod).spec?.activeDeadlineSeconds !== undefined;
 }
@@ -277,7 +278,7 @@ const requiredInContainers: Readonly<Record<string, readonly ['requests' | 'limi
 };
 
 /** Returns `must specify limits.cpu for: a,b; ...`, or undefined if nothing is missing. */
-export function missingOfQuota(names: readonly string[], pod: Pod): string | undefined {
+export function missingResourcesMessage(names: readonly string[], pod: Pod): string | undefined {
   if (pod.spec !== undefined && hasPodLevelResources(pod.spec)) return undefined;
   const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   const missing = [...names].sort().flatMap((name) => {

@@ -47,10 +47,10 @@ export function terminalSizeOf(payload: Uint8Array): { columns: number; rows: nu
   if (typeof value !== 'object' || value === null) return undefined;
   const columns = propertiesOf(value).Width;
   const rows = propertiesOf(value).Height;
-  return isLength(columns) && isLength(rows) ? { columns, rows } : undefined;
+  return isDimension(columns) && isDimension(rows) ? { columns, rows } : undefined;
 }
 
 /** The kernel stores terminal sizes in 16 bits. */
-function isLength(value: unknown): value is number {
+function isDimension(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value) && value > 0 && value <= 0xffff;
 }

@@ -13,7 +13,7 @@ interface ClientConfig {
   };
 }
 
-const form = '; desired format: https://host[/path]';
+const formatHint = '; desired format: https://host[/path]';
 
 /** Checks the address of a webhook like k8s.io/apiserver (pkg/util/webhook). */
 export function clientConfigErrors({ url, service }: ClientConfig, field: string): FieldError[] {
@@ -23,12 +23,12 @@ export function clientConfigErrors({ url, service }: ClientConfig, field: string
 }
 
 function urlErrors(text: string, field: string): FieldError[] {
-  const [escaped] = /%(?![\da-f]{2}).{0,2}/i.exec(text.replace(/\?.*/, '')) ?? [];
-  if (escaped !== undefined)
+  const [invalidEscape] = /%(?![\da-f]{2}).{0,2}/i.exec(text.replace(/\?.*/, '')) ?? [];
+  if (invalidEscape !== undefined)
     return [
       fieldErrors.required(
         field,
-        `url must be a valid URL: parse "${text}": invalid URL escape "${escaped}"${form}`,
+        `url must be a valid URL: parse "${text}": invalid URL escape "${invalidEscape}"${formatHint}`,
       ),
     ];
   const parts = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?[^?#]*(?:\?([^#]*))?(?:#(.*))?$/.exec(
@@ -40,8 +40,8 @@ function urlErrors(text: string, field: string): FieldError[] {
   return [
     ...(scheme.toLowerCase() === 'https'
       ? []
-      : [invalid(scheme, `'https' is the only allowed URL scheme${form}`)]),
-    ...(authority.slice(at + 1) === '' ? [invalid('', `host must be specified${form}`)] : []),
+      : [invalid(scheme, `'https' is the only allowed URL scheme${formatHint}`)]),
+    ...(authority.slice(at + 1) === '' ? [invalid('', `host must be specified${formatHint}`)] : []),
     ...(at < 0 ? [] : [invalid(authority.slice(0, at), 'user information is not permitted in the URL')]),
     ...(fragment === '' ? [] : [invalid(fragment, 'fragments are not permitted in the URL')]),
     ...(query === '' ? [] : [invalid(query, 'query parameters are not permitted in the URL')]),
@@ -68,10 +68,10 @@ function serviceErrors(service: ClientConfig['service'], field: string): FieldEr
     return errors;
   }
   if (!path.startsWith('/')) invalid("must start with a '/'");
-  for (const [at, step] of path.slice(1).replace(/\/$/, '').split('/').entries())
+  for (const [at, segment] of path.slice(1).replace(/\/$/, '').split('/').entries())
     if (errors.length >= errorsMax) break;
-    else if (step === '') invalid(`segment[${at}] may not be empty`);
-    else for (const detail of dnsSubdomain(step)) invalid(`segment[${at}]: ${detail}`);
+    else if (segment === '') invalid(`segment[${at}] may not be empty`);
+    else for (const detail of dnsSubdomain(segment)) invalid(`segment[${at}]: ${detail}`);
   return errors;
 }
 

@@ -6,7 +6,7 @@ const subdomainForm = `${labelForm}(\\.${labelForm})*`;
 const endsText = 'and must start and end with an alphanumeric character';
 
 /** A format that a regular expression defines. The message has the rule, the examples and the expression. */
-export function matching(
+export function regexFormat(
   pattern: string,
   rule: string,
   examples: readonly string[],
@@ -16,10 +16,10 @@ export function matching(
   const listed = examples.map((example) => `'${example}', `).join(' or ');
   const message = `${rule} (${listed === '' ? '' : `e.g. ${listed}`}regex used for validation is '${pattern}')`;
   return (text) => {
-    const fits = form.test(text);
+    const matches = form.test(text);
     const details =
-      (fits ? text.length : Buffer.byteLength(text)) > lengthMax ? [tooLongText(lengthMax)] : [];
-    if (!fits) details.push(message);
+      (matches ? text.length : Buffer.byteLength(text)) > lengthMax ? [tooLongText(lengthMax)] : [];
+    if (!matches) details.push(message);
     return details;
   };
 }
@@ -30,14 +30,14 @@ function tooLongText(lengthMax: number): string {
 
 export const anyText: Format = () => [];
 
-export const dnsSubdomain = matching(
+export const dnsSubdomain = regexFormat(
   subdomainForm,
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', ${endsText}`,
   ['example.com'],
   253,
 );
 
-const undottedLabel = matching(
+const undottedLabel = regexFormat(
   labelForm,
   `a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', ${endsText}`,
   ['my-name', '123-abc'],
@@ -51,7 +51,7 @@ export const dnsLabel: Format = (text) => {
   return [...details.slice(0, -1), 'must not contain dots'];
 };
 
-export const dns1035Label = matching(
+export const dns1035Label = regexFormat(
   '[a-z]([-a-z0-9]*[a-z0-9])?',
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, " +
     'and end with an alphanumeric character',
@@ -59,7 +59,7 @@ export const dns1035Label = matching(
   63,
 );
 
-export const wildcardDomain = matching(
+export const wildcardDomain = regexFormat(
   `\\*\\.${subdomainForm}`,
   "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, " +
     "which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character",
@@ -68,7 +68,7 @@ export const wildcardDomain = matching(
 );
 
 /** KEP-4427. */
-export const searchDomain = matching(
+export const searchDomain = regexFormat(
   '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*',
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${endsText}`,
   ['example.com'],
@@ -82,9 +82,9 @@ export const pathSegment: Format = (name) => {
 
 const nameForm = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
 const nameText = `consist of alphanumeric characters, '-', '_' or '.', ${endsText}`;
-const namePart = matching(nameForm, `must ${nameText}`, ['MyName', 'my.name', '123-abc'], 63);
+const namePart = regexFormat(nameForm, `must ${nameText}`, ['MyName', 'my.name', '123-abc'], 63);
 
-export const labelValue = matching(
+export const labelValue = regexFormat(
   `(${nameForm})?`,
   `a valid label must be an empty string or ${nameText}`,
   ['MyValue', 'my_value', '12345'],
@@ -95,20 +95,22 @@ export const labelValue = matching(
 export const qualifiedName: Format = (key) => {
   const slash = key.indexOf('/');
   const name = key.slice(slash + 1);
-  const ofName = namePart(name);
-  const ofPrefix = slash < 0 ? [] : dnsSubdomain(key.slice(0, slash));
-  if (ofName.length + ofPrefix.length === 0) return ofName;
+  const nameErrors = namePart(name);
+  const prefixErrors = slash < 0 ? [] : dnsSubdomain(key.slice(0, slash));
+  if (nameErrors.length + prefixErrors.length === 0) return nameErrors;
   if (name.includes('/'))
     return [
-      `a qualified name ${ofName.at(-1)} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
+      `a qualified name ${nameErrors.at(-1)} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
     ];
   return [
-    ...(slash === 0 ? ['must be non-empty'] : ofPrefix).map((detail) => `prefix part ${detail}`),
-    ...(name === '' ? ['must be non-empty', ...ofName] : ofName).map((detail) => `name part ${detail}`),
+    ...(slash === 0 ? ['must be non-empty'] : prefixErrors).map((detail) => `prefix part ${detail}`),
+    ...(name === '' ? ['must be non-empty', ...nameErrors] : nameErrors).map(
+      (detail) => `name part ${detail}`,
+    ),
   ];
 };
 
-const keyCharacters = matching(
+const keyCharacters = regexFormat(
   '[-._a-zA-Z0-9]+',
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
   ['key.name', 'KEY_NAME', 'key-name'],
@@ -152,7 +154,7 @@ export function asPrefix(format: Format): Format {
 }
 
 /** Reports all reasons in one error. */
-export function joined(format: Format, separator = ',', prefix = ''): Format {
+export function withJoinedErrors(format: Format, separator = ',', prefix = ''): Format {
   return (text) => {
     const details = format(text);
     return details.length === 0 ? details : [prefix + details.join(separator)];

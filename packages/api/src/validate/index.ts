@@ -25,11 +25,11 @@ export function validate(
   let errors = builtInErrors(cluster, kind, object, old, subresource);
   if (errors.length > 0 && old !== undefined) {
     const textOf = ({ field, message }: FieldError) => `${field}: ${message}`;
-    const faults = [
+    const oldErrors = [
       ...builtInErrors(cluster, kind, old, undefined, ''),
       ...builtInErrors(cluster, kind, old, old, subresource),
     ];
-    const preexisting = new Set(faults.map(textOf));
+    const preexisting = new Set(oldErrors.map(textOf));
     errors = errors.filter((error) => !preexisting.has(textOf(error)));
   }
   if (kind.custom === undefined) return errors;

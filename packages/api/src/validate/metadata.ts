@@ -1,9 +1,9 @@
 import type { ObjectMeta, OwnerReference } from '../contract.js';
 import type { Condition } from '../generated/types.js';
 import type { Cursor } from './cursor.js';
-import { asPrefix, type Format, labelValue, matching, qualifiedName } from './formats.js';
+import { asPrefix, type Format, labelValue, qualifiedName, regexFormat } from './formats.js';
 
-export type Texts = Record<string, string>;
+export type StringMap = Record<string, string>;
 
 const annotationsBytesMax = 256 * 1024;
 const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
@@ -22,20 +22,20 @@ export function checkLabelsAndAnnotations(metadata: Cursor<ObjectMeta>): void {
   metadata.given('annotations')?.check(checkAnnotations);
 }
 
-export function checkLabels(labels: Cursor<Texts>): void {
+export function checkLabels(labels: Cursor<StringMap>): void {
   for (const [key, value] of Object.entries(labels.value ?? {})) {
     for (const detail of qualifiedName(key)) labels.invalid(detail, key);
     for (const detail of labelValue(value)) labels.invalid(detail, value);
   }
 }
 
-export function checkAnnotations(annotations: Cursor<Texts>): void {
+export function checkAnnotations(annotations: Cursor<StringMap>): void {
   for (const key in annotations.value)
     for (const detail of qualifiedName(key.toLowerCase())) annotations.invalid(detail, key);
   annotations.maxBytes(annotationsBytesMax, bytesOfEntries(annotations.value));
 }
 
-export function bytesOfEntries(texts: Texts = {}): number {
+export function bytesOfEntries(texts: StringMap = {}): number {
   return Object.entries(texts).reduce(
     (sum, [key, value]) => sum + Buffer.byteLength(key) + Buffer.byteLength(value),
     0,
@@ -73,7 +73,7 @@ export const qualifiedFinalizer: Format = (name) =>
     ? []
     : ['name is neither a standard finalizer name nor is it fully qualified'];
 
-const conditionReason = matching(
+const conditionReason = regexFormat(
   '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?',
   'a condition reason must start with alphabetic character, optionally followed by a string of ' +
     "alphanumeric characters or '_,:', and must end with an alphanumeric character or '_'",

@@ -1,7 +1,7 @@
 import type { Cursor } from './cursor.js';
-import { dnsSubdomain, type Format, inAnyCase, matching } from './formats.js';
+import { dnsSubdomain, type Format, inAnyCase, regexFormat } from './formats.js';
 
-const urlPath = matching("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
+const urlPath = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
 
 /** Checks a name such as `example.com/controller`. */
 export function checkDomainPath(name: Cursor<string>): void {

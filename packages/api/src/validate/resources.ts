@@ -3,10 +3,10 @@ import { getField } from '../json/json.js';
 import { compareQuantities, parseQuantity } from '../values/quantity.js';
 import { Cursor } from './cursor.js';
 import { type Format, qualifiedName } from './formats.js';
-import type { Texts } from './metadata.js';
+import type { StringMap } from './metadata.js';
 
-const ofContainers = ['cpu', 'memory', 'ephemeral-storage'];
-const counted = [
+const containerResourceNames = ['cpu', 'memory', 'ephemeral-storage'];
+const objectCountResources = [
   'pods',
   'resourcequotas',
   'services',
@@ -17,10 +17,10 @@ const counted = [
   'services.nodeports',
   'services.loadbalancers',
 ];
-const ofQuotas = new Set([
-  ...ofContainers.flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
+const quotaResourceNames = new Set([
+  ...containerResourceNames.flatMap((name) => [name, `requests.${name}`, `limits.${name}`]),
   'requests.storage',
-  ...counted,
+  ...objectCountResources,
 ]);
 const nanosPerUnit = 1_000_000_000n;
 
@@ -40,7 +40,7 @@ function isExtended(name: string): boolean {
 }
 
 export function isQuotaResource(name: string): boolean {
-  return ofQuotas.has(name) || /^(requests\.)?hugepages-/.test(name);
+  return quotaResourceNames.has(name) || /^(requests\.)?hugepages-/.test(name);
 }
 
 /** Whether the request may be below the limit. */
@@ -63,7 +63,7 @@ export const resourceName: Format = (name) => {
 };
 
 export const containerResource: Format = (name) => {
-  if (ofContainers.includes(name)) return [];
+  if (containerResourceNames.includes(name)) return [];
   const details = resourceName(name);
   if (!name.includes('/') && !isHugePage(name)) details.push('must be a standard resource for containers');
   if (!isNativeResource(name) && !isExtended(name))
@@ -77,7 +77,7 @@ export const positiveAmount: Format = (amount) => (nanosOf(amount) > 0n ? [] : [
 
 export function checkAmount(name: string, amount: Cursor<string>): void {
   amount.format(nonNegativeAmount);
-  if ((counted.includes(name) || isExtended(name)) && isFractional(amount.text))
+  if ((objectCountResources.includes(name) || isExtended(name)) && isFractional(amount.text))
     amount.invalid('must be an integer');
 }
 
@@ -114,7 +114,7 @@ function checkRequest(resources: Cursor<ResourceRequirements>, name: string, req
 }
 
 /** Kubernetes checks the overhead of a pod as if it were a list of limits. */
-export function checkOverhead(overhead: Cursor<Texts>): void {
+export function checkOverhead(overhead: Cursor<StringMap>): void {
   const resources = new Cursor(
     { limits: overhead.value },
     'io.k8s.api.core.v1.ResourceRequirements',

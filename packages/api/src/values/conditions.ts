@@ -14,11 +14,13 @@ export function withCondition<T extends ConditionLike>(
   wanted: T,
   nowMs: number,
 ): T[] {
-  const known = (conditions ?? []).find((condition) => condition.type === wanted.type);
+  const existing = (conditions ?? []).find((condition) => condition.type === wanted.type);
   const lastTransitionTime =
-    known?.status === wanted.status ? (known?.lastTransitionTime ?? timestamp(nowMs)) : timestamp(nowMs);
-  const next = { ...known, ...wanted, lastTransitionTime };
-  return known === undefined
+    existing?.status === wanted.status
+      ? (existing?.lastTransitionTime ?? timestamp(nowMs))
+      : timestamp(nowMs);
+  const next = { ...existing, ...wanted, lastTransitionTime };
+  return existing === undefined
     ? [...(conditions ?? []), next]
     : (conditions ?? []).map((condition) => (condition.type === wanted.type ? next : condition));
 }
@@ -28,11 +30,11 @@ export function withCondition<T extends ConditionLike>(
  * condition last, where the merge would put it first.
  */
 export function conditionPatch<T extends ConditionLike>(
-  known: readonly T[] | undefined,
+  existing: readonly T[] | undefined,
   wanted: T,
   nowMs: number,
 ) {
-  const all = withCondition(known, wanted, nowMs);
+  const all = withCondition(existing, wanted, nowMs);
   return {
     conditions: all.filter(({ type }) => type === wanted.type),
     '$setElementOrder/conditions': all.map(({ type }) => ({ type })),

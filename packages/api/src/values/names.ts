@@ -31,16 +31,16 @@ export function formatAge(ms: number): string {
   const hours = Math.floor(minutes / 60);
   const days = Math.floor(hours / 24);
   const years = Math.floor(days / 365);
-  const two = (large: number, unit: string, rest: number, restUnit: string) =>
+  const twoUnits = (large: number, unit: string, rest: number, restUnit: string) =>
     rest === 0 ? `${large}${unit}` : `${large}${unit}${rest}${restUnit}`;
   if (seconds < 120) return `${seconds}s`;
-  if (minutes < 10) return two(minutes, 'm', seconds % 60, 's');
+  if (minutes < 10) return twoUnits(minutes, 'm', seconds % 60, 's');
   if (hours < 3) return `${minutes}m`;
-  if (hours < 8) return two(hours, 'h', minutes % 60, 'm');
+  if (hours < 8) return twoUnits(hours, 'h', minutes % 60, 'm');
   if (hours < 48) return `${hours}h`;
-  if (days < 8) return two(days, 'd', hours % 24, 'h');
+  if (days < 8) return twoUnits(days, 'd', hours % 24, 'h');
   if (years < 2) return `${days}d`;
-  return years < 8 ? two(years, 'y', days % 365, 'd') : `${years}y`;
+  return years < 8 ? twoUnits(years, 'y', days % 365, 'd') : `${years}y`;
 }
 
 let latest = { second: Number.NaN, text: '' };

@@ -27,17 +27,17 @@ const decimal: Readonly<Record<string, number>> = {
 const binary = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
 /** Cache of parsed quantities. Most pods use the same few values. */
-const known = new Map<string, Quantity>();
-const knownMax = 1_000;
+const cache = new Map<string, Quantity>();
+const cacheSizeMax = 1_000;
 
 /** Returns undefined if the text is not a quantity. */
 export function parseQuantity(input: string): Quantity | undefined {
-  const found = known.get(input);
+  const found = cache.get(input);
   if (found !== undefined) return found;
   const parsed = parseUncached(input);
   if (parsed === undefined) return undefined;
-  if (known.size >= knownMax) known.clear();
-  known.set(input, parsed);
+  if (cache.size >= cacheSizeMax) cache.clear();
+  cache.set(input, parsed);
   return parsed;
 }
 
@@ -120,14 +120,14 @@ function decimalText(nanos: bigint): string {
  * `1Gi` and `1` give `1073741825`.
  */
 export function addQuantities(a: string, b: string): string {
-  return combined(a, b, 1n);
+  return addSigned(a, b, 1n);
 }
 
 export function subtractQuantities(a: string, b: string): string {
-  return combined(a, b, -1n);
+  return addSigned(a, b, -1n);
 }
 
-function combined(a: string, b: string, sign: bigint): string {
+function addSigned(a: string, b: string, sign: bigint): string {
   const left = parseQuantity(a)?.nanos ?? 0n;
   const nanos = left + sign * (parseQuantity(b)?.nanos ?? 0n);
   const form = left === 0n ? b : a;

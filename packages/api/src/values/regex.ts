@@ -16,7 +16,7 @@ export interface Pattern {
  */
 const programSizeMax = 50_000;
 const cachedSizeMax = 400_000;
-const known = new Map<string, { readonly pattern: Pattern; readonly size: number }>();
+const cache = new Map<string, { readonly pattern: Pattern; readonly size: number }>();
 let cachedSize = 0;
 
 /**
@@ -25,14 +25,14 @@ let cachedSize = 0;
  */
 export function compilePattern(source: string, { prefersLongest = false } = {}): Pattern {
   const key = (prefersLongest ? 'L' : 'F') + source;
-  const found = known.get(key);
+  const found = cache.get(key);
   if (found !== undefined) return found.pattern;
   const size = programSize(source);
   if (size > programSizeMax)
     throw new SyntaxError(
       `expression too large: repetitions make about ${size} instructions of it; ${programSizeMax} are allowed`,
     );
-  const pattern = parsed(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
+  const pattern = compileRe2(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
   const compiled: Pattern = {
     test: (text) => pattern.matcher(text).find(),
     all: (text, max) => {
@@ -54,18 +54,18 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
       return result + text.slice(end);
     },
   };
-  known.set(key, { pattern: compiled, size });
+  cache.set(key, { pattern: compiled, size });
   cachedSize += size;
-  for (const [oldest, { size: freed }] of known) {
+  for (const [oldest, { size: freed }] of cache) {
     if (cachedSize <= cachedSizeMax) break;
-    known.delete(oldest);
+    cache.delete(oldest);
     cachedSize -= freed;
   }
   return compiled;
 }
 
 /** The parts of a pattern that the following estimate distinguishes. */
-const part = new RegExp(
+const tokenPattern = new RegExp(
   [
     /\{(\d{1,9})(,(\d{0,9}))?\}/, // a quantifier
     /\(\?[a-zA-Z-]+\)/, // flags
@@ -87,7 +87,7 @@ export function programSize(source: string): number {
   // For each open group: its size so far, and its last part, to which a quantifier may apply.
   const groups = [{ before: 0, last: 0 }];
   let group = { before: 0, last: 0 };
-  for (const [text, least, hasMost, most] of source.matchAll(part)) {
+  for (const [text, least, hasMost, most] of source.matchAll(tokenPattern)) {
     if (least !== undefined) {
       const copies = Number(most === undefined || most === '' ? least : most);
       group.last = group.last * Math.max(copies, 1) + (hasMost === undefined ? 0 : copies);
@@ -108,7 +108,7 @@ export function programSize(source: string): number {
   return [...groups, group].reduce((sum, { before, last }) => sum + before + last, 0);
 }
 
-function parsed(source: string, flags: number): RE2JS {
+function compileRe2(source: string, flags: number): RE2JS {
   try {
     return RE2JS.compile(source, flags);
   } catch (error) {

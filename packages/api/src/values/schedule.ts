@@ -80,31 +80,31 @@ function parseField(text: string, bounds: Bounds): CronField {
 
 /** Parses `*`, `?`, `5` or `mon-fri`, with an optional step. `5/15` runs from 5 to the maximum. */
 function parseRange(part: string, { min, max, names = [] }: Bounds) {
-  const wrong = (why: string) => new ScheduleError(`${why}: ${part}`);
+  const rangeError = (why: string) => new ScheduleError(`${why}: ${part}`);
   const read = (word: string) =>
     names.includes(word.toLowerCase()) ? min + names.indexOf(word.toLowerCase()) : parseNumber(word);
   const [range = '', stepText, extraStep] = part.split('/');
   const [low = '', high, extraEnd] = range.split('-');
   const isWildcard = low === '*' || low === '?';
   const first = isWildcard ? min : read(low);
-  if (!isWildcard && extraEnd !== undefined) throw wrong('too many hyphens');
+  if (!isWildcard && extraEnd !== undefined) throw rangeError('too many hyphens');
   const isOpen = isWildcard || (high === undefined && stepText !== undefined);
   const last = isOpen ? max : read(high ?? low);
-  if (extraStep !== undefined) throw wrong('too many slashes');
+  if (extraStep !== undefined) throw rangeError('too many slashes');
   const step = parseNumber(stepText ?? '1');
-  if (first < min) throw wrong(`beginning of range (${first}) below minimum (${min})`);
-  if (last > max) throw wrong(`end of range (${last}) above maximum (${max})`);
-  if (first > last) throw wrong(`beginning of range (${first}) beyond end of range (${last})`);
-  if (step === 0) throw wrong('step of range should be a positive number');
+  if (first < min) throw rangeError(`beginning of range (${first}) below minimum (${min})`);
+  if (last > max) throw rangeError(`end of range (${last}) above maximum (${max})`);
+  if (first > last) throw rangeError(`beginning of range (${first}) beyond end of range (${last})`);
+  if (step === 0) throw rangeError('step of range should be a positive number');
   return { first, last, step, isWildcard };
 }
 
 function parseNumber(word: string): number {
-  const unread = (why: string) =>
+  const parseError = (why: string) =>
     new ScheduleError(`failed to parse int from ${word}: strconv.Atoi: parsing ${goQuoted(word)}: ${why}`);
-  if (!/^[+-]?\d+$/.test(word)) throw unread('invalid syntax');
+  if (!/^[+-]?\d+$/.test(word)) throw parseError('invalid syntax');
   const value = Number(word);
-  if (Math.abs(value) >= 2 ** 63) throw unread('value out of range');
+  if (Math.abs(value) >= 2 ** 63) throw parseError('value out of range');
   if (value < 0) throw new ScheduleError(`negative number (${value}) not allowed: ${word}`);
   return value;
 }

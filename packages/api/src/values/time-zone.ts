@@ -28,7 +28,7 @@ function isTimeZone(name: string): boolean {
 }
 
 function inIanaCase(word: string): string {
-  const small = word.toLowerCase();
-  const irregular = irregularWords.find((known) => known.toLowerCase() === small);
-  return irregular ?? small.charAt(0).toUpperCase() + small.slice(1);
+  const lowerCase = word.toLowerCase();
+  const irregular = irregularWords.find((known) => known.toLowerCase() === lowerCase);
+  return irregular ?? lowerCase.charAt(0).toUpperCase() + lowerCase.slice(1);
 }

@@ -50,23 +50,25 @@ export function chainsOf(
 /** Describes for users where a claim's data is, and what a pod on `node` still waits for. */
 export function claimState(chain: ClaimChain, node: string): { text: string; isAwaited: boolean } {
   const { claim, volume, attachments } = chain;
-  const waits = (text: string) => ({ text, isAwaited: true });
-  if (claim === undefined) return waits('the claim does not exist');
-  if (volume === undefined) return waits('the claim has no volume yet');
+  const waiting = (text: string) => ({ text, isAwaited: true });
+  if (claim === undefined) return waiting('the claim does not exist');
+  if (volume === undefined) return waiting('the claim has no volume yet');
   const attachment = attachments.find(({ spec }) => spec.nodeName === node);
   const other = attachments.find(({ spec }) => spec.nodeName !== node);
   const { attached, attachError, detachError } = (attachment ?? other)?.status ?? {};
-  const holder = (attachment ?? other)?.spec.nodeName;
-  if (holder === undefined) return { text: unattachedText(volume), isAwaited: false };
+  const attachedNode = (attachment ?? other)?.spec.nodeName;
+  if (attachedNode === undefined) return { text: unattachedText(volume), isAwaited: false };
   if ((attachment ?? other)?.metadata.deletionTimestamp !== undefined)
-    return waits(`being detached from ${holder}${detachError ? `: ${detachError.message}` : ''}`);
+    return waiting(`being detached from ${attachedNode}${detachError ? `: ${detachError.message}` : ''}`);
   if (attachment !== undefined && attached === true) return { text: `attached to ${node}`, isAwaited: false };
   if (attachment !== undefined)
-    return waits(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);
+    return waiting(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);
   if (node === '' || volume.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
-    return { text: `attached to ${holder}`, isAwaited: false };
-  const taint = `kubectl taint node ${holder} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
-  return waits(`still attached to ${holder}, until no pod there uses it. If that node is lost: ${taint}`);
+    return { text: `attached to ${attachedNode}`, isAwaited: false };
+  const taint = `kubectl taint node ${attachedNode} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
+  return waiting(
+    `still attached to ${attachedNode}, until no pod there uses it. If that node is lost: ${taint}`,
+  );
 }
 
 function unattachedText({ spec }: PersistentVolume): string {

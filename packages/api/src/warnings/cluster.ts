@@ -26,8 +26,8 @@ export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
     const typesIn = (key: string) => pemBlocks(data?.[key] ?? '').map((block) => block.type);
-    const fault = missingCertificate(typesIn('tls.crt')) ?? missingKey(typesIn('tls.key'));
-    if (fault !== undefined) yield `tls: ${fault}`;
+    const problem = missingCertificate(typesIn('tls.crt')) ?? missingKey(typesIn('tls.key'));
+    if (problem !== undefined) yield `tls: ${problem}`;
   },
 };
 

@@ -16,8 +16,9 @@ export function warningsFor(
   if (kind.custom !== undefined) return subresource === '' ? finalizerWarnings(object, old) : [];
   const [warner, root] = [builtInOf(kind)?.warner, Cursor.root(object, kind.schema, cluster)];
   const feature = old === undefined ? featureOf(kind.kind) : undefined;
-  const ofKind = feature && featureWarning(cluster, feature, `the kind ${kind.kind}`);
-  if (subresource === '') return [...(ofKind ? [ofKind] : []), ...(warner?.warnings?.(root, old) ?? [])];
+  const kindWarning = feature && featureWarning(cluster, feature, `the kind ${kind.kind}`);
+  if (subresource === '')
+    return [...(kindWarning ? [kindWarning] : []), ...(warner?.warnings?.(root, old) ?? [])];
   return subresource === 'status' ? [...(warner?.status?.(root) ?? [])] : [];
 }
 

@@ -11,33 +11,33 @@ interface VolumeFile {
 
 /** Finds files of a volume that have the same path, or of which one is the folder of another. */
 export function overlapWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): string[] {
-  const about = (source: string, files: readonly VolumeFile[] = []) =>
+  const warningsFor = (source: string, files: readonly VolumeFile[] = []) =>
     overlaps(files.slice(0, filesMax)).map(
       (text) => `volume "${name}" (${source}): overlapping paths: ${text}`,
     );
-  if (configMap) return about(`ConfigMap "${configMap.name}"`, configMap.items);
-  if (secret) return about(`Secret "${secret.secretName}"`, secret.items);
-  if (downwardAPI) return about('DownwardAPI', downwardAPI.items);
+  if (configMap) return warningsFor(`ConfigMap "${configMap.name}"`, configMap.items);
+  if (secret) return warningsFor(`Secret "${secret.secretName}"`, secret.items);
+  if (downwardAPI) return warningsFor('DownwardAPI', downwardAPI.items);
   const sources = projected?.sources ?? [];
   const files: VolumeFile[] = [];
   for (const source of sources) for (const file of filesOf(source)) files.push(file);
-  const texts = about('Projected', files);
+  const texts = warningsFor('Projected', files);
   const hasEmpty = sources.some((source) => Object.keys(source).length === 0);
   return hasEmpty ? [`volume "${name}" (Projected) has no sources provided`, ...texts] : texts;
 }
 
 function filesOf({ configMap, secret, downwardAPI, serviceAccountToken }: VolumeProjection): VolumeFile[] {
-  const from = (source: string, files: readonly VolumeFile[] = []) =>
+  const withSource = (source: string, files: readonly VolumeFile[] = []) =>
     files.map(({ path }) => ({ path, source }));
-  if (configMap) return from(`ConfigMap "${configMap.name}"`, configMap.items);
-  if (secret) return from(`Secret "${secret.name}"`, secret.items);
+  if (configMap) return withSource(`ConfigMap "${configMap.name}"`, configMap.items);
+  if (secret) return withSource(`Secret "${secret.name}"`, secret.items);
   return serviceAccountToken
-    ? from('ServiceAccountToken', [serviceAccountToken])
-    : from('DownwardAPI', downwardAPI?.items);
+    ? withSource('ServiceAccountToken', [serviceAccountToken])
+    : withSource('DownwardAPI', downwardAPI?.items);
 }
 
 function overlaps(files: readonly VolumeFile[]): string[] {
-  const shown = ({ path, source }: VolumeFile) =>
+  const describe = ({ path, source }: VolumeFile) =>
     source === undefined ? `"${path}"` : `"${path}" (${source})`;
   const contains = ({ path }: VolumeFile, inner: VolumeFile) =>
     inner.path.startsWith(path) && (inner.path[path.length] ?? '/') === '/';
@@ -45,6 +45,6 @@ function overlaps(files: readonly VolumeFile[]): string[] {
   for (const [at, file] of files.entries())
     for (const earlier of files.slice(0, at))
       if (texts.length < filesMax && (contains(file, earlier) || contains(earlier, file)))
-        texts.push(`${shown(file)} with ${shown(earlier)}`);
+        texts.push(`${describe(file)} with ${describe(earlier)}`);
   return texts;
 }

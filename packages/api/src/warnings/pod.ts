@@ -14,7 +14,7 @@ import { labelWarnings, nodeTermWarnings } from './node-labels.js';
 import { overlapWarnings } from './overlaps.js';
 import { claimWarnings, fractionWarnings, sourceWarnings } from './storage.js';
 
-const deadAnnotations = Object.entries({
+const obsoleteAnnotations = Object.entries({
   'scheduler.alpha.kubernetes.io/critical-pod': 'v1.16+; use the "priorityClassName" field',
   'security.alpha.kubernetes.io/sysctls': 'v1.11+; use the "sysctls" field',
   'security.alpha.kubernetes.io/unsafe-sysctls': 'v1.11+; use the "sysctls" field',
@@ -26,7 +26,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   const [spec, annotations] = [pod.at('spec'), pod.at('metadata').at('annotations')];
   const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
   if (nodeSelector || affinity || topologySpreadConstraints) yield* placementWarnings(spec);
-  for (const [key, text] of annotations.value === undefined ? [] : deadAnnotations)
+  for (const [key, text] of annotations.value === undefined ? [] : obsoleteAnnotations)
     if (annotations.given(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
   for (const volume of spec.each('volumes')) {
     yield* sourceWarnings(volume);
@@ -34,7 +34,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
       yield* claimWarnings(volume.at('ephemeral').at('volumeClaimTemplate').at('spec'));
   }
   for (const volume of spec.fields.volumes ?? []) yield* overlapWarnings(volume);
-  if (hostAliases || imagePullSecrets) yield* repetitionWarnings(spec);
+  if (hostAliases || imagePullSecrets) yield* duplicateWarnings(spec);
   if (spec.fields.overhead) yield* fractionWarnings(spec.at('overhead'));
   if (annotations.given(podSeccompKey) && !spec.fields.securityContext?.seccompProfile)
     yield `${annotations.at(podSeccompKey).path}: ${seccompText}`;
@@ -76,7 +76,7 @@ function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
     .map(({ path }) => `${path}.${nullSelectorText}`);
 }
 
-function* repetitionWarnings(spec: Cursor<PodSpec>): Iterable<string> {
+function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   const [addresses, names] = [new Set(), new Set()];
   for (const ip of spec.each('hostAliases').map((alias) => alias.at('ip')))
     if (repeats(addresses, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;

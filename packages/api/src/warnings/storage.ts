@@ -6,7 +6,7 @@ import type {
   StorageClass,
 } from '../generated/types.js';
 import type { Cursor } from '../validate/cursor.js';
-import type { Texts } from '../validate/metadata.js';
+import type { StringMap } from '../validate/metadata.js';
 import { isFractional } from '../validate/resources.js';
 import { classAnnotation } from '../validate/storage/claim.js';
 import type { Warner } from './contract.js';
@@ -33,7 +33,10 @@ export function sourceWarnings(volume: Cursor<object>): string[] {
     );
 }
 
-export function fractionWarnings(amounts: Cursor<Texts>, names = ['memory', 'ephemeral-storage']): string[] {
+export function fractionWarnings(
+  amounts: Cursor<StringMap>,
+  names = ['memory', 'ephemeral-storage'],
+): string[] {
   return names
     .filter((name) => isFractional(amounts.value?.[name] ?? '0'))
     .map(

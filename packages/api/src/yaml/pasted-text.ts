@@ -35,8 +35,8 @@ const mistakes: readonly Mistake[] = [
  */
 export function parsePasted<T>(given: string, parse: (text: string) => T): T {
   const text = given.replace(/^\ufeff/gm, '');
-  const misread = oddSpace.test(text) ? firstMistake(text, [oddIndentation]) : undefined;
-  if (misread !== undefined) throw misread;
+  const indentationError = oddSpace.test(text) ? firstMistake(text, [oddIndentation]) : undefined;
+  if (indentationError !== undefined) throw indentationError;
   try {
     return parse(text);
   } catch (error) {

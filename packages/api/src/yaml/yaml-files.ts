@@ -25,14 +25,14 @@ function manifestsIn(text: string, isWanted: (value: unknown) => boolean): KubeO
     (document) => document !== null && document !== undefined,
   );
   return documents.flatMap((document, index) => {
-    const refuse = (path: string, reason: string) => {
+    const errorAt = (path: string, reason: string) => {
       const node = yamlNodes(text)[index];
       return new UserFileError({ line: node && lineOfField(node, path) }, reason);
     };
     const items = itemsOf(document);
-    if (items === undefined) return isWanted(document) ? [manifest(document, refuse)] : [];
+    if (items === undefined) return isWanted(document) ? [toManifest(document, errorAt)] : [];
     return items.flatMap((item, at) =>
-      isWanted(item) ? [manifest(item, (path, reason) => refuse(`items[${at}].${path}`, reason))] : [],
+      isWanted(item) ? [toManifest(item, (path, reason) => errorAt(`items[${at}].${path}`, reason))] : [],
     );
   });
 }
@@ -55,13 +55,13 @@ function itemsOf(document: unknown): unknown[] | undefined {
   );
 }
 
-function manifest(value: unknown, refuse: (path: string, reason: string) => Error): KubeObject {
-  if (!isKubeObject(value)) throw refuse('', 'a manifest needs apiVersion, kind and metadata.name');
+function toManifest(value: unknown, errorAt: (path: string, reason: string) => Error): KubeObject {
+  if (!isKubeObject(value)) throw errorAt('', 'a manifest needs apiVersion, kind and metadata.name');
   for (const field of ['name', 'generateName', 'namespace'] as const) {
     const given: unknown = value.metadata[field];
     if (given === undefined || given === null || typeof given === 'string') continue;
     const type = typeof given === 'boolean' ? 'bool' : Array.isArray(given) ? 'array' : typeof given;
-    throw refuse(
+    throw errorAt(
       `metadata.${field}`,
       `${value.kind} in version "${value.apiVersion}" cannot be handled as a ${value.kind}: json: cannot unmarshal ${type} into Go struct field ObjectMeta.metadata.${field} of type string`,
     );

@@ -99,7 +99,7 @@ function scalarValuesOf({ source, events }: Parsed): unknown[] {
   try {
     return constructFromEvents(documents, { source, schema });
   } catch (error) {
-    throw error instanceof YAMLException ? refusal(error) : error;
+    throw error instanceof YAMLException ? toUserFileError(error) : error;
   }
 }
 
@@ -133,7 +133,7 @@ function eventsOf(text: string): Parsed {
       const mayRetry = pass < passesMax && pass * source.length < repeatedCharactersMax;
       indentation ??= deepestIndentation(text);
       const indented = mayRetry ? withIndentedLine(source, error, indentation) : undefined;
-      if (indented === undefined) throw refusal(error);
+      if (indented === undefined) throw toUserFileError(error);
       source = indented;
     }
   }
@@ -164,9 +164,9 @@ function construct({ source, events }: Parsed, scalars: typeof scalarTags, dupli
   let key = '';
   const map = defineMappingTag(mapTag.tagName, {
     ...mapTag,
-    has: (carrier, looked) => {
-      key = String(looked);
-      return (duplicates ?? []).length === 0 && mapTag.has(carrier, looked);
+    has: (carrier, lookedUpKey) => {
+      key = String(lookedUpKey);
+      return (duplicates ?? []).length === 0 && mapTag.has(carrier, lookedUpKey);
     },
   });
   const schema = new Schema([...scalars, seqTag, map, ...unknownTags]);
@@ -181,7 +181,7 @@ function construct({ source, events }: Parsed, scalars: typeof scalarTags, dupli
       duplicates.push(`line ${lineOf(error)}: key ${JSON.stringify(key)} already set in map`);
       return construct({ source, events }, scalars, duplicates);
     }
-    throw refusal(error, key);
+    throw toUserFileError(error, key);
   }
 }
 
@@ -190,7 +190,7 @@ function lineOf({ mark }: YAMLException): number {
 }
 
 /** Translates errors to the texts of go-yaml, which clients may know. */
-function refusal(error: YAMLException, key = ''): UserFileError {
+function toUserFileError(error: YAMLException, key = ''): UserFileError {
   const { reason } = error;
   if (reason.startsWith('nesting exceeded')) return tooDeep(lineOf(error));
   const known: Readonly<Record<string, string>> = {
@@ -246,8 +246,8 @@ export function firstDocument(text: string): string {
   const content = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
   let from = 0;
   for (let found = marker.exec(text); found !== null; found = marker.exec(text)) {
-    const isBegun = from > 0 || content.test(text.slice(0, found.index));
-    if (isBegun) return text.slice(0, found.index);
+    const hasDocumentStarted = from > 0 || content.test(text.slice(0, found.index));
+    if (hasDocumentStarted) return text.slice(0, found.index);
     from = marker.lastIndex;
   }
   return text;

@@ -2,20 +2,20 @@ import { jsonText } from '../json/exact-json.js';
 import { isObject } from '../json/json.js';
 
 /** Unquoted texts that YAML 1.1, which Kubernetes' clients use, reads as boolean, null or number. */
-const words = /^(y|yes|n|no|on|off|true|false|null|~|e[-+]?\d+)$/i;
+const reservedWords = /^(y|yes|n|no|on|off|true|false|null|~|e[-+]?\d+)$/i;
 /**
  * Texts that need no quotes: they begin with a letter, `_` or `/`, and contain no YAML syntax such as
  * `: `, ` #`, brackets and quotes.
  */
-const plain = /^[A-Za-z_/][\w./@%+=()-]*(?:[:,][\w./@%+=()-]+|[ ]+[\w./@%+=()-]+)*$/;
+const plainScalar = /^[A-Za-z_/][\w./@%+=()-]*(?:[:,][\w./@%+=()-]+|[ ]+[\w./@%+=()-]+)*$/;
 /**
  * Printable lines, the first without a leading space, are written as a block. Tabs and
  * other special cases are quoted.
  */
-const block = /^[^\s][\x20-\x7e\xa0-\ud7ff]*(?:\n+[\x20-\x7e\xa0-\ud7ff]+)+\n?$/;
-const trailing = / (\n|$)/;
+const blockScalar = /^[^\s][\x20-\x7e\xa0-\ud7ff]*(?:\n+[\x20-\x7e\xa0-\ud7ff]+)+\n?$/;
+const trailingSpace = / (\n|$)/;
 /** Line breaks of YAML 1.1 and invisible characters. */
-const hidden = /[\u007f-\u009f\u2028\u2029\ufeff]/g;
+const invisibleCharacters = /[\u007f-\u009f\u2028\u2029\ufeff]/g;
 
 /**
  * Writes a JSON value as YAML in Kubernetes' style: sorted keys, lists at the indentation of their
@@ -51,7 +51,7 @@ function write(out: string[], value: unknown, indent: string): void {
 }
 
 function writeField(out: string[], indent: string, key: string, field: unknown): void {
-  out.push(quoted(key), ':');
+  out.push(quoteIfNeeded(key), ':');
   write(out, field, Array.isArray(field) ? indent : `${indent}  `);
 }
 
@@ -81,22 +81,26 @@ function fieldsOf(value: Record<string, unknown>): (readonly [string, unknown])[
 
 function scalar(value: unknown, indent: string): string {
   if (typeof value === 'string')
-    return block.test(value) && !trailing.test(value) ? blockOf(value, indent) : quoted(value);
+    return blockScalar.test(value) && !trailingSpace.test(value)
+      ? blockOf(value, indent)
+      : quoteIfNeeded(value);
   if (Array.isArray(value)) return '[]';
   if (isObject(value)) return '{}';
   return jsonText(value);
 }
 
 function blockOf(text: string, indent: string): string {
-  const ends = text.endsWith('\n');
-  const lines = (ends ? text.slice(0, -1) : text).split('\n');
+  const endsWithNewline = text.endsWith('\n');
+  const lines = (endsWithNewline ? text.slice(0, -1) : text).split('\n');
   const inner = indent === '' ? '  ' : indent;
-  return [ends ? '|' : '|-', ...lines.map((line) => (line === '' ? '' : `${inner}${line}`))].join('\n');
+  return [endsWithNewline ? '|' : '|-', ...lines.map((line) => (line === '' ? '' : `${inner}${line}`))].join(
+    '\n',
+  );
 }
 
 /** A JSON string is a valid YAML string in double quotes. */
-function quoted(text: string): string {
-  if (plain.test(text) && !words.test(text)) return text;
+function quoteIfNeeded(text: string): string {
+  if (plainScalar.test(text) && !reservedWords.test(text)) return text;
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return JSON.stringify(text).replace(hidden, escaped);
+  return JSON.stringify(text).replace(invisibleCharacters, escaped);
 }

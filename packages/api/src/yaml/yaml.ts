@@ -15,8 +15,8 @@ export function parseYaml(
   lengthMax = Number.POSITIVE_INFINITY,
   duplicates?: string[],
 ): unknown {
-  const quick = asJson(text);
-  if (quick !== undefined) return quick;
+  const json = tryParseJson(text);
+  if (json !== undefined) return json;
   if (text.length > lengthMax) throw statusErrors.tooLarge(lengthMax);
   return orBadRequest(() => parseDocuments(firstDocument(text), duplicates)[0]);
 }
@@ -25,7 +25,7 @@ export function parseYaml(
  * kubectl and client-go send JSON as YAML, and parsing it as JSON is thirty times as fast. Returns undefined
  * if the text needs the YAML parser.
  */
-function asJson(text: string): unknown {
+function tryParseJson(text: string): unknown {
   if (!/^\s*\{/.test(text)) return undefined;
   try {
     const { value, duplicates } = parseTextStrictly(text);
@@ -38,7 +38,7 @@ function asJson(text: string): unknown {
 
 /** Decodes the text of a request's body. Throws ApiError 400 for other encodings than UTF-8 and UTF-16. */
 export function yamlTextOf(bytes: Uint8Array): string {
-  return decodeText(bytes, unreadable);
+  return decodeText(bytes, yamlError);
 }
 
 /** Runs a parser, and turns its error into a 400 with the text that Kubernetes gives. */
@@ -50,10 +50,10 @@ function orBadRequest<T>(parse: () => T): T {
     if (error.reason === tooDeepReason)
       throw statusErrors.badRequest(`error converting YAML to JSON: ${tooDeepReason}`);
     // go-yaml gives no line for an anchor.
-    throw unreadable(error.reason.startsWith('unknown anchor') ? error.reason : error.message);
+    throw yamlError(error.reason.startsWith('unknown anchor') ? error.reason : error.message);
   }
 }
 
-function unreadable(why: string) {
-  return statusErrors.badRequest(`error converting YAML to JSON: yaml: ${why}`);
+function yamlError(reason: string) {
+  return statusErrors.badRequest(`error converting YAML to JSON: yaml: ${reason}`);
 }

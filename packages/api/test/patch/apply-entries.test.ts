@@ -6,7 +6,7 @@ t.test('a map that its manager omits stays if another manager has applied fields
   const kind = { ...configMapKind, schema: 'free' };
   const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };
   const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
-  const leftFor = (operation: 'Apply' | 'Update') => {
+  const remainingFields = (operation: 'Apply' | 'Update') => {
     const live = applyIntent(context, undefined, { ...empty, free: { a: 1 } });
     const fieldsV1 = { 'f:free': { 'f:b': {} } };
     live.metadata.managedFields?.push({
@@ -18,6 +18,6 @@ t.test('a map that its manager omits stays if another manager has applied fields
     });
     return applyIntent(context, { ...live, free: { a: 1, b: 1 } }, empty).free;
   };
-  t.same(leftFor('Apply'), { b: 1 });
-  t.equal(leftFor('Update'), undefined);
+  t.same(remainingFields('Apply'), { b: 1 });
+  t.equal(remainingFields('Update'), undefined);
 });

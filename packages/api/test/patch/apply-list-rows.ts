@@ -1,8 +1,8 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
 import { apply, data, finalizers, named, pod, ports, type Row, template, update } from './apply-steps.js';
 
-const a = '.spec.containers[name="a"]';
-const b = '.spec.containers[name="b"]';
+const pathA = '.spec.containers[name="a"]';
+const pathB = '.spec.containers[name="b"]';
 
 /** Server-side apply to lists whose items have keys. */
 export const listRows: readonly Row[] = [
@@ -11,7 +11,7 @@ export const listRows: readonly Row[] = [
     kind: podKind,
     steps: [apply('one', named('a')), apply('two', named('b'))],
     becomes: named('a', 'b'),
-    owners: { 'one Apply': `${a} ${a}.name`, 'two Apply': `${b} ${b}.name` },
+    owners: { 'one Apply': `${pathA} ${pathA}.name`, 'two Apply': `${pathB} ${pathB}.name` },
   },
   {
     name: 'a manager removes only its own items',
@@ -30,14 +30,17 @@ export const listRows: readonly Row[] = [
     kind: podKind,
     steps: [apply('one', pod({ name: 'a', image: 'i' })), apply('two', pod({ name: 'a', tty: true }))],
     becomes: pod({ name: 'a', image: 'i', tty: true }),
-    owners: { 'one Apply': `${a} ${a}.image ${a}.name`, 'two Apply': `${a} ${a}.name ${a}.tty` },
+    owners: {
+      'one Apply': `${pathA} ${pathA}.image ${pathA}.name`,
+      'two Apply': `${pathA} ${pathA}.name ${pathA}.tty`,
+    },
   },
   {
     name: "changing another manager's field in an item is a conflict",
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', image: 'i' })),
-      apply('two', pod({ name: 'a', image: 'j' }), { conflicts: [`one ${a}.image`] }),
+      apply('two', pod({ name: 'a', image: 'j' }), { conflicts: [`one ${pathA}.image`] }),
     ],
   },
   {
@@ -55,7 +58,7 @@ export const listRows: readonly Row[] = [
     kind: podKind,
     steps: [apply('one', named('a')), update('u', named('a', 'b')), apply('one', named('a'))],
     becomes: named('a', 'b'),
-    owners: { 'one Apply': `${a} ${a}.name`, 'u Update': `${b} ${b}.name` },
+    owners: { 'one Apply': `${pathA} ${pathA}.name`, 'u Update': `${pathB} ${pathB}.name` },
   },
   {
     name: 'the next apply restores an item that an update removed',
@@ -134,7 +137,7 @@ export const listRows: readonly Row[] = [
     kind: podKind,
     steps: [
       apply('one', pod({ name: 'a', args: ['1', '2'] })),
-      apply('two', pod({ name: 'a', args: ['2'] }), { conflicts: [`one ${a}.args`] }),
+      apply('two', pod({ name: 'a', args: ['2'] }), { conflicts: [`one ${pathA}.args`] }),
       apply('three', pod({ name: 'a', args: ['1', '2'] })),
     ],
   },

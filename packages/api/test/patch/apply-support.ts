@@ -54,7 +54,7 @@ export function managers(object: KubeObject): string[] {
   return (object.metadata.managedFields ?? []).map((entry) => `${entry.manager} ${entry.operation}`);
 }
 
-export function conflict(body: () => unknown): { message: string; causes: StatusCause[] } {
+export function catchConflict(body: () => unknown): { message: string; causes: StatusCause[] } {
   try {
     body();
   } catch (error) {

@@ -36,7 +36,7 @@ const orders: readonly (readonly [live: string, intent: string, result: string])
 
 const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[] => {
   const list = (text: string) => text.split(' ').filter((name) => name !== '');
-  const of = (...names: string[]) => names.map((name) => `x/${name}`);
+  const qualified = (...names: string[]) => names.map((name) => `x/${name}`);
   return [
     {
       name: `items [${live}] with [${intent}] stand as [${result}]`,
@@ -46,8 +46,11 @@ const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[]
     },
     {
       name: `values [${live}] with [${intent}] stand as [${result}]`,
-      steps: [update('u', finalizers(...of(...list(live)))), apply('m', finalizers(...of(...list(intent))))],
-      becomes: { metadata: { name: 'x', finalizers: of(...list(result)) } },
+      steps: [
+        update('u', finalizers(...qualified(...list(live)))),
+        apply('m', finalizers(...qualified(...list(intent)))),
+      ],
+      becomes: { metadata: { name: 'x', finalizers: qualified(...list(result)) } },
     },
   ];
 });
@@ -59,7 +62,7 @@ function run(t: Test, row: Row): void {
   let live: KubeObject | undefined;
   for (const [at, step] of steps.entries()) {
     const conflicts = conflictsOf(() => {
-      live = written(kind, live, step, at);
+      live = performStep(kind, live, step, at);
     });
     t.strictSame(conflicts, [...(step.conflicts ?? [])].sort(), `conflicts of step ${at + 1}`);
   }
@@ -71,9 +74,9 @@ function run(t: Test, row: Row): void {
   }
   if (owners === undefined) return;
   const found = managedFields.map(({ manager, operation, subresource, fieldsV1 }) => {
-    const who = [manager, operation, subresource].filter((part) => part !== undefined).join(' ');
+    const entryName = [manager, operation, subresource].filter((part) => part !== undefined).join(' ');
     return [
-      who,
+      entryName,
       paths(fieldsV1 as FieldSet)
         .map(pathText)
         .sort()
@@ -83,7 +86,7 @@ function run(t: Test, row: Row): void {
   t.strictSame(Object.fromEntries(found), owners);
 }
 
-function written(kind: KindInfo, live: KubeObject | undefined, step: Step, at: number): KubeObject {
+function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, at: number): KubeObject {
   const body = { ...(step.apply ?? step.update) };
   const given = propertiesOf(body).metadata;
   const metadata = { name: 'x', ...(typeof given === 'object' ? given : {}) };

@@ -1,10 +1,10 @@
 import t from 'tap';
 import { configMapKind, deploymentKind, type KubeObject, podKind, serviceKind } from '../../src/index.js';
-import { refusal } from '../support.js';
+import { apiErrorOf } from '../support.js';
 import {
   apply,
+  catchConflict,
   config,
-  conflict,
   containers,
   deployment,
   fieldsOf,
@@ -92,7 +92,7 @@ t.test('a struct that its only manager omits is removed with its defaults', asyn
 
 t.test('changing the field of another manager is a conflict that names manager and field', async (t) => {
   const first = apply(deploymentKind, 'one', undefined, deployment({ replicas: 1 }));
-  const { message, causes } = conflict(() =>
+  const { message, causes } = catchConflict(() =>
     apply(deploymentKind, 'two', first, deployment({ replicas: 2 })),
   );
   t.equal(message, 'Apply failed with 1 conflict: conflict with "one": .spec.replicas');
@@ -104,7 +104,7 @@ t.test('changing the field of another manager is a conflict that names manager a
 t.test('a conflict with an update shows its API version, and paths show the keys of items', async (t) => {
   const spec = (image: string) => deployment({ replicas: image.length, ...containers({ name: 'c', image }) });
   const live = update(deploymentKind, 'kubectl', undefined, spec('i'));
-  const { message, causes } = conflict(() => apply(deploymentKind, 'two', live, spec('i:2')));
+  const { message, causes } = catchConflict(() => apply(deploymentKind, 'two', live, spec('i:2')));
   t.equal(
     message,
     'Apply failed with 2 conflicts: conflicts with "kubectl" using apps/v1:\n' +
@@ -141,7 +141,9 @@ t.test('a change by others since the last client-side apply is a conflict', asyn
     clientSide({ a: '1', b: '1' }),
     config({ a: '9', b: '1' }, { annotations: { [annotation]: JSON.stringify(config({ a: '1', b: '1' })) } }),
   );
-  const { message } = conflict(() => apply(configMapKind, 'kubectl', changed, config({ a: '2', b: '2' })));
+  const { message } = catchConflict(() =>
+    apply(configMapKind, 'kubectl', changed, config({ a: '2', b: '2' })),
+  );
   t.equal(message, 'Apply failed with 1 conflict: conflict with "kubectl-edit" using v1: .data.a');
 });
 
@@ -166,8 +168,8 @@ t.test('each item of a map list belongs to the manager that applied it', async (
   const both = apply(deploymentKind, 'two', first, deployment(containers({ name: 'b', image: 'b' })));
   const names = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
   t.same(names(both), ['"name":"a"', '"name":"b"']);
-  const alone = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
-  t.same(names(alone), ['"name":"b"']);
+  const afterRemoval = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
+  t.same(names(afterRemoval), ['"name":"b"']);
 });
 
 t.test('an item that its first owner abandons keeps only the fields of its other owner', async (t) => {
@@ -195,7 +197,7 @@ t.test('an atomic list has one owner and is replaced whole', async (t) => {
   const body = (args: string[]) => deployment(containers({ name: 'a', args }));
   const first = apply(deploymentKind, 'one', undefined, body(['1', '2']));
   t.match(
-    conflict(() => apply(deploymentKind, 'two', first, body(['1']))).message,
+    catchConflict(() => apply(deploymentKind, 'two', first, body(['1']))).message,
     /containers\[name="a"\]\.args$/,
   );
   t.match(apply(deploymentKind, 'one', first, body(['3'])).spec, {
@@ -218,16 +220,16 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
   const text =
     '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
   t.equal(
-    refusal(() => apply(serviceKind, 'one', first, twice)),
+    apiErrorOf(() => apply(serviceKind, 'one', first, twice)),
     text,
   );
   t.equal(
-    refusal(() => apply(serviceKind, 'one', undefined, twice)),
+    apiErrorOf(() => apply(serviceKind, 'one', undefined, twice)),
     text,
     'on creation too',
   );
   t.match(
-    refusal(() => apply(configMapKind, 'one', undefined, config({}, { finalizers: ['a/a', 'a/a'] }))),
+    apiErrorOf(() => apply(configMapKind, 'one', undefined, config({}, { finalizers: ['a/a', 'a/a'] }))),
     /\.metadata\.finalizers: duplicate entries for key \[="a\/a"\]$/,
   );
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { jsonPatch, mergePatch } from '../../src/index.js';
-import { refusal } from '../support.js';
+import { apiErrorOf } from '../support.js';
 
 type Operation = Readonly<Record<string, unknown>>;
 
@@ -120,7 +120,7 @@ for (const [name, document, patch, result] of rows) {
     const before = structuredClone(document);
     if (result === 422)
       t.match(
-        refusal(() => jsonPatch(document, patch)),
+        apiErrorOf(() => jsonPatch(document, patch)),
         /^422 /,
       );
     else t.strictSame(jsonPatch(document, patch), result);

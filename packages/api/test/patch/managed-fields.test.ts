@@ -11,8 +11,8 @@ import {
 } from '../../src/index.js';
 import {
   apply,
+  catchConflict,
   config,
-  conflict,
   contextOf,
   deployment,
   fieldsOf,
@@ -23,7 +23,7 @@ import {
 t.test('fields without a manager belong to before-first-apply', async (t) => {
   const { object: live } = decodeObject(configMapKind, config({ a: '1' }));
   t.match(
-    conflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message,
+    catchConflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message,
     /conflict with "before-first-apply" using v1: \.data\.a$/,
   );
   const same = apply(configMapKind, 'one', live, config({ a: '1' }));
@@ -75,12 +75,12 @@ t.test('empty managedFields remove all owners', async (t) => {
 });
 
 t.test('invalid managedFields from a client do not break the next apply', async (t) => {
-  const odd = [
+  const invalidEntries = [
     { manager: 'x', operation: 'Update', fieldsV1: { 'k:{broken': {}, 'f:data': { 'f:a': {} } } },
     { manager: 'y', operation: 'Apply', fieldsV1: { 'f:data': 'text', 'v:': {} } },
   ];
-  const { object: live } = decodeObject(configMapKind, config({ a: '1' }, { managedFields: odd }));
-  t.match(conflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message, /\.data\.a$/);
+  const { object: live } = decodeObject(configMapKind, config({ a: '1' }, { managedFields: invalidEntries }));
+  t.match(catchConflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message, /\.data\.a$/);
   t.same(apply(configMapKind, 'one', live, config({ a: '2' }), { force: true }).data, { a: '2' });
 });
 
@@ -114,11 +114,11 @@ t.test(
         },
       },
     };
-    const made = update(deploymentKind, 'kubectl', undefined, body);
+    const created = update(deploymentKind, 'kubectl', undefined, body);
     // kubectl does this to take over fields from before server-side apply.
-    for (const entry of made.metadata.managedFields ?? []) entry.operation = 'Apply';
-    const { spec, metadata } = apply(deploymentKind, 'kubectl', made, body, { minutes: 1 });
-    t.same([spec, metadata.labels], [made.spec, made.metadata.labels]);
+    for (const entry of created.metadata.managedFields ?? []) entry.operation = 'Apply';
+    const { spec, metadata } = apply(deploymentKind, 'kubectl', created, body, { minutes: 1 });
+    t.same([spec, metadata.labels], [created.spec, created.metadata.labels]);
   },
 );
 
@@ -159,7 +159,7 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   const shrunk = applyIntent({ ...contextOf(podKind, 'a'), force }, pod, podWith(1, 'x'));
   t.same(shrunk.spec, podWith(1, 'x').spec);
   t.same(applyIntent({ ...contextOf(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
-  const { causes } = conflict(() =>
+  const { causes } = catchConflict(() =>
     applyIntent({ ...contextOf(podKind, 'b'), force }, pod, podWith(count, 'y')),
   );
   t.equal(causes.length, count);
@@ -182,18 +182,18 @@ t.test('a change also takes fields from managers that wrote another version', as
     update(v2, 'newer', undefined, { metadata, spec: { scaleTargetRef, maxReplicas: 3, metrics } }),
   );
   const spec = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
-  t.same(conflict(() => apply(v1, 'older', live, spec(50))).causes, [], 'the same value is no conflict');
-  t.same(conflict(() => apply(v1, 'older', live, spec(60))).causes, [
+  t.same(catchConflict(() => apply(v1, 'older', live, spec(50))).causes, [], 'the same value is no conflict');
+  t.same(catchConflict(() => apply(v1, 'older', live, spec(60))).causes, [
     {
       reason: 'FieldManagerConflict',
       message: 'conflict with "newer" using autoscaling/v2',
       field: '.spec.metrics',
     },
   ]);
-  const whole = { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage: 60 };
+  const fullSpec = { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage: 60 };
   for (const changed of [
     apply(v1, 'older', live, spec(60), { force: true }),
-    update(v1, 'older', live, { metadata, spec: whole }),
+    update(v1, 'older', live, { metadata, spec: fullSpec }),
   ]) {
     t.notMatch(fieldsOf(changed, 'newer'), { 'f:spec': { 'f:metrics': {} } });
     t.match(fieldsOf(changed, 'newer'), { 'f:spec': { 'f:maxReplicas': {} } });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { jsonPatch, mergePatch } from '../../src/index.js';
-import { refusal } from '../support.js';
+import { apiErrorOf } from '../support.js';
 
 interface Row {
   readonly name: string;
@@ -111,7 +111,7 @@ const appendixA: readonly Row[] = [
   },
 ];
 
-const beyond: readonly Row[] = [
+const additionalRows: readonly Row[] = [
   {
     name: 'adding at the place of a member replaces it',
     document: { a: 1 },
@@ -210,13 +210,13 @@ const beyond: readonly Row[] = [
   },
 ];
 
-for (const row of [...appendixA, ...beyond]) {
+for (const row of [...appendixA, ...additionalRows]) {
   t.test(`JSON patch: ${row.name}`, async (t) => {
     const before = structuredClone(row.document);
     if (row.refused === undefined) t.strictSame(jsonPatch(row.document, row.patch), row.result);
     else
       t.match(
-        refusal(() => jsonPatch(row.document, row.patch)),
+        apiErrorOf(() => jsonPatch(row.document, row.patch)),
         new RegExp(`^${row.refused} `),
       );
     t.strictSame(row.document, before, 'the target is unchanged');
@@ -225,12 +225,12 @@ for (const row of [...appendixA, ...beyond]) {
 
 t.test('a JSON patch may have up to 10,000 operations', async (t) => {
   t.match(
-    refusal(() => jsonPatch({}, { op: 'add' })),
+    apiErrorOf(() => jsonPatch({}, { op: 'add' })),
     /^400 /,
   );
   const many = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '', value: {} }));
   t.equal(
-    refusal(() => jsonPatch({}, many)),
+    apiErrorOf(() => jsonPatch({}, many)),
     '413 Request entity too large: The allowed maximum operations in a JSON patch is 10000, got 10001',
   );
 });
@@ -246,7 +246,7 @@ t.test('repeated copies of a document into itself are refused', async (t) => {
 t.test('a patch cannot nest a document too deeply', async (t) => {
   const chain = (levels: number): object => (levels === 0 ? {} : { a: chain(levels - 1) });
   const end = '/a'.repeat(90);
-  const piled = Array.from({ length: 90 }, (_, at) => ({
+  const nestingMoves = Array.from({ length: 90 }, (_, at) => ({
     op: 'move',
     from: `/${at}`,
     path: `/${at + 1}${end}`,
@@ -254,12 +254,12 @@ t.test('a patch cannot nest a document too deeply', async (t) => {
   const chains = Object.fromEntries(Array.from({ length: 91 }, (_, at) => [String(at), chain(90)]));
   const text = /^422 .*nested deeper than 100 levels$/;
   t.match(
-    refusal(() => jsonPatch(chains, piled)),
+    apiErrorOf(() => jsonPatch(chains, nestingMoves)),
     text,
   );
-  const copied = [...piled, { op: 'copy', from: '/90', path: '/b' }];
+  const copied = [...nestingMoves, { op: 'copy', from: '/90', path: '/b' }];
   t.match(
-    refusal(() => jsonPatch(chains, copied)),
+    apiErrorOf(() => jsonPatch(chains, copied)),
     text,
   );
 });

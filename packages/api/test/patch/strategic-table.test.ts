@@ -1,6 +1,6 @@
 import t from 'tap';
 import { findResourceByName, strategicMergePatch } from '../../src/index.js';
-import { refusal } from '../support.js';
+import { apiErrorOf } from '../support.js';
 
 const schemaOf = (name: string): string => {
   const kind = findResourceByName(name);
@@ -11,10 +11,10 @@ const schemaOf = (name: string): string => {
 /**
  * Nests a value, for example in `spec.template`. A path element `0` creates a list with one item named `c`.
  */
-const at = (path: string, value: unknown): object => {
+const nestAt = (path: string, value: unknown): object => {
   const [first = '', ...rest] = path.split('.');
   if (rest.length === 0) return { [first]: value };
-  const inner = at(rest[0] === '0' ? rest.slice(1).join('.') : rest.join('.'), value);
+  const inner = nestAt(rest[0] === '0' ? rest.slice(1).join('.') : rest.join('.'), value);
   return { [first]: rest[0] === '0' ? [{ name: 'c', ...inner }] : inner };
 };
 
@@ -22,7 +22,7 @@ const at = (path: string, value: unknown): object => {
  * Lists that are merged, and their merge keys. The API reference names
  * patchStrategy and patchMergeKey for each.
  */
-const merged: readonly (readonly [kind: string, path: string, key: string])[] = [
+const mergedLists: readonly (readonly [kind: string, path: string, key: string])[] = [
   ['pods', 'spec.containers', 'name'],
   ['pods', 'spec.initContainers', 'name'],
   ['pods', 'spec.ephemeralContainers', 'name'],
@@ -56,33 +56,37 @@ const merged: readonly (readonly [kind: string, path: string, key: string])[] = 
   ['validatingwebhookconfigurations', 'webhooks', 'name'],
 ];
 
-for (const [kind, path, key] of merged) {
+for (const [kind, path, key] of mergedLists) {
   t.test(`${kind} ${path} merges by ${key}`, async (t) => {
     const numeric = ['containerPort', 'port'].includes(key);
     const [one, two, three] = numeric ? [1, 2, 3] : ['a', 'b', 'c'];
     const item = (value: unknown, more: object = {}) => ({ [key]: value, ...more });
     const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
-    const target = at(path, [item(one, { x: 1, y: 1 }), item(two)]);
+    const target = nestAt(path, [item(one, { x: 1, y: 1 }), item(two)]);
     t.same(
-      patch(target, at(path, [item(one, { y: 2 })])),
-      at(path, [item(one, { x: 1, y: 2 }), item(two)]),
+      patch(target, nestAt(path, [item(one, { y: 2 })])),
+      nestAt(path, [item(one, { x: 1, y: 2 }), item(two)]),
       'an item is merged',
     );
     t.same(
-      patch(target, at(path, [item(three)])),
-      at(path, [item(three), item(one, { x: 1, y: 1 }), item(two)]),
+      patch(target, nestAt(path, [item(three)])),
+      nestAt(path, [item(three), item(one, { x: 1, y: 1 }), item(two)]),
     );
-    t.same(patch(target, at(path, [item(one, { $patch: 'delete' })])), at(path, [item(two)]), 'deleted');
     t.same(
-      patch(target, at(path, [{ $patch: 'replace' }, item(three)])),
-      at(path, [item(three)]),
+      patch(target, nestAt(path, [item(one, { $patch: 'delete' })])),
+      nestAt(path, [item(two)]),
+      'deleted',
+    );
+    t.same(
+      patch(target, nestAt(path, [{ $patch: 'replace' }, item(three)])),
+      nestAt(path, [item(three)]),
       'replaced',
     );
   });
 }
 
 /** Lists that are replaced as a whole. */
-const replaced: readonly (readonly [kind: string, path: string])[] = [
+const replacedLists: readonly (readonly [kind: string, path: string])[] = [
   ['pods', 'spec.tolerations'],
   ['pods', 'spec.readinessGates'],
   ['pods', 'spec.containers.0.args'],
@@ -111,12 +115,12 @@ const replaced: readonly (readonly [kind: string, path: string])[] = [
   ['cronjobs', 'spec.jobTemplate.spec.template.spec.tolerations'],
 ];
 
-for (const [kind, path] of replaced) {
+for (const [kind, path] of replacedLists) {
   t.test(`${kind} ${path} is replaced`, async (t) => {
     const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
-    const target = at(path, [{ name: 'a', x: 1 }]);
-    t.same(patch(target, at(path, [{ name: 'b' }])), at(path, [{ name: 'b' }]));
-    t.same(patch(target, at(path, [])), at(path, []));
+    const target = nestAt(path, [{ name: 'a', x: 1 }]);
+    t.same(patch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
+    t.same(patch(target, nestAt(path, [])), nestAt(path, []));
   });
 }
 
@@ -398,7 +402,7 @@ for (const row of rows) {
     const before = structuredClone(row.target);
     const patch = () => strategicMergePatch(schemaOf(row.kind ?? 'pods'), row.target, row.patch);
     if (row.refused === undefined) t.strictSame(patch(), row.result);
-    else t.match(refusal(patch), row.refused);
+    else t.match(apiErrorOf(patch), row.refused);
     t.strictSame(row.target, before, 'the target is unchanged');
   });
 }

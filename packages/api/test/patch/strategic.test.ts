@@ -1,11 +1,13 @@
 import t from 'tap';
 import { deploymentKind, podKind, serviceKind, strategicMergePatch } from '../../src/index.js';
-import { refusal } from '../support.js';
+import { apiErrorOf } from '../support.js';
 
-const onPod = (spec: object, patch: object) =>
+const patchPodSpec = (spec: object, patch: object) =>
   strategicMergePatch(podKind.schema, { spec }, { spec: patch }).spec;
-const refused = (patch: unknown, target: object = { metadata: { labels: {} }, spec: { containers: [] } }) =>
-  refusal(() => strategicMergePatch(podKind.schema, target, patch));
+const patchError = (
+  patch: unknown,
+  target: object = { metadata: { labels: {} }, spec: { containers: [] } },
+) => apiErrorOf(() => strategicMergePatch(podKind.schema, target, patch));
 const named = (...names: string[]) => names.map((name) => ({ name }));
 
 t.test('objects and maps are merged, null removes, and the original stays unchanged', async (t) => {
@@ -26,7 +28,7 @@ t.test('a list of objects is merged by its key', async (t) => {
       { name: 'b', image: 'b:1' },
     ],
   };
-  t.same(onPod(spec, { containers: [{ name: 'b', image: 'b:2', tty: true }] }), {
+  t.same(patchPodSpec(spec, { containers: [{ name: 'b', image: 'b:2', tty: true }] }), {
     containers: [
       { name: 'a', image: 'a:1' },
       { name: 'b', image: 'b:2', tty: true },
@@ -36,14 +38,14 @@ t.test('a list of objects is merged by its key', async (t) => {
 
 t.test('a patch adds items at the beginning of a list by default, as in Kubernetes', async (t) => {
   const spec = { containers: named('a', 'b') };
-  t.same(onPod(spec, { containers: named('x') }), { containers: named('x', 'a', 'b') });
-  t.same(onPod(spec, { containers: named('b', 'x') }), { containers: named('a', 'b', 'x') });
+  t.same(patchPodSpec(spec, { containers: named('x') }), { containers: named('x', 'a', 'b') });
+  t.same(patchPodSpec(spec, { containers: named('b', 'x') }), { containers: named('a', 'b', 'x') });
 });
 
 t.test('key fields of nested lists: containerPort for containers, port for Services', async (t) => {
   const spec = { containers: [{ name: 'a', ports: [{ containerPort: 80, name: 'w' }] }] };
   const patch = { containers: [{ name: 'a', ports: [{ containerPort: 80, hostPort: 8080 }] }] };
-  t.same(onPod(spec, patch), {
+  t.same(patchPodSpec(spec, patch), {
     containers: [{ name: 'a', ports: [{ containerPort: 80, name: 'w', hostPort: 8080 }] }],
   });
   t.same(
@@ -58,7 +60,7 @@ t.test('key fields of nested lists: containerPort for containers, port for Servi
 
 t.test('an atomic list is replaced', async (t) => {
   const spec = { containers: [{ name: 'a', args: ['1', '2'] }], tolerations: [{ key: 'a' }] };
-  t.same(onPod(spec, { containers: [{ name: 'a', args: ['3'] }], tolerations: [{ key: 'b' }] }), {
+  t.same(patchPodSpec(spec, { containers: [{ name: 'a', args: ['3'] }], tolerations: [{ key: 'b' }] }), {
     containers: [{ name: 'a', args: ['3'] }],
     tolerations: [{ key: 'b' }],
   });
@@ -82,7 +84,7 @@ t.test('$patch: delete removes an item or empties an object', async (t) => {
     ],
     securityContext: { $patch: 'delete' },
   };
-  t.same(onPod(spec, patch), { containers: named('b'), securityContext: {} });
+  t.same(patchPodSpec(spec, patch), { containers: named('b'), securityContext: {} });
 });
 
 t.test('$patch: replace replaces an object or a whole list', async (t) => {
@@ -91,45 +93,45 @@ t.test('$patch: replace replaces an object or a whole list', async (t) => {
     containers: [{ $patch: 'replace' }, { name: 'c' }, { name: 'a', $patch: 'delete' }],
     securityContext: { $patch: 'replace', runAsGroup: 2 },
   };
-  t.same(onPod(spec, patch), { containers: named('c'), securityContext: { runAsGroup: 2 } });
-  t.same(onPod(spec, { containers: [{ $patch: 'replace' }] }), {
+  t.same(patchPodSpec(spec, patch), { containers: named('c'), securityContext: { runAsGroup: 2 } });
+  t.same(patchPodSpec(spec, { containers: [{ $patch: 'replace' }] }), {
     containers: [],
     securityContext: { runAsUser: 1 },
   });
 });
 
 t.test('$patch: merge is refused, although merging is the default', async (t) => {
-  t.match(refused({ spec: { $patch: 'merge' } }), /^500 unknown patch type: merge/);
+  t.match(patchError({ spec: { $patch: 'merge' } }), /^500 unknown patch type: merge/);
 });
 
 t.test('an unknown $patch is refused at any place', async (t) => {
   t.equal(
-    refused({ spec: { $patch: 'remove' } }),
+    patchError({ spec: { $patch: 'remove' } }),
     '500 unknown patch type: remove in map: map[$patch:remove]',
   );
   t.equal(
-    refused({ spec: { containers: [{ name: 'a', $patch: 'Delete' }] } }),
+    patchError({ spec: { containers: [{ name: 'a', $patch: 'Delete' }] } }),
     '500 unknown patch type: Delete in map: map[$patch:Delete name:a]',
   );
-  t.match(refused({ $patch: true }), /^500 unknown patch type: true /);
-  t.match(refused({ metadata: { $patch: null } }), /^500 unknown patch type: null /);
+  t.match(patchError({ $patch: true }), /^500 unknown patch type: true /);
+  t.match(patchError({ metadata: { $patch: null } }), /^500 unknown patch type: null /);
 });
 
 t.test('$setElementOrder sorts the listed items; other items keep their relative position', async (t) => {
   const spec = { containers: named('a', 'b', 'c') };
   const order = (...names: string[]) => ({ '$setElementOrder/containers': named(...names) });
-  t.same(onPod(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
-  t.same(onPod(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
-  t.same(onPod(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
+  t.same(patchPodSpec(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
+  t.same(patchPodSpec(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
+  t.same(patchPodSpec(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
     containers: named('a', 'x', 'b', 'c'),
   });
   t.same(
-    onPod(spec, { ...order('x', 'c'), containers: named('x') }),
+    patchPodSpec(spec, { ...order('x', 'c'), containers: named('x') }),
     { containers: named('x', 'a', 'b', 'c') },
     'a new item comes before the items that the order does not list',
   );
   t.same(
-    onPod(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
+    patchPodSpec(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
     { containers: named('b', 'c') },
     'the patch that kubectl apply sends to remove a container',
   );
@@ -139,11 +141,11 @@ t.test('a patch that does not fit its own $setElementOrder is refused', async (t
   const target = { spec: { containers: named('a', 'b') } };
   const order = { '$setElementOrder/containers': named('a', 'b') };
   t.match(
-    refused({ spec: { ...order, containers: named('x') } }, target),
+    patchError({ spec: { ...order, containers: named('x') } }, target),
     /^500 The order in patch list:\n.*name:x.*\n doesn't match \$setElementOrder list:/,
   );
   t.match(
-    refused({ spec: { ...order, containers: named('b', 'a') } }, target),
+    patchError({ spec: { ...order, containers: named('b', 'a') } }, target),
     /^500 The order in patch list/,
   );
 });
@@ -156,7 +158,9 @@ t.test('$retainKeys removes the fields that it does not name', async (t) => {
   });
   const volumes = [{ name: 'v', emptyDir: {} }];
   const change = [{ name: 'v', $retainKeys: ['name', 'hostPath'], hostPath: { path: '/x' } }];
-  t.same(onPod({ volumes }, { volumes: change }), { volumes: [{ name: 'v', hostPath: { path: '/x' } }] });
+  t.same(patchPodSpec({ volumes }, { volumes: change }), {
+    volumes: [{ name: 'v', hostPath: { path: '/x' } }],
+  });
 });
 
 t.test('directives of a patch are not stored in new objects', async (t) => {
@@ -166,7 +170,7 @@ t.test('directives of a patch are not stored in new objects', async (t) => {
     ],
     volumes: [{ name: 'v', $retainKeys: ['name', 'emptyDir'], emptyDir: { medium: null } }],
   };
-  t.same(onPod({}, patch), {
+  t.same(patchPodSpec({}, patch), {
     containers: [{ name: 'a', ports: [{ containerPort: 1 }] }],
     volumes: [{ name: 'v', emptyDir: {} }],
   });
@@ -174,7 +178,7 @@ t.test('directives of a patch are not stored in new objects', async (t) => {
 
 t.test('for an invalid value, the error names the problem', async (t) => {
   for (const patch of [null, [], 'x', 1])
-    t.match(refused(patch), /^400 error decoding patch: .*is an object/);
+    t.match(patchError(patch), /^400 error decoding patch: .*is an object/);
   const rows: [object, RegExp][] = [
     [{ $retainKeys: 'type' }, /invalid patch format of retainKeys/],
     [{ $retainKeys: [1] }, /invalid patch format of retainKeys/],
@@ -194,15 +198,19 @@ t.test('for an invalid value, the error names the problem', async (t) => {
   ];
   const target = { spec: { containers: named('a') } };
   for (const [spec, wanted] of rows) {
-    const text = refused({ spec }, target);
+    const text = patchError({ spec }, target);
     t.match(text, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
     t.match(text, wanted);
   }
 });
 
 t.test('an object in a patch replaces a list, and a list replaces an object', async (t) => {
-  t.same(onPod({ containers: named('a') }, { containers: { name: 'a' } }), { containers: { name: 'a' } });
-  t.same(onPod({ securityContext: { runAsUser: 1 } }, { securityContext: [] }), { securityContext: [] });
+  t.same(patchPodSpec({ containers: named('a') }, { containers: { name: 'a' } }), {
+    containers: { name: 'a' },
+  });
+  t.same(patchPodSpec({ securityContext: { runAsUser: 1 } }, { securityContext: [] }), {
+    securityContext: [],
+  });
 });
 
 t.test('a prototype cannot be changed', async (t) => {
@@ -214,17 +222,17 @@ t.test('a prototype cannot be changed', async (t) => {
 });
 
 t.test('fields may have names of JavaScript methods', async (t) => {
-  const odd = { toString: 1, valueOf: 2 };
+  const methodNames = { toString: 1, valueOf: 2 };
   const patch = {
     metadata: {
       finalizers: [
-        { b: odd, a: 1 },
-        { a: 1, b: odd },
+        { b: methodNames, a: 1 },
+        { a: 1, b: methodNames },
       ],
     },
   };
   t.same(strategicMergePatch(podKind.schema, { metadata: { finalizers: [] } }, patch), {
-    metadata: { finalizers: [{ a: 1, b: odd }] },
+    metadata: { finalizers: [{ a: 1, b: methodNames }] },
   });
 });
 

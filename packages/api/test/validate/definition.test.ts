@@ -1,5 +1,5 @@
 import t from 'tap';
-import { type CustomResourceDefinition, definitionKind, type Schema, validate } from '../../src/index.js';
+import { type CustomResourceDefinition, crdKind, type Schema, validate } from '../../src/index.js';
 
 const text = { type: 'string' };
 const root = 'spec.validation.openAPIV3Schema';
@@ -13,8 +13,8 @@ const object = (properties: Record<string, Schema>, more: Schema = {}): Schema =
 type Spec = NonNullable<CustomResourceDefinition['spec']>;
 type Version = Spec['versions'][number];
 
-function definition(more: Partial<Spec> = {}, version: Partial<Version> = {}, name = 'xs.e.com') {
-  const whole: Version = {
+function crdWith(more: Partial<Spec> = {}, version: Partial<Version> = {}, name = 'xs.e.com') {
+  const fullVersion: Version = {
     name: 'v1',
     served: true,
     storage: true,
@@ -30,14 +30,14 @@ function definition(more: Partial<Spec> = {}, version: Partial<Version> = {}, na
       scope: 'Namespaced',
       names: { plural: 'xs', singular: 'x', kind: 'X', listKind: 'XList' },
       conversion: { strategy: 'None' },
-      versions: [whole],
+      versions: [fullVersion],
       ...more,
     },
   };
 }
 
-function findings(made: CustomResourceDefinition, old?: CustomResourceDefinition): string[] {
-  return validate(definitionKind, { ...made }, old === undefined ? undefined : { ...old }).map(
+function validationErrors(crd: CustomResourceDefinition, old?: CustomResourceDefinition): string[] {
+  return validate(crdKind, { ...crd }, old === undefined ? undefined : { ...old }).map(
     ({ field, message }) => `${field}: ${message}`,
   );
 }
@@ -53,25 +53,25 @@ const version = (name: string, more: Partial<Version> = {}): Version => ({
 
 t.test('validation of CRD names, versions and conversion', async (t) => {
   const cases: readonly (readonly [string, CustomResourceDefinition, readonly (string | RegExp)[]])[] = [
-    ['is valid', definition(), []],
+    ['is valid', crdWith(), []],
     [
       'is named by plural and group',
-      definition({}, {}, 'ys.e.com'),
+      crdWith({}, {}, 'ys.e.com'),
       ['metadata.name: Invalid value: "ys.e.com": must be spec.names.plural+"."+spec.group'],
     ],
     [
       'has a group with a dot',
-      definition({ group: 'e' }, {}, 'xs.e'),
+      crdWith({ group: 'e' }, {}, 'xs.e'),
       ['spec.group: Invalid value: "e": should be a domain with at least one dot'],
     ],
     [
       'has a known scope',
-      definition({ scope: 'Galaxy' }),
+      crdWith({ scope: 'Galaxy' }),
       ['spec.scope: Unsupported value: "Galaxy": supported values: "Cluster", "Namespaced"'],
     ],
     [
       'has one storage version',
-      definition({ versions: [version('v1'), version('v2')] }),
+      crdWith({ versions: [version('v1'), version('v2')] }),
       [
         /^spec.versions: .*"Name":"v2".*: must have exactly one version marked as storage version/,
         'status.storedVersions: Invalid value: null: must have at least one stored version',
@@ -79,34 +79,34 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'has no two versions of one name',
-      definition({ versions: [version('v1', { storage: true }), version('v1')] }),
+      crdWith({ versions: [version('v1', { storage: true }), version('v1')] }),
       [/^spec.versions: .*: must contain unique version names/],
     ],
     [
       'has versions with schemas',
-      definition({ versions: [{ name: 'v1', served: true, storage: true }] }),
+      crdWith({ versions: [{ name: 'v1', served: true, storage: true }] }),
       ['spec.versions[0].schema.openAPIV3Schema: Required value'],
     ],
     [
       'has a valid kind name',
-      definition({ names: { ...names, kind: 'x_y' } }),
+      crdWith({ names: { ...names, kind: 'x_y' } }),
       [
         /^spec.names.kind: Invalid value: "x_y": may have mixed case, but should otherwise match: a DNS-1035 label/,
       ],
     ],
     [
       'has different kind and listKind',
-      definition({ names: { ...names, listKind: 'X' } }),
+      crdWith({ names: { ...names, listKind: 'X' } }),
       ['spec.names.listKind: Invalid value: "X": kind and listKind may not be the same'],
     ],
     [
       'has valid short names',
-      definition({ names: { ...names, shortNames: ['A'] } }),
+      crdWith({ names: { ...names, shortNames: ['A'] } }),
       [/^spec.names.shortNames\[0\]: Invalid value: "A": a DNS-1035 label/],
     ],
     [
       'names its conversion webhook',
-      definition({ conversion: { strategy: 'Webhook' } }),
+      crdWith({ conversion: { strategy: 'Webhook' } }),
       [
         'spec.conversion.webhookClientConfig: Required value: required when strategy is set to Webhook',
         'spec.conversion.conversionReviewVersions: Required value',
@@ -114,7 +114,7 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'has a conversion webhook that can be called',
-      definition({
+      crdWith({
         conversion: {
           strategy: 'Webhook',
           webhook: { clientConfig: { url: 'http://a@b/c?d' }, conversionReviewVersions: ['v2', 'v2'] },
@@ -130,21 +130,21 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'has a conversion webhook only with the strategy Webhook',
-      definition({ conversion: { strategy: 'None', webhook: { conversionReviewVersions: ['v1'] } } }),
+      crdWith({ conversion: { strategy: 'None', webhook: { conversionReviewVersions: ['v1'] } } }),
       [
         'spec.conversion.conversionReviewVersions: Forbidden: should not be set when strategy is not set to Webhook',
       ],
     ],
     [
       'needs approval in a Kubernetes API group',
-      definition({ group: 'x.k8s.io' }, {}, 'xs.x.k8s.io'),
+      crdWith({ group: 'x.k8s.io' }, {}, 'xs.x.k8s.io'),
       [
         /^metadata.annotations\[api-approved.kubernetes.io\]: Required value: protected groups must have approval annotation/,
       ],
     ],
     [
       'has scale paths below spec and status',
-      definition(
+      crdWith(
         {},
         { subresources: { scale: { specReplicasPath: '.status.r', statusReplicasPath: 'status.r' } } },
       ),
@@ -155,33 +155,34 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'selects by fields that exist',
-      definition({}, { selectableFields: [{ jsonPath: '.spec.a' }] }),
+      crdWith({}, { selectableFields: [{ jsonPath: '.spec.a' }] }),
       [
         'spec.selectableFields[0].jsonPath: Invalid value: ".spec.a": is an invalid path: does not refer to a valid field',
       ],
     ],
     [
       'has a deprecationWarning only for deprecated versions',
-      definition({}, { deprecationWarning: 'x' }),
+      crdWith({}, { deprecationWarning: 'x' }),
       ['spec.versions[0].deprecationWarning: Invalid value: "x": can only be set for deprecated versions'],
     ],
   ];
-  for (const [what, made, wanted] of cases) t.match(findings(made), wanted, what);
-  for (const [what, made, wanted] of cases) t.equal(findings(made).length, wanted.length, what);
+  for (const [description, crd, wanted] of cases) t.match(validationErrors(crd), wanted, description);
+  for (const [description, crd, wanted] of cases)
+    t.equal(validationErrors(crd).length, wanted.length, description);
 });
 
 t.test('an established CRD keeps its scope, its kind and its stored versions', async (t) => {
   const old = {
-    ...definition(),
+    ...crdWith(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
   };
-  const changed = { ...definition({ scope: 'Cluster', names: { ...names, kind: 'Y' } }), status: old.status };
-  t.same(findings(changed, old), [
+  const changed = { ...crdWith({ scope: 'Cluster', names: { ...names, kind: 'Y' } }), status: old.status };
+  t.same(validationErrors(changed, old), [
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
-  const moved = { ...definition({ versions: [version('v2', { storage: true })] }), status: old.status };
-  t.match(findings(moved, old), [
+  const moved = { ...crdWith({ versions: [version('v2', { storage: true })] }), status: old.status };
+  t.match(validationErrors(moved, old), [
     'must have the storage version v2',
     'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
   ]);
@@ -347,8 +348,8 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
 
 t.test('schemas must be structural', async (t) => {
   for (const [schema, wanted] of schemas) {
-    const made = definition({}, { schema: { openAPIV3Schema: object({ spec: schema }) } });
-    t.same(findings(made), wanted, JSON.stringify(schema));
+    const crd = crdWith({}, { schema: { openAPIV3Schema: object({ spec: schema }) } });
+    t.same(validationErrors(crd), wanted, JSON.stringify(schema));
   }
   const roots: readonly (readonly [Schema, readonly string[]])[] = [
     [{ type: 'string' }, [`${root}.type: Invalid value: "string": must be object at the root`]],
@@ -367,7 +368,11 @@ t.test('schemas must be structural', async (t) => {
     [{ ...object({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
   ];
   for (const [schema, wanted] of roots)
-    t.same(findings(definition({}, { schema: { openAPIV3Schema: schema } })), wanted, JSON.stringify(schema));
+    t.same(
+      validationErrors(crdWith({}, { schema: { openAPIV3Schema: schema } })),
+      wanted,
+      JSON.stringify(schema),
+    );
 });
 
 t.test('errors name the version if the schemas of the versions differ', async (t) => {
@@ -375,7 +380,7 @@ t.test('errors name the version if the schemas of the versions differ', async (t
     version('v1', { storage: true }),
     version('v2', { schema: { openAPIV3Schema: object({ spec: {} }) } }),
   ];
-  t.same(findings(definition({ versions })), [
+  t.same(validationErrors(crdWith({ versions })), [
     'spec.versions[1].schema.openAPIV3Schema.properties[spec].type: Required value: must not be empty for specified object fields',
   ]);
 });
@@ -383,18 +388,18 @@ t.test('errors name the version if the schemas of the versions differ', async (t
 t.test('the long URL of a webhook is not repeated for each of its errors', async (t) => {
   const service = { namespace: 'n', name: 'n', path: `/a${'/'.repeat(20_000)}` };
   const webhook = { clientConfig: { service }, conversionReviewVersions: ['v1'] };
-  const found = validate(definitionKind, definition({ conversion: { strategy: 'Webhook', webhook } }));
+  const found = validate(crdKind, crdWith({ conversion: { strategy: 'Webhook', webhook } }));
   t.equal(found.filter(({ message }) => message.includes('segment[')).length, 10);
 });
 
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
   const openAPIV3Schema = object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
-  t.same(findings(definition({}, { schema: { openAPIV3Schema } })), [
+  t.same(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
     `${root}.properties[b]: Required value: because it is defined in ${root}.anyOf[0].properties[b]`,
   ]);
 });
 
 t.test('a selectable field needs a path', async (t) => {
-  const made = definition({}, { selectableFields: JSON.parse('[{}]') });
-  t.match(findings(made), [/jsonPath: Required value/]);
+  const crd = crdWith({}, { selectableFields: JSON.parse('[{}]') });
+  t.match(validationErrors(crd), [/jsonPath: Required value/]);
 });

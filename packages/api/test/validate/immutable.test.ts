@@ -4,10 +4,10 @@ import { findings } from '../support.js';
 
 const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
 const storage = { resources: { requests: { storage: '1Gi' } } };
-const definition = {
+const crdSpec = {
   group: 'e.com',
   scope: 'Cluster',
   names: { plural: 'xs', kind: 'X' },
@@ -69,20 +69,20 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
     ],
     [
       'job',
-      { spec: { template: once, completions: 1 } },
-      { spec: { template: once, completions: 2 } },
+      { spec: { template: jobPodTemplate, completions: 1 } },
+      { spec: { template: jobPodTemplate, completions: 2 } },
       ['spec.completions: Invalid value: 2: field is immutable'],
     ],
     [
       'job',
-      { spec: { template: once } },
-      { spec: { template: once, completions: 1, parallelism: 5, suspend: true } },
+      { spec: { template: jobPodTemplate } },
+      { spec: { template: jobPodTemplate, completions: 1, parallelism: 5, suspend: true } },
       [],
     ],
     [
       'job',
-      { spec: { template: once, suspend: true } },
-      { spec: { template: { spec: { ...once.spec, nodeSelector: { a: 'b' } } } } },
+      { spec: { template: jobPodTemplate, suspend: true } },
+      { spec: { template: { spec: { ...jobPodTemplate.spec, nodeSelector: { a: 'b' } } } } },
       [],
     ],
     [
@@ -143,29 +143,29 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
     ],
     [
       'crd',
-      { metadata: { name: 'xs.e.com' }, spec: definition },
-      { metadata: { name: 'xs.e.com' }, spec: { ...definition, scope: 'Namespaced' } },
+      { metadata: { name: 'xs.e.com' }, spec: crdSpec },
+      { metadata: { name: 'xs.e.com' }, spec: { ...crdSpec, scope: 'Namespaced' } },
       [],
     ],
     [
       'crd',
       {
         metadata: { name: 'xs.e.com' },
-        spec: definition,
+        spec: crdSpec,
         status: { conditions: [{ type: 'Established', status: 'True' }] },
       },
-      { metadata: { name: 'xs.e.com' }, spec: { ...definition, scope: 'Namespaced' } },
+      { metadata: { name: 'xs.e.com' }, spec: { ...crdSpec, scope: 'Namespaced' } },
       ['spec.scope: Invalid value: "Namespaced": field is immutable'],
     ],
   ];
 
 t.test('immutable fields', async (t) => {
-  for (const [name, before, after, wrong] of updates) {
+  for (const [name, before, after, expectedErrors] of updates) {
     const found = findings(
       kindOf(name),
       { metadata: { name: 'x' }, ...after },
       { metadata: { name: 'x' }, ...before },
     );
-    t.same(found.sort(), [...wrong].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
+    t.same(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
   }
 });

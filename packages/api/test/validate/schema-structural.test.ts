@@ -11,7 +11,7 @@ import {
 } from '../../src/index.js';
 
 const text = { type: 'string' };
-const whole = { type: 'integer' };
+const integer = { type: 'integer' };
 const number = { type: 'number' };
 const bool = { type: 'boolean' };
 const object = (properties: Record<string, Schema>, more: Schema = {}): Schema => ({
@@ -26,12 +26,12 @@ const map = (additionalProperties: Schema, more: Schema = {}): Schema => ({
   ...more,
 });
 const intOrString: Schema = { 'x-kubernetes-int-or-string': true };
-const open: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+const preserveUnknown: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 const wrongType = (wanted: string, given: string) =>
   `x: Invalid value: "${given}": x in body must be of type ${wanted}: "${given}"`;
-const should = (value: unknown, what: string) =>
+const shouldError = (value: unknown, what: string) =>
   `x: Invalid value: ${JSON.stringify(value)}: x in body should ${what}`;
-const composite = (what: string) => `<nil>: Invalid value: "": "x" must ${what}`;
+const compositeError = (what: string) => `<nil>: Invalid value: "": "x" must ${what}`;
 
 /** The schema of the field `x`, its value, and all expected errors. */
 const values: readonly (readonly [schema: Schema, value: unknown, findings: readonly string[]])[] = [
@@ -43,9 +43,9 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [text, {}, [wrongType('string', 'object')]],
   [text, null, [wrongType('string', 'null')]],
   [{ ...text, nullable: true }, null, []],
-  [whole, 1, []],
-  [whole, 1.5, [wrongType('integer', 'number')]],
-  [whole, '1', [wrongType('integer', 'string')]],
+  [integer, 1, []],
+  [integer, 1.5, [wrongType('integer', 'number')]],
+  [integer, '1', [wrongType('integer', 'string')]],
   [number, 1, []],
   [number, 1.5, []],
   [bool, false, []],
@@ -58,36 +58,40 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [intOrString, 1.5, [wrongType('integer,string', 'number')]],
   [{ ...text, enum: ['a', 'b'] }, 'a', []],
   [{ ...text, enum: ['a', 'b'] }, 'c', ['x: Unsupported value: "c": supported values: "a", "b"']],
-  [{ ...whole, enum: [1, 2] }, 3, ['x: Unsupported value: 3: supported values: "1", "2"']],
+  [{ ...integer, enum: [1, 2] }, 3, ['x: Unsupported value: 3: supported values: "1", "2"']],
   [{ ...text, pattern: '^a+$' }, 'aa', []],
-  [{ ...text, pattern: '^a+$' }, 'ab', [should('ab', "match '^a+$'")]],
+  [{ ...text, pattern: '^a+$' }, 'ab', [shouldError('ab', "match '^a+$'")]],
   [{ ...text, pattern: 'b' }, 'abc', []],
   [
     { ...text, pattern: '^(a+)+$' },
     `${'a'.repeat(5000)}!`,
-    [should(`${'a'.repeat(5000)}!`, "match '^(a+)+$'")],
+    [shouldError(`${'a'.repeat(5000)}!`, "match '^(a+)+$'")],
   ],
   [{ ...text, pattern: '^[[:alpha:]]+$' }, 'abc', []],
-  [{ ...text, minLength: 2 }, 'a', [should('a', 'be at least 2 chars long')]],
+  [{ ...text, minLength: 2 }, 'a', [shouldError('a', 'be at least 2 chars long')]],
   [{ ...text, maxLength: 2 }, 'abc', ['x: Too long: may not be more than 2 bytes']],
   [{ ...text, maxLength: 2 }, '\u{1F600}\u{1F600}', []],
-  [{ ...whole, minimum: 1 }, 0, [should(0, 'be greater than or equal to 1')]],
-  [{ ...whole, minimum: 1, exclusiveMinimum: true }, 1, [should(1, 'be greater than 1')]],
-  [{ ...whole, maximum: 9 }, 10, [should(10, 'be less than or equal to 9')]],
-  [{ ...whole, maximum: 9, exclusiveMaximum: true }, 9, [should(9, 'be less than 9')]],
-  [{ ...whole, multipleOf: 5 }, 12, [should(12, 'be a multiple of 5')]],
+  [{ ...integer, minimum: 1 }, 0, [shouldError(0, 'be greater than or equal to 1')]],
+  [{ ...integer, minimum: 1, exclusiveMinimum: true }, 1, [shouldError(1, 'be greater than 1')]],
+  [{ ...integer, maximum: 9 }, 10, [shouldError(10, 'be less than or equal to 9')]],
+  [{ ...integer, maximum: 9, exclusiveMaximum: true }, 9, [shouldError(9, 'be less than 9')]],
+  [{ ...integer, multipleOf: 5 }, 12, [shouldError(12, 'be a multiple of 5')]],
   [{ ...number, multipleOf: 0.1 }, 0.3, []],
-  [list(text, { minItems: 1 }), [], [should(0, 'have at least 1 items')]],
+  [list(text, { minItems: 1 }), [], [shouldError(0, 'have at least 1 items')]],
   [list(text, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
-  [list(whole), [1, 'b'], ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"']],
-  [list(whole), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
-  [map(text, { minProperties: 1 }), {}, [should(0, 'have at least 1 properties')]],
+  [
+    list(integer),
+    [1, 'b'],
+    ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"'],
+  ],
+  [list(integer), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
+  [map(text, { minProperties: 1 }), {}, [shouldError(0, 'have at least 1 properties')]],
   [map(text, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
-  [map(whole), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
+  [map(integer), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
   [object({ a: text }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
   [object({ a: { ...text, default: 'd' } }, { required: ['a'] }), {}, ['x.a: Required value']],
   [
-    object({ a: object({ b: whole }) }),
+    object({ a: object({ b: integer }) }),
     { a: { b: 'c' } },
     ['x.a.b: Invalid value: "string": x.a.b in body must be of type integer: "string"'],
   ],
@@ -110,40 +114,43 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
   [{ ...text, format: 'byte' }, 'YQ==', []],
   [{ ...text, format: 'byte' }, 'YQ', [wrongType('byte', 'YQ')]],
   [{ ...text, format: 'of-our-own' }, 'anything', []],
-  [{ ...whole, anyOf: [{ minimum: 10 }, { maximum: 2 }] }, 1, []],
+  [{ ...integer, anyOf: [{ minimum: 10 }, { maximum: 2 }] }, 1, []],
   [
-    { ...whole, anyOf: [{ minimum: 10 }, { maximum: 2 }] },
+    { ...integer, anyOf: [{ minimum: 10 }, { maximum: 2 }] },
     5,
-    [composite('validate at least one schema (anyOf)'), should(5, 'be greater than or equal to 10')],
+    [
+      compositeError('validate at least one schema (anyOf)'),
+      shouldError(5, 'be greater than or equal to 10'),
+    ],
   ],
   [
-    { ...whole, oneOf: [{ minimum: 0 }, { minimum: 5 }] },
+    { ...integer, oneOf: [{ minimum: 0 }, { minimum: 5 }] },
     7,
-    [composite('validate one and only one schema (oneOf). Found 2 valid alternatives')],
+    [compositeError('validate one and only one schema (oneOf). Found 2 valid alternatives')],
   ],
   [
     object({ a: text, b: text }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }),
     {},
-    [composite('validate one and only one schema (oneOf). Found none valid'), 'x.a: Required value'],
+    [compositeError('validate one and only one schema (oneOf). Found none valid'), 'x.a: Required value'],
   ],
   [object({ a: text, b: text }, { oneOf: [{ required: ['a'] }, { required: ['b'] }] }), { b: 'b' }, []],
   [
-    { ...whole, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
+    { ...integer, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     1,
     [
-      should(1, 'be greater than or equal to 3'),
-      should(1, 'be a multiple of 2'),
-      composite('validate all the schemas (allOf). None validated'),
+      shouldError(1, 'be greater than or equal to 3'),
+      shouldError(1, 'be a multiple of 2'),
+      compositeError('validate all the schemas (allOf). None validated'),
     ],
   ],
   [
-    { ...whole, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
+    { ...integer, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     5,
-    [should(5, 'be a multiple of 2'), composite('validate all the schemas (allOf)')],
+    [shouldError(5, 'be a multiple of 2'), compositeError('validate all the schemas (allOf)')],
   ],
-  [{ ...whole, not: { enum: [4] } }, 4, [composite('not validate the schema (not)')]],
-  [{ ...whole, not: { enum: [4] } }, 5, []],
-  [open, { any: ['thing'] }, []],
+  [{ ...integer, not: { enum: [4] } }, 4, [compositeError('not validate the schema (not)')]],
+  [{ ...integer, not: { enum: [4] } }, 5, []],
+  [preserveUnknown, { any: ['thing'] }, []],
   [object({ constructor: text }), { toString: 1 }, []],
 ];
 
@@ -162,8 +169,8 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
   const schema = object({
     spec: object({
       a: { ...text, pattern: '^a$' },
-      b: whole,
-      items: list(object({ name: text, v: { ...whole, minimum: 5 } }), {
+      b: integer,
+      items: list(object({ name: text, v: { ...integer, minimum: 5 } }), {
         'x-kubernetes-list-type': 'map',
         'x-kubernetes-list-map-keys': ['name'],
       }),
@@ -179,7 +186,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       ],
     },
   };
-  const now = {
+  const updated = {
     spec: {
       a: 'x',
       b: 2,
@@ -189,7 +196,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       ],
     },
   };
-  t.same(schemaValueErrors(schema, now, old), []);
+  t.same(schemaValueErrors(schema, updated, old), []);
   const worse = { spec: { a: 'y', b: 2, items: [{ name: 'q', v: 2 }] } };
   t.same(
     schemaValueErrors(schema, worse, old).map(({ field }) => field),
@@ -197,7 +204,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
   );
 });
 
-const embedded: Schema = { ...open, 'x-kubernetes-embedded-resource': true };
+const embedded: Schema = { ...preserveUnknown, 'x-kubernetes-embedded-resource': true };
 
 /** A schema, a value, the value after pruning, and the paths of the removed fields. */
 const prunings: readonly (readonly [
@@ -221,9 +228,9 @@ const prunings: readonly (readonly [
     ['a.k.c'],
   ],
   [object({ a: { type: 'object' } }), { a: { b: 1 } }, { a: {} }, ['a.b']],
-  [object({ a: open }), { a: { b: { c: [1] } } }, { a: { b: { c: [1] } } }, []],
+  [object({ a: preserveUnknown }), { a: { b: { c: [1] } } }, { a: { b: { c: [1] } } }, []],
   [
-    object({ a: { ...open, properties: { b: object({ c: text }) } } }),
+    object({ a: { ...preserveUnknown, properties: { b: object({ c: text }) } } }),
     { a: { x: 1, b: { c: 'c', d: 1 } } },
     { a: { x: 1, b: { c: 'c' } } },
     ['a.b.d'],
@@ -262,7 +269,7 @@ const prunings: readonly (readonly [
     ['a[0].b.c'],
   ],
   [
-    object({ a: { ...open, 'x-kubernetes-embedded-resource': true } }),
+    object({ a: { ...preserveUnknown, 'x-kubernetes-embedded-resource': true } }),
     {
       a: {
         kind: 'Any',
@@ -286,10 +293,10 @@ const prunings: readonly (readonly [
 ];
 
 t.test('unknown fields are pruned', async (t) => {
-  for (const [schema, value, left, paths] of prunings) {
+  for (const [schema, value, pruned, paths] of prunings) {
     const object = deepClone(value);
     t.same(prune(schema, object, true), paths, JSON.stringify(value));
-    t.same(object, left);
+    t.same(object, pruned);
   }
 });
 
@@ -303,7 +310,7 @@ const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unkn
   [object({ a: text }), { a: null }, {}],
   [object({ a: { ...text, nullable: true } }), { a: null }, { a: null }],
   [object({ a: { ...bool, default: false } }), {}, { a: false }],
-  [object({ a: { ...whole, default: 0 } }), {}, { a: 0 }],
+  [object({ a: { ...integer, default: 0 } }), {}, { a: 0 }],
   [object({ a: object({ b: { ...text, default: 'd' } }) }), {}, {}],
   [object({ a: object({ b: { ...text, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
   [object({ a: object({ b: { ...text, default: 'd' } }, { default: {} }) }), {}, { a: { b: 'd' } }],
@@ -317,7 +324,7 @@ const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unkn
   [object({ a: map({ ...text, default: 'd' }) }), { a: { k: null } }, { a: { k: 'd' } }],
   [object({ a: map(text) }), { a: { k: null } }, { a: {} }],
   [object({ a: map(object({ b: { ...text, default: 'd' } })) }), { a: { k: {} } }, { a: { k: { b: 'd' } } }],
-  [object({ a: { ...open, default: { x: [1] } } }), {}, { a: { x: [1] } }],
+  [object({ a: { ...preserveUnknown, default: { x: [1] } } }), {}, { a: { x: [1] } }],
   [object({ constructor: { ...text, default: 'd' } }), {}, { constructor: 'd' }],
 ];
 
@@ -327,7 +334,7 @@ t.test('defaults are set', async (t) => {
     applySchemaDefaults(schema, object);
     t.same(object, filled, JSON.stringify([schema, value]));
   }
-  const schema = object({ a: { ...open, default: { x: [1] } } });
+  const schema = object({ a: { ...preserveUnknown, default: { x: [1] } } });
   const [first, other] = [{}, {}];
   applySchemaDefaults(schema, first);
   applySchemaDefaults(schema, other);
@@ -341,7 +348,7 @@ const byPort: Schema = {
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['port', 'protocol'],
 };
-const port = object({ port: whole, protocol: { ...text, default: 'TCP' } });
+const port = object({ port: integer, protocol: { ...text, default: 'TCP' } });
 
 t.test('items of sets and map lists are unique', async (t) => {
   const cases: readonly (readonly [Schema, unknown, readonly string[]])[] = [
@@ -378,8 +385,8 @@ t.test('items of sets and map lists are unique', async (t) => {
 
 t.test('embedded objects must have a kind and an apiVersion', async (t) => {
   const schema = object({ one: embedded, many: list(embedded) });
-  const whole = { apiVersion: 'v1', kind: 'Pod' };
-  t.same(embeddedErrors(schema, { one: whole, many: [whole] }, ''), []);
+  const complete = { apiVersion: 'v1', kind: 'Pod' };
+  t.same(embeddedErrors(schema, { one: complete, many: [complete] }, ''), []);
   t.same(
     embeddedErrors(schema, { one: { kind: 'Pod' }, many: [{}] }, '').map(
       ({ field, message }) => `${field}: ${message}`,

@@ -17,9 +17,9 @@ import {
   statusErrors,
   validate,
 } from '../../src/index.js';
-import { accepted, findings } from '../support.js';
+import { decodeWithDefaults, findings } from '../support.js';
 
-const of = (kind: KindInfo, fields: object, old?: object, subresource = '') =>
+const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = '') =>
   findings(
     kind,
     { metadata: { name: 'x' }, ...fields },
@@ -27,10 +27,10 @@ const of = (kind: KindInfo, fields: object, old?: object, subresource = '') =>
     subresource,
   );
 /** Removes the explanation of the name's format from an error. */
-const short = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
+const shorten = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
 
 t.test('validation of object names by kind', async (t) => {
-  const name = (kind: KindInfo, text: string) => findings(kind, { metadata: { name: text } }).map(short);
+  const name = (kind: KindInfo, text: string) => findings(kind, { metadata: { name: text } }).map(shorten);
   t.same(findings(configMapKind, {}), ['metadata.name: Required value: name or generateName is required']);
   t.same(name(configMapKind, 'a.b'), []);
   t.same(name(configMapKind, 'A'), ['metadata.name: Invalid value: "A": a lowercase RFC 1123 subdomain']);
@@ -49,7 +49,8 @@ t.test('validation of object names by kind', async (t) => {
 });
 
 t.test('validation of labels and annotations', async (t) => {
-  const metadata = (more: object) => findings(configMapKind, { metadata: { name: 'x', ...more } }).map(short);
+  const metadata = (more: object) =>
+    findings(configMapKind, { metadata: { name: 'x', ...more } }).map(shorten);
   t.same(
     metadata({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
     [],
@@ -83,16 +84,16 @@ t.test('owner references must be complete', async (t) => {
 const effects = 'supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"';
 
 t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', async (t) => {
-  t.same(of(nodeKind, { spec: { taints: [{ key: 'a', value: 'b', effect: 'NoExecute' }] } }), []);
+  t.same(errorsOf(nodeKind, { spec: { taints: [{ key: 'a', value: 'b', effect: 'NoExecute' }] } }), []);
   t.same(
-    of(nodeKind, {
+    errorsOf(nodeKind, {
       spec: {
         taints: [
           { key: '', effect: 'x' },
           { key: 'a', value: '-' },
         ],
       },
-    }).map(short),
+    }).map(shorten),
     [
       'metadata.taints[0].key: Invalid value: "": name part must be non-empty',
       'metadata.taints[0].key: Invalid value: "": name part',
@@ -102,15 +103,15 @@ t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', asy
     ],
   );
   const taint = { key: 'a', effect: 'NoSchedule' };
-  t.same(of(nodeKind, { spec: { taints: [taint, { ...taint, effect: 'NoExecute' }, taint] } }), [
+  t.same(errorsOf(nodeKind, { spec: { taints: [taint, { ...taint, effect: 'NoExecute' }, taint] } }), [
     'metadata.taints[2]: Duplicate value: {"Key":"a","Value":"","Effect":"NoSchedule","TimeAdded":null}: taints must be unique by key and effect pair',
   ]);
-  t.same(of(nodeKind, { spec: { podCIDRs: ['10.0.0.0/33'] } }), [
+  t.same(errorsOf(nodeKind, { spec: { podCIDRs: ['10.0.0.0/33'] } }), [
     'spec.podCIDRs[0]: Invalid value: "10.0.0.0/33": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ]);
   const address = { type: 'InternalIP', address: '127.32.0.1' };
   t.same(
-    of(
+    errorsOf(
       nodeKind,
       { status: { addresses: [address, address], capacity: { cpu: '-1' }, allocatable: {} } },
       {},
@@ -125,49 +126,63 @@ t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', asy
 
 t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
   const spec = { podCIDR: '10.0.1.0/24', podCIDRs: ['10.0.1.0/24'], providerID: 'a' };
-  t.same(of(nodeKind, { spec }, {}), []);
-  t.same(of(nodeKind, { spec: { ...spec, unschedulable: true } }, { spec }), []);
-  t.same(of(nodeKind, { spec: { podCIDRs: ['10.0.2.0/24'], providerID: 'b' } }, { spec }), [
+  t.same(errorsOf(nodeKind, { spec }, {}), []);
+  t.same(errorsOf(nodeKind, { spec: { ...spec, unschedulable: true } }, { spec }), []);
+  t.same(errorsOf(nodeKind, { spec: { podCIDRs: ['10.0.2.0/24'], providerID: 'b' } }, { spec }), [
     'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid',
     'spec.providerID: Forbidden: node updates may not change providerID except from "" to valid',
   ]);
   const changed = 'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid';
-  t.same(of(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [changed]);
-  t.same(of(nodeKind, { spec: { podCIDR: '10.0.2.0/24' } }, { spec: { podCIDR: '10.0.1.0/24' } }), [changed]);
-  t.same(of(nodeKind, { spec: { podCIDR: '10.0.1.0' } }), [
+  t.same(errorsOf(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [changed]);
+  t.same(errorsOf(nodeKind, { spec: { podCIDR: '10.0.2.0/24' } }, { spec: { podCIDR: '10.0.1.0/24' } }), [
+    changed,
+  ]);
+  t.same(errorsOf(nodeKind, { spec: { podCIDR: '10.0.1.0' } }), [
     'spec.podCIDRs[0]: Invalid value: "10.0.1.0": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ]);
   const stored = { spec: { podCIDR: '10.0.1.0' } };
-  t.same(of(nodeKind, { ...stored, status: {} }, stored), [], 'an invalid stored podCIDR may stay');
+  t.same(errorsOf(nodeKind, { ...stored, status: {} }, stored), [], 'an invalid stored podCIDR may stay');
 });
 
 t.test("the addresses in a Service's status", async (t) => {
-  const at = (ingress: readonly object[], { type = 'LoadBalancer', old = [] as readonly object[] } = {}) => {
+  const ingressErrors = (
+    ingress: readonly object[],
+    { type = 'LoadBalancer', old = [] as readonly object[] } = {},
+  ) => {
     const service = (list: readonly object[]) => ({
       spec: { type, ports: [{ port: 80 }] },
       status: { loadBalancer: { ingress: list } },
     });
-    return of(serviceKind, service(ingress), service(old), 'status').map(short);
+    return errorsOf(serviceKind, service(ingress), service(old), 'status').map(shorten);
   };
   const field = 'status.loadBalancer.ingress';
-  t.same(at([{ ip: '127.0.0.9', ipMode: 'VIP' }, { ip: 'fd00::1' }, { hostname: 'a.example' }]), []);
-  t.same(at([{ ip: 'x', ipMode: 'Other' }, { hostname: '10.0.0.1', ipMode: 'VIP' }, { hostname: 'A' }]), [
-    `${field}[0].ip: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)`,
-    `${field}[0].ipMode: Unsupported value: "Other": supported values: "Proxy", "VIP"`,
-    `${field}[1].ipMode: Forbidden: may not be specified when \`ip\` is not set`,
-    `${field}[1].hostname: Invalid value: "10.0.0.1": must be a DNS name, not an IP address`,
-    `${field}[2].hostname: Invalid value: "A": a lowercase RFC 1123 subdomain`,
-  ]);
-  t.same(at([{ ip: '127.0.0.9' }], { type: 'ClusterIP' }), [
+  t.same(
+    ingressErrors([{ ip: '127.0.0.9', ipMode: 'VIP' }, { ip: 'fd00::1' }, { hostname: 'a.example' }]),
+    [],
+  );
+  t.same(
+    ingressErrors([{ ip: 'x', ipMode: 'Other' }, { hostname: '10.0.0.1', ipMode: 'VIP' }, { hostname: 'A' }]),
+    [
+      `${field}[0].ip: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)`,
+      `${field}[0].ipMode: Unsupported value: "Other": supported values: "Proxy", "VIP"`,
+      `${field}[1].ipMode: Forbidden: may not be specified when \`ip\` is not set`,
+      `${field}[1].hostname: Invalid value: "10.0.0.1": must be a DNS name, not an IP address`,
+      `${field}[2].hostname: Invalid value: "A": a lowercase RFC 1123 subdomain`,
+    ],
+  );
+  t.same(ingressErrors([{ ip: '127.0.0.9' }], { type: 'ClusterIP' }), [
     `${field}: Forbidden: may only be used when \`spec.type\` is 'LoadBalancer'`,
   ]);
-  t.same(at([{ ip: 'x' }], { old: [{ ip: 'x' }] }), [], 'an invalid stored address may stay');
+  t.same(ingressErrors([{ ip: 'x' }], { old: [{ ip: 'x' }] }), [], 'an invalid stored address may stay');
 });
 
 t.test("validation of a Lease's duration and transitions", async (t) => {
-  t.same(of(leaseKind, {}), []);
-  t.same(of(leaseKind, { spec: { leaseDurationSeconds: 1, leaseTransitions: 0, holderIdentity: 'x' } }), []);
-  t.same(of(leaseKind, { spec: { leaseDurationSeconds: 0, leaseTransitions: -1 } }), [
+  t.same(errorsOf(leaseKind, {}), []);
+  t.same(
+    errorsOf(leaseKind, { spec: { leaseDurationSeconds: 1, leaseTransitions: 0, holderIdentity: 'x' } }),
+    [],
+  );
+  t.same(errorsOf(leaseKind, { spec: { leaseDurationSeconds: 0, leaseTransitions: -1 } }), [
     'spec.leaseDurationSeconds: Invalid value: 0: must be greater than 0',
     'spec.leaseTransitions: Invalid value: -1: must be greater than or equal to 0',
   ]);
@@ -178,7 +193,7 @@ const dnsText = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
 
 t.test('subsets of endpoints', async (t) => {
   const subsets = (...list: object[]) =>
-    of(endpointsKind, { subsets: list }).map((text) => text.replace(dnsText, '$1'));
+    errorsOf(endpointsKind, { subsets: list }).map((text) => text.replace(dnsText, '$1'));
   t.same(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
   t.same(subsets({ ports: [{ port: 80 }] }), [
     'subsets[0]: Required value: must specify `addresses` or `notReadyAddresses`',
@@ -216,7 +231,7 @@ t.test(
   'an EndpointSlice needs addresses of its type, unique port names, and an unchanged type',
   async (t) => {
     const slice = (more: object, old?: object) =>
-      of(
+      errorsOf(
         endpointSliceKind,
         { addressType: 'IPv4', endpoints: [], ...more },
         old && { addressType: 'IPv4', endpoints: [], ...old },
@@ -261,19 +276,21 @@ t.test(
 t.test('role rules must name verbs and resources', async (t) => {
   const rule = { apiGroups: [''], resources: ['pods'], verbs: ['get'] };
   const urls = { nonResourceURLs: ['/healthz'], verbs: ['get'] };
-  t.same(of(roleKind, { rules: [rule] }), []);
-  t.same(of(clusterRoleKind, { rules: [rule, urls] }), []);
-  t.same(of(roleKind, { rules: [rule, { verbs: [] }] }), [
+  t.same(errorsOf(roleKind, { rules: [rule] }), []);
+  t.same(errorsOf(clusterRoleKind, { rules: [rule, urls] }), []);
+  t.same(errorsOf(roleKind, { rules: [rule, { verbs: [] }] }), [
     'rules[1].verbs: Required value: verbs must contain at least one value',
     'rules[1].apiGroups: Required value: resource rules must supply at least one api group',
     'rules[1].resources: Required value: resource rules must supply at least one resource',
   ]);
-  const at = 'rules[0].nonResourceURLs: Invalid value: ["/healthz"]';
-  t.same(of(roleKind, { rules: [urls] }), [`${at}: namespaced rules cannot apply to non-resource URLs`]);
-  t.same(of(clusterRoleKind, { rules: [{ ...rule, ...urls }] }), [
-    `${at}: rules cannot apply to both regular resources and non-resource URLs`,
+  const errorPrefix = 'rules[0].nonResourceURLs: Invalid value: ["/healthz"]';
+  t.same(errorsOf(roleKind, { rules: [urls] }), [
+    `${errorPrefix}: namespaced rules cannot apply to non-resource URLs`,
   ]);
-  t.same(of(clusterRoleKind, { aggregationRule: {} }), [
+  t.same(errorsOf(clusterRoleKind, { rules: [{ ...rule, ...urls }] }), [
+    `${errorPrefix}: rules cannot apply to both regular resources and non-resource URLs`,
+  ]);
+  t.same(errorsOf(clusterRoleKind, { aggregationRule: {} }), [
     'aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil',
   ]);
 });
@@ -281,7 +298,7 @@ t.test('role rules must name verbs and resources', async (t) => {
 t.test('a RoleBinding grants a role to subjects, and cannot change its role', async (t) => {
   const roleRef = { kind: 'ClusterRole', name: 'r' };
   const binding = (kind: KindInfo, subjects: object[], more: object = {}) =>
-    of(kind, { roleRef, subjects, ...more }).map(short);
+    errorsOf(kind, { roleRef, subjects, ...more }).map(shorten);
   const account = { kind: 'ServiceAccount', name: 's' };
   t.same(
     binding(roleBindingKind, [account, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),
@@ -307,14 +324,14 @@ t.test('a RoleBinding grants a role to subjects, and cannot change its role', as
     'roleRef.kind: Unsupported value: "Role": supported values: "ClusterRole"',
     'roleRef.name: Invalid value: "a/b": may not contain \'/\'',
   ]);
-  t.match(of(roleBindingKind, { roleRef: { kind: 'Role', name: 'other' } }, { roleRef }), [
+  t.match(errorsOf(roleBindingKind, { roleRef: { kind: 'Role', name: 'other' } }, { roleRef }), [
     /^roleRef: Invalid value: \{.*\}: cannot change roleRef$/,
   ]);
 });
 
 t.test('ports of a Service need different names', async (t) => {
   const service = (spec: object, old?: object) =>
-    of(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
+    errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
   t.same(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
   t.same(service({}), ['spec.ports: Required value']);
   t.same(service({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
@@ -359,9 +376,11 @@ t.test('ports of a Service need different names', async (t) => {
 });
 
 t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
-  t.same(of(configMapKind, { data: { 'a.b-C_1': 'x' }, binaryData: { b: 'eA==' } }), []);
+  t.same(errorsOf(configMapKind, { data: { 'a.b-C_1': 'x' }, binaryData: { b: 'eA==' } }), []);
   t.same(
-    of(configMapKind, { data: { 'a b': '', '..': '', '..a': '', c: '' }, binaryData: { c: '' } }).map(short),
+    errorsOf(configMapKind, { data: { 'a b': '', '..': '', '..a': '', c: '' }, binaryData: { c: '' } }).map(
+      shorten,
+    ),
     [
       'data[a b]: Invalid value: "a b": a valid config key',
       'data[..]: Invalid value: "..": must not be \'..\'',
@@ -369,13 +388,13 @@ t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
       'data[c]: Invalid value: "c": duplicate of key present in binaryData',
     ],
   );
-  t.same(of(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'a million bytes');
-  t.same(of(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
+  t.same(errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'a million bytes');
+  t.same(errorsOf(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
     '[]: Too long: may not be more than 1048576 bytes',
   ]);
   const bytes = (count: number) => ({ data: { a: Buffer.alloc(count).toString('base64') } });
-  t.same(of(secretKind, bytes(2 ** 20)), [], 'the limit applies to the decoded bytes');
-  t.same(of(secretKind, bytes(2 ** 20 + 1)), ['data: Too long: may not be more than 1048576 bytes']);
+  t.same(errorsOf(secretKind, bytes(2 ** 20)), [], 'the limit applies to the decoded bytes');
+  t.same(errorsOf(secretKind, bytes(2 ** 20 + 1)), ['data: Too long: may not be more than 1048576 bytes']);
 });
 
 t.test('a Secret has the keys that its type requires', async (t) => {
@@ -391,24 +410,26 @@ t.test('a Secret has the keys that its type requires', async (t) => {
     ],
     ['example.com/own', []],
   ];
-  for (const [type, wanted] of rows) t.same(of(secretKind, { type }), wanted, type);
-  t.same(of(secretKind, { type: 'kubernetes.io/basic-auth', stringData: { password: 'x' } }), []);
-  t.same(of(secretKind, { type: 'a' }, { type: 'b' }), ['type: Invalid value: "a": field is immutable']);
+  for (const [type, wanted] of rows) t.same(errorsOf(secretKind, { type }), wanted, type);
+  t.same(errorsOf(secretKind, { type: 'kubernetes.io/basic-auth', stringData: { password: 'x' } }), []);
+  t.same(errorsOf(secretKind, { type: 'a' }, { type: 'b' }), [
+    'type: Invalid value: "a": field is immutable',
+  ]);
 });
 
 t.test('immutable ConfigMaps and Secrets keep their data', async (t) => {
   const frozen = { immutable: true, data: { a: 'eA==' } };
   const text = 'Forbidden: field is immutable when `immutable` is set';
   for (const kind of [configMapKind, secretKind]) {
-    t.same(of(kind, frozen, frozen), []);
-    t.same(of(kind, { data: { a: 'eQ==' } }, frozen), [`immutable: ${text}`, `data: ${text}`]);
+    t.same(errorsOf(kind, frozen, frozen), []);
+    t.same(errorsOf(kind, { data: { a: 'eQ==' } }, frozen), [`immutable: ${text}`, `data: ${text}`]);
   }
-  t.same(of(configMapKind, { ...frozen, binaryData: { b: 'eA==' } }, frozen), [`binaryData: ${text}`]);
+  t.same(errorsOf(configMapKind, { ...frozen, binaryData: { b: 'eA==' } }, frozen), [`binaryData: ${text}`]);
 });
 
 t.test('the response for an invalid object contains all errors, as text and as causes', async (t) => {
   const kind = findResourceByName('deployments') ?? configMapKind;
-  const object = accepted(kind, { metadata: { name: 'D' } });
+  const object = decodeWithDefaults(kind, { metadata: { name: 'D' } });
   const { status } = statusErrors.invalid(
     kind,
     'D',

@@ -2,8 +2,8 @@ import t from 'tap';
 import { podKind } from '../../src/index.js';
 import { findings, podWith } from '../support.js';
 
-const ofPod = (spec: object, container: object = {}) => findings(podKind, podWith(spec, container));
-const ofContainer = (container: object) => ofPod({}, container);
+const podErrors = (spec: object, container: object = {}) => findings(podKind, podWith(spec, container));
+const containerErrors = (container: object) => podErrors({}, container);
 const named = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
 const labelText =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
@@ -189,14 +189,14 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
 for (const [what, container, wanted] of containerRows) {
   t.test(`container: ${what}`, async (t) => {
     t.same(
-      ofContainer(container),
+      containerErrors(container),
       wanted.map((text) => `spec.containers[0].${text}`),
     );
   });
 }
 
 t.test('a typical pod is valid', async (t) => {
-  t.same(ofPod({}), []);
+  t.same(podErrors({}), []);
   const volumes = [
     { name: 'a', emptyDir: {} },
     { name: 'b', hostPath: { path: '/x' } },
@@ -209,7 +209,7 @@ t.test('a typical pod is valid', async (t) => {
     { name: 'i', image: 'i' },
     { name: 'side', image: 'i', restartPolicy: 'Always', startupProbe: { tcpSocket: { port: 1 } } },
   ];
-  t.same(ofPod({ volumes, initContainers }, { volumeMounts: mounts }), []);
+  t.same(podErrors({ volumes, initContainers }, { volumeMounts: mounts }), []);
 });
 
 t.test('a pod needs containers', async (t) => {
@@ -218,7 +218,7 @@ t.test('a pod needs containers', async (t) => {
 });
 
 t.test('for a duplicate container name, the error has the position of the second one', async (t) => {
-  const pod = (initContainers: object[], containers: object[]) => ofPod({ initContainers, containers });
+  const pod = (initContainers: object[], containers: object[]) => podErrors({ initContainers, containers });
   t.same(pod([], named('a', 'b', 'a', 'a')), [
     'spec.containers[2].name: Duplicate value: "a"',
     'spec.containers[3].name: Duplicate value: "a"',
@@ -230,25 +230,25 @@ t.test('for a duplicate container name, the error has the position of the second
 t.test('an init container has no probes or hooks, unless it is a sidecar', async (t) => {
   const livenessProbe = { tcpSocket: { port: 1 } };
   const lifecycle = { preStop: { sleep: { seconds: 1 } } };
-  t.same(ofPod({ initContainers: [{ name: 'i', image: 'i', livenessProbe, lifecycle }] }), [
+  t.same(podErrors({ initContainers: [{ name: 'i', image: 'i', livenessProbe, lifecycle }] }), [
     'spec.initContainers[0].lifecycle: Forbidden: may not be set for init containers without restartPolicy=Always',
     'spec.initContainers[0].livenessProbe: Forbidden: may not be set for init containers without restartPolicy=Always',
   ]);
 });
 
 t.test('volumes have unique names and one source each', async (t) => {
-  t.same(ofPod({ volumes: [{ name: 'a' }, { name: 'b' }, { name: 'a' }] }), [
+  t.same(podErrors({ volumes: [{ name: 'a' }, { name: 'b' }, { name: 'a' }] }), [
     'spec.volumes[2].name: Duplicate value: "a"',
   ]);
-  t.same(ofPod({ volumes: [{ emptyDir: {} }, { name: 'B_' }] }), [
+  t.same(podErrors({ volumes: [{ emptyDir: {} }, { name: 'B_' }] }), [
     'spec.volumes[0].name: Required value',
     `spec.volumes[1].name: Invalid value: "B_": ${labelText}`,
   ]);
-  t.same(ofPod({ volumes: [{ name: 'a', emptyDir: {}, secret: { secretName: 's' } }] }), [
+  t.same(podErrors({ volumes: [{ name: 'a', emptyDir: {}, secret: { secretName: 's' } }] }), [
     'spec.volumes[0].secret: Forbidden: may not specify more than 1 volume type',
   ]);
   t.same(
-    ofPod({
+    podErrors({
       volumes: [
         { name: 'a', secret: {} },
         { name: 'b', configMap: {} },
@@ -265,7 +265,7 @@ t.test('volumes have unique names and one source each', async (t) => {
 
 t.test('ranges of the fields in a pod', async (t) => {
   t.same(
-    ofPod({
+    podErrors({
       restartPolicy: 'Sometimes',
       dnsPolicy: 'None of them',
       activeDeadlineSeconds: 0,
@@ -312,58 +312,62 @@ t.test('validation of tolerations', async (t) => {
   ];
   for (const [toleration, wanted] of rows)
     t.same(
-      ofPod({ tolerations: [toleration] }),
+      podErrors({ tolerations: [toleration] }),
       wanted.map((text) => `spec.tolerations[0].${text.replaceAll('\\"', '"')}`),
       JSON.stringify(toleration),
     );
 });
 
-const onUpdate = (before: object, after: object) =>
+const updateErrors = (before: object, after: object) =>
   findings(podKind, podWith(after), podWith(before)).map((text) => text.replace(/ than `spec.*/, ''));
-const onlyThese = 'spec: Forbidden: pod updates may not change fields other';
+const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('tolerations of a pod can be added, and their seconds changed, but not removed', async (t) => {
   const a = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   const b = { key: 'b', operator: 'Exists' };
-  const retained =
+  const tolerationError =
     'spec.tolerations: Forbidden: existing toleration can not be modified except its tolerationSeconds';
-  t.same(onUpdate({ tolerations: [a] }, { tolerations: [b, { ...a, tolerationSeconds: 9 }] }), []);
-  t.same(onUpdate({ tolerations: [{ ...a, tolerationSeconds: 9 }] }, { tolerations: [a] }), []);
-  t.same(onUpdate({}, { tolerations: [a] }), []);
-  t.same(onUpdate({ tolerations: [a, b] }, { tolerations: [a] }), [retained]);
-  t.same(onUpdate({ tolerations: [a] }, {}), [retained]);
-  t.same(onUpdate({ tolerations: [a] }, { tolerations: [{ ...a, effect: 'NoSchedule' }] }), [retained]);
+  t.same(updateErrors({ tolerations: [a] }, { tolerations: [b, { ...a, tolerationSeconds: 9 }] }), []);
+  t.same(updateErrors({ tolerations: [{ ...a, tolerationSeconds: 9 }] }, { tolerations: [a] }), []);
+  t.same(updateErrors({}, { tolerations: [a] }), []);
+  t.same(updateErrors({ tolerations: [a, b] }, { tolerations: [a] }), [tolerationError]);
+  t.same(updateErrors({ tolerations: [a] }, {}), [tolerationError]);
+  t.same(updateErrors({ tolerations: [a] }, { tolerations: [{ ...a, effect: 'NoSchedule' }] }), [
+    tolerationError,
+  ]);
 });
 
 t.test('only images, a shorter deadline and removed gates can change in a pod', async (t) => {
-  t.same(onUpdate({ containers: named('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
+  t.same(updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
   t.same(
-    onUpdate({ containers: named('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
-    [onlyThese],
+    updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
+    [immutableError],
     'the new tag changes the default imagePullPolicy, which is immutable',
   );
-  const pulled = (image: string) => ({ containers: [{ name: 'a', image, imagePullPolicy: 'Always' }] });
-  t.same(onUpdate(pulled('i'), pulled('j')), []);
-  t.same(onUpdate({}, { nodeName: 'n' }), [onlyThese]);
-  t.same(onUpdate({}, { terminationGracePeriodSeconds: 1 }), [onlyThese]);
+  const alwaysPulling = (image: string) => ({
+    containers: [{ name: 'a', image, imagePullPolicy: 'Always' }],
+  });
+  t.same(updateErrors(alwaysPulling('i'), alwaysPulling('j')), []);
+  t.same(updateErrors({}, { nodeName: 'n' }), [immutableError]);
+  t.same(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
   const deadline = (seconds?: number) => (seconds === undefined ? {} : { activeDeadlineSeconds: seconds });
-  t.same(onUpdate(deadline(), deadline(9)), []);
-  t.same(onUpdate(deadline(9), deadline(8)), []);
-  t.same(onUpdate(deadline(8), deadline(9)), [
+  t.same(updateErrors(deadline(), deadline(9)), []);
+  t.same(updateErrors(deadline(9), deadline(8)), []);
+  t.same(updateErrors(deadline(8), deadline(9)), [
     'spec.activeDeadlineSeconds: Invalid value: 9: must be less than or equal to previous value',
   ]);
-  t.same(onUpdate(deadline(8), deadline()), [
+  t.same(updateErrors(deadline(8), deadline()), [
     'spec.activeDeadlineSeconds: Invalid value: null: must not update from a positive integer to nil value',
   ]);
   const gates = (...names: string[]) => ({ schedulingGates: names.map((name) => ({ name })) });
-  t.same(onUpdate(gates('a', 'b'), gates('b')), []);
-  t.same(onUpdate(gates('a'), gates('a', 'b')), [
+  t.same(updateErrors(gates('a', 'b'), gates('b')), []);
+  t.same(updateErrors(gates('a'), gates('a', 'b')), [
     "spec.schedulingGates[1].name: Forbidden: only deletion is allowed, but found new scheduling gate 'b'",
   ]);
 });
 
 t.test('containers of a pod cannot be added or removed', async (t) => {
-  t.same(onUpdate({}, { containers: named('c', 'd'), initContainers: named('i') }), [
+  t.same(updateErrors({}, { containers: named('c', 'd'), initContainers: named('i') }), [
     'spec.containers: Forbidden: pod updates may not add or remove containers',
   ]);
 });

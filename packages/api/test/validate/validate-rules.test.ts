@@ -3,7 +3,7 @@ import { findResourceByName } from '../../src/index.js';
 import { findings } from '../support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
 const target = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
 const storage = { resources: { requests: { storage: '1Gi' } } };
@@ -16,7 +16,7 @@ const hook = {
   rules,
 };
 const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
-const definition = {
+const crdSpec = {
   group: 'e.com',
   scope: 'Cluster',
   names: { plural: 'xs', kind: 'X' },
@@ -26,7 +26,7 @@ const csr = Buffer.from(
   '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
 ).toString('base64');
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
-const path = (more: object) => ({
+const ingressSpec = (more: object) => ({
   rules: [
     {
       http: {
@@ -91,7 +91,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ['ds', { spec: { selector, template } }, []],
   [
     'ds',
-    { spec: { selector, template: once } },
+    { spec: { selector, template: jobPodTemplate } },
     [
       'spec.template.metadata.labels: Invalid value: null: `selector` does not match template `labels`',
       'spec.template.spec.restartPolicy: Unsupported value: "Never": supported values: "Always"',
@@ -116,7 +116,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     { spec: { selector: { a: 'c' }, template } },
     ['spec.template.metadata.labels: Invalid value: {"a":"b"}: `selector` does not match template `labels`'],
   ],
-  ['job', { spec: { template: once } }, []],
+  ['job', { spec: { template: jobPodTemplate } }, []],
   [
     'job',
     { spec: { template } },
@@ -124,12 +124,12 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   [
     'job',
-    { spec: { template: once, completionMode: 'Indexed', parallelism: 2 } },
+    { spec: { template: jobPodTemplate, completionMode: 'Indexed', parallelism: 2 } },
     ['spec.completions: Required value: when completion mode is Indexed'],
   ],
   [
     'job',
-    { spec: { template: once, backoffLimit: -1, ttlSecondsAfterFinished: -2 } },
+    { spec: { template: jobPodTemplate, backoffLimit: -1, ttlSecondsAfterFinished: -2 } },
     [
       'spec.backoffLimit: Invalid value: -1: must be greater than or equal to 0',
       'spec.ttlSecondsAfterFinished: Invalid value: -2: must be greater than or equal to 0',
@@ -143,15 +143,31 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.template.spec.containers: Required value',
     ],
   ],
-  ['cj', { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: once } } } }, []],
   [
     'cj',
-    { spec: { schedule: '@hourly', timeZone: 'Europe/Berlin', jobTemplate: { spec: { template: once } } } },
+    { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPodTemplate } } } },
     [],
   ],
   [
     'cj',
-    { spec: { schedule: '61 * * * *', timeZone: 'Nowhere/X', jobTemplate: { spec: { template: once } } } },
+    {
+      spec: {
+        schedule: '@hourly',
+        timeZone: 'Europe/Berlin',
+        jobTemplate: { spec: { template: jobPodTemplate } },
+      },
+    },
+    [],
+  ],
+  [
+    'cj',
+    {
+      spec: {
+        schedule: '61 * * * *',
+        timeZone: 'Nowhere/X',
+        jobTemplate: { spec: { template: jobPodTemplate } },
+      },
+    },
     [
       'spec.schedule: Invalid value: "61 * * * *": end of range (61) above maximum (59): 61',
       'spec.timeZone: Invalid value: "Nowhere/X": unknown time zone Nowhere/X',
@@ -159,7 +175,13 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   [
     'cj',
-    { spec: { schedule: '* * *', concurrencyPolicy: 'X', jobTemplate: { spec: { template: once } } } },
+    {
+      spec: {
+        schedule: '* * *',
+        concurrencyPolicy: 'X',
+        jobTemplate: { spec: { template: jobPodTemplate } },
+      },
+    },
     [
       'spec.concurrencyPolicy: Unsupported value: "X": supported values: "Allow", "Forbid", "Replace"',
       'spec.schedule: Invalid value: "* * *": expected exactly 5 fields, found 3: [* * *]',
@@ -169,7 +191,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'cj',
     {
       metadata: { name: 'a'.repeat(53) },
-      spec: { schedule: '@daily', jobTemplate: { spec: { template: once } } },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template: jobPodTemplate } } },
     },
     [`metadata.name: Invalid value: "${'a'.repeat(53)}": must be no more than 52 characters`],
   ],
@@ -209,7 +231,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'job',
     {
       spec: {
-        template: { spec: { ...once.spec, restartPolicy: 'OnFailure' } },
+        template: { spec: { ...jobPodTemplate.spec, restartPolicy: 'OnFailure' } },
         podFailurePolicy: { rules: [] },
         maxFailedIndexes: 1,
       },
@@ -297,16 +319,16 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     ],
   ],
   ['csinodes', { spec: { drivers: [{ name: 'a' }] } }, ['spec.drivers[0].nodeID: Required value']],
-  ['ing', { spec: path({}) }, []],
+  ['ing', { spec: ingressSpec({}) }, []],
   ['ing', { spec: {} }, ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified']],
   [
     'ing',
-    { spec: path({ pathType: undefined, path: 'x' }) },
+    { spec: ingressSpec({ pathType: undefined, path: 'x' }) },
     ['spec.rules[0].http.paths[0].pathType: Required value: pathType must be specified'],
   ],
   [
     'ing',
-    { spec: path({ backend: { service: { name: 's', port: {} } } }) },
+    { spec: ingressSpec({ backend: { service: { name: 's', port: {} } } }) },
     ['spec.rules[0].http.paths[0].backend: Required value: port name or number is required'],
   ],
   [
@@ -401,12 +423,12 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.validations[0].expression: Required value: expression is not specified',
     ],
   ],
-  ['crd', { metadata: { name: 'xs.e.com' }, spec: definition }, []],
+  ['crd', { metadata: { name: 'xs.e.com' }, spec: crdSpec }, []],
   [
     'crd',
     {
       metadata: { name: 'y' },
-      spec: { ...definition, versions: [{ ...version, storage: false, schema: undefined }] },
+      spec: { ...crdSpec, versions: [{ ...version, storage: false, schema: undefined }] },
     },
     [
       'metadata.name: Invalid value: "y": must be spec.names.plural+"."+spec.group',
@@ -472,8 +494,8 @@ const kindOf = (name: string) => {
 };
 
 t.test('objects of each kind get the expected validation errors', async (t) => {
-  for (const [name, body, wrong] of cases) {
+  for (const [name, body, expectedErrors] of cases) {
     const found = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
-    t.same(found.sort(), [...wrong].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
+    t.same(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
   }
 });

@@ -3,7 +3,7 @@ import { type Row, type Table, testTables } from '../table-support.js';
 
 const named = (part: object) => ({ metadata: { name: 'x' }, ...part });
 const withSpec = (base: object) => (part: object) => named({ spec: { ...base, ...part } });
-const c = 'spec.containers[0]';
+const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
 const mount = (more: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...more }] });
@@ -12,34 +12,43 @@ const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds }
 const containers: readonly Row[] = [
   [fromField('status.podIPs')],
   [fromField("metadata.annotations['Example.com/a']")],
-  [fromField('metadata.labels'), `${c}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
+  [fromField('metadata.labels'), `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
   [
     fromField('spec.x'),
-    `${c}.env[0].valueFrom.fieldRef.fieldPath: Invalid value: "spec.x": error converting`,
+    `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Invalid value: "spec.x": error converting`,
   ],
   [variable({ resourceFieldRef: { resource: 'limits.hugepages-2Mi' } })],
   [
     variable({ resourceFieldRef: { resource: 'cpu' } }),
-    `${c}.env[0].valueFrom.resourceFieldRef.resource: Unsup`,
+    `${containerPath}.env[0].valueFrom.resourceFieldRef.resource: Unsup`,
   ],
-  [variable({ resourceFieldRef: {} }), `${c}.env[0].valueFrom.resourceFieldRef.resource: Required value`],
+  [
+    variable({ resourceFieldRef: {} }),
+    `${containerPath}.env[0].valueFrom.resourceFieldRef.resource: Required value`,
+  ],
   [
     variable({ secretKeyRef: { name: 'A', key: 'k' } }),
-    `${c}.env[0].valueFrom.secretKeyRef.name: Invalid value`,
+    `${containerPath}.env[0].valueFrom.secretKeyRef.name: Invalid value`,
   ],
-  [{ envFrom: [{ configMapRef: { name: 'a b' } }] }, `${c}.envFrom[0].configMapRef.name: Invalid value`],
+  [
+    { envFrom: [{ configMapRef: { name: 'a b' } }] },
+    `${containerPath}.envFrom[0].configMapRef.name: Invalid value`,
+  ],
   [mount({ subPath: '..data/file' })],
   [
     mount({ subPath: '../file' }),
-    `${c}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
+    `${containerPath}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
   ],
-  [mount({ recursiveReadOnly: 'Yes' }), `${c}.volumeMounts.recursiveReadOnly: Unsupported value`],
+  [mount({ recursiveReadOnly: 'Yes' }), `${containerPath}.volumeMounts.recursiveReadOnly: Unsupported value`],
   [sleep(30)],
-  [sleep(31), `${c}.lifecycle.preStop.sleep: Invalid value: 31: must be non-negative and less than`],
-  [{ resizePolicy: [{ resourceName: 'cpu' }] }, `${c}.resizePolicy: Required value`],
+  [
+    sleep(31),
+    `${containerPath}.lifecycle.preStop.sleep: Invalid value: 31: must be non-negative and less than`,
+  ],
+  [{ resizePolicy: [{ resourceName: 'cpu' }] }, `${containerPath}.resizePolicy: Required value`],
   [
     { readinessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } },
-    `${c}.readinessProbe.httpGet.httpHeaders: Invalid value: "a b"`,
+    `${containerPath}.readinessProbe.httpGet.httpHeaders: Invalid value: "a b"`,
   ],
 ];
 
@@ -74,7 +83,7 @@ const flow = (part: object) => ({
 const finalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 
-const projecting = (...paths: string[]) => ({
+const projectedVolume = (...paths: string[]) => ({
   volumes: [
     {
       name: 'v',
@@ -90,8 +99,11 @@ const tables: readonly Table[] = [
     [
       [{ dnsConfig: { searches: ['_tcp.a_b.example.'] } }],
       [{ dnsConfig: { searches: ['a_.example'] } }, 'spec.dnsConfig.searches[0]: Invalid value'],
-      [projecting('p', 'q')],
-      [projecting('p', 'p'), 'spec.volumes[0].projected: Invalid value: "s": conflicting duplicate paths'],
+      [projectedVolume('p', 'q')],
+      [
+        projectedVolume('p', 'p'),
+        'spec.volumes[0].projected: Invalid value: "s": conflicting duplicate paths',
+      ],
     ],
     podWith,
   ],

@@ -2,16 +2,16 @@ import { podWith } from '../support.js';
 import { ipText as ip, type Row, testTables } from '../table-support.js';
 
 const between = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
-const ids = between(0, 2_147_483_647);
-const mode = 'must be a number between 0 and 0777 (octal), both inclusive';
+const idRangeText = between(0, 2_147_483_647);
+const modeRangeText = 'must be a number between 0 and 0777 (octal), both inclusive';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
-const node = (...matchExpressions: object[]) => ({
+const nodeAffinity = (...matchExpressions: object[]) => ({
   affinity: { nodeAffinity: { [required]: { nodeSelectorTerms: [{ matchExpressions }] } } },
 });
 const nodePath = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms[0]`;
-const near = (term: object) => ({ affinity: { podAffinity: { [required]: [term] } } });
-const nearPath = `spec.affinity.podAffinity.${required}[0]`;
+const podAffinity = (term: object) => ({ affinity: { podAffinity: { [required]: [term] } } });
+const podAffinityPath = `spec.affinity.podAffinity.${required}[0]`;
 const spread = (more: object) => ({
   topologySpreadConstraints: [
     { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...more },
@@ -19,24 +19,24 @@ const spread = (more: object) => ({
 });
 const spreadPath = 'spec.topologySpreadConstraints[0]';
 const volume = (source: object) => ({ serviceAccountName: 'a', volumes: [{ name: 'v', ...source }] });
-const v = 'spec.volumes[0]';
+const volumePath = 'spec.volumes[0]';
 
 const podSpecs: readonly Row[] = [
-  [node({ key: 'a', operator: 'In', values: ['b'] })],
+  [nodeAffinity({ key: 'a', operator: 'In', values: ['b'] })],
   [
-    node({ key: 'a', operator: 'In' }),
+    nodeAffinity({ key: 'a', operator: 'In' }),
     `${nodePath}.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ],
   [
-    node({ key: 'a', operator: 'Exists', values: ['b'] }),
+    nodeAffinity({ key: 'a', operator: 'Exists', values: ['b'] }),
     `${nodePath}.matchExpressions[0].values: Forbidden: may not be specified when \`operator\` is 'Exists' or 'DoesNotExist'`,
   ],
   [
-    node({ key: 'a', operator: 'Gt', values: ['1', '2'] }),
+    nodeAffinity({ key: 'a', operator: 'Gt', values: ['1', '2'] }),
     `${nodePath}.matchExpressions[0].values: Required value: must be specified single value when \`operator\` is 'Lt' or 'Gt'`,
   ],
   [
-    node({ key: 'a', operator: 'Near' }),
+    nodeAffinity({ key: 'a', operator: 'Near' }),
     `${nodePath}.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
   ],
   [
@@ -73,21 +73,24 @@ const podSpecs: readonly Row[] = [
     { affinity: { nodeAffinity: { [preferred]: [{ weight: 101, preference: {} }] } } },
     `spec.affinity.nodeAffinity.${preferred}[0].weight: Invalid value: 101: must be in the range 1-100`,
   ],
-  [near({ topologyKey: 'zone', labelSelector: { matchLabels: { a: 'b' } } })],
-  [near({ topologyKey: 'a/b/c' }), `${nearPath}.topologyKey: Invalid value: "a/b/c": a qualified name must`],
+  [podAffinity({ topologyKey: 'zone', labelSelector: { matchLabels: { a: 'b' } } })],
   [
-    near({ topologyKey: '' }),
-    `${nearPath}.topologyKey: Required value: can not be empty`,
-    `${nearPath}.topologyKey: Invalid value: "": name part must be non-empty`,
-    `${nearPath}.topologyKey: Invalid value: "": name part must consist`,
+    podAffinity({ topologyKey: 'a/b/c' }),
+    `${podAffinityPath}.topologyKey: Invalid value: "a/b/c": a qualified name must`,
   ],
   [
-    near({ topologyKey: 'z', namespaces: ['A'] }),
-    `${nearPath}.namespace: Invalid value: "A": a lowercase RFC 1123 label`,
+    podAffinity({ topologyKey: '' }),
+    `${podAffinityPath}.topologyKey: Required value: can not be empty`,
+    `${podAffinityPath}.topologyKey: Invalid value: "": name part must be non-empty`,
+    `${podAffinityPath}.topologyKey: Invalid value: "": name part must consist`,
   ],
   [
-    near({ topologyKey: 'z', labelSelector: { matchExpressions: [{ key: 'a', operator: 'In' }] } }),
-    `${nearPath}.labelSelector.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
+    podAffinity({ topologyKey: 'z', namespaces: ['A'] }),
+    `${podAffinityPath}.namespace: Invalid value: "A": a lowercase RFC 1123 label`,
+  ],
+  [
+    podAffinity({ topologyKey: 'z', labelSelector: { matchExpressions: [{ key: 'a', operator: 'In' }] } }),
+    `${podAffinityPath}.labelSelector.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ],
   [
     {
@@ -127,9 +130,9 @@ const podSpecs: readonly Row[] = [
   ],
   [
     { securityContext: { runAsUser: -1, fsGroup: 2 ** 31, supplementalGroups: [-2] } },
-    `spec.securityContext.fsGroup: Invalid value: 2147483648: ${ids}`,
-    `spec.securityContext.runAsUser: Invalid value: -1: ${ids}`,
-    `spec.securityContext.supplementalGroups[0]: Invalid value: -2: ${ids}`,
+    `spec.securityContext.fsGroup: Invalid value: 2147483648: ${idRangeText}`,
+    `spec.securityContext.runAsUser: Invalid value: -1: ${idRangeText}`,
+    `spec.securityContext.supplementalGroups[0]: Invalid value: -2: ${idRangeText}`,
   ],
   [
     { securityContext: { sysctls: [{ name: 'A', value: '' }] } },
@@ -215,26 +218,30 @@ const podSpecs: readonly Row[] = [
   ],
   [
     volume({ emptyDir: { sizeLimit: '-1' } }),
-    `${v}.emptyDir.sizeLimit: Forbidden: SizeLimit field must be a valid resource quantity`,
+    `${volumePath}.emptyDir.sizeLimit: Forbidden: SizeLimit field must be a valid resource quantity`,
   ],
-  [volume({ hostPath: {} }), `${v}.hostPath.path: Required value`],
+  [volume({ hostPath: {} }), `${volumePath}.hostPath.path: Required value`],
   [
     volume({ hostPath: { path: '/a/../b' } }),
-    `${v}.hostPath.path: Invalid value: "/a/../b": must not contain '..'`,
+    `${volumePath}.hostPath.path: Invalid value: "/a/../b": must not contain '..'`,
   ],
   [
     volume({ hostPath: { path: '/a', type: 'Pipe' } }),
-    `${v}.hostPath.type: Unsupported value: "Pipe": supported values: "", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket"`,
+    `${volumePath}.hostPath.type: Unsupported value: "Pipe": supported values: "", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket"`,
   ],
   [
     volume({ nfs: { server: 's', path: 'x' } }),
-    `${v}.nfs.path: Invalid value: "x": must be an absolute path`,
+    `${volumePath}.nfs.path: Invalid value: "x": must be an absolute path`,
   ],
-  [volume({ nfs: { path: '/x' } }), `${v}.nfs.server: Required value`],
-  [volume({ persistentVolumeClaim: {} }), `${v}.persistentVolumeClaim.claimName: Required value`],
-  [volume({ csi: {} }), `${v}.csi.driver: Required value`, `${v}.csi.driver: Invalid value`],
-  [volume({ gitRepo: {} }), `${v}.gitRepo.repository: Required value`],
-  [volume({ ephemeral: {} }), `${v}.ephemeral.volumeClaimTemplate: Required value`],
+  [volume({ nfs: { path: '/x' } }), `${volumePath}.nfs.server: Required value`],
+  [volume({ persistentVolumeClaim: {} }), `${volumePath}.persistentVolumeClaim.claimName: Required value`],
+  [
+    volume({ csi: {} }),
+    `${volumePath}.csi.driver: Required value`,
+    `${volumePath}.csi.driver: Invalid value`,
+  ],
+  [volume({ gitRepo: {} }), `${volumePath}.gitRepo.repository: Required value`],
+  [volume({ ephemeral: {} }), `${volumePath}.ephemeral.volumeClaimTemplate: Required value`],
   [
     volume({
       ephemeral: {
@@ -247,128 +254,143 @@ const podSpecs: readonly Row[] = [
         },
       },
     }),
-    `${v}.ephemeral.volumeClaimTemplate.spec.selector.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
+    `${volumePath}.ephemeral.volumeClaimTemplate.spec.selector.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
   ],
-  [volume({ iscsi: { lun: 1, targetPortal: 'p' } }), `${v}.iscsi.iqn: Required value`],
-  [volume({ secret: {} }), `${v}.secret.secretName: Required value`],
+  [volume({ iscsi: { lun: 1, targetPortal: 'p' } }), `${volumePath}.iscsi.iqn: Required value`],
+  [volume({ secret: {} }), `${volumePath}.secret.secretName: Required value`],
   [
     volume({ secret: { secretName: 's', defaultMode: 512 } }),
-    `${v}.secret.defaultMode: Invalid value: 512: ${mode}`,
+    `${volumePath}.secret.defaultMode: Invalid value: 512: ${modeRangeText}`,
   ],
   [
     volume({ secret: { secretName: 's', items: [{ key: 'k', path: '/p' }] } }),
-    `${v}.secret.items[0].path: Invalid value: "/p": must be a relative path`,
+    `${volumePath}.secret.items[0].path: Invalid value: "/p": must be a relative path`,
   ],
   [
     volume({ configMap: { name: 'c', items: [{ key: 'k', path: 'a/../b', mode: -1 }] } }),
-    `${v}.configMap.items[0].path: Invalid value: "a/../b": must not contain '..'`,
-    `${v}.configMap.items[0].mode: Invalid value: -1: ${mode}`,
+    `${volumePath}.configMap.items[0].path: Invalid value: "a/../b": must not contain '..'`,
+    `${volumePath}.configMap.items[0].mode: Invalid value: -1: ${modeRangeText}`,
   ],
   [
     volume({ configMap: { name: 'c', items: [{ key: 'k', path: '..b' }] } }),
-    `${v}.configMap.items[0].path: Invalid value: "..b": must not start with '..'`,
+    `${volumePath}.configMap.items[0].path: Invalid value: "..b": must not start with '..'`,
   ],
   [
     volume({ configMap: { name: 'c', items: [{ path: 'p' }] } }),
-    `${v}.configMap.items[0].key: Required value`,
+    `${volumePath}.configMap.items[0].key: Required value`,
   ],
   [
     volume({ downwardAPI: { items: [{ path: 'p' }] } }),
-    `${v}.downwardAPI: Required value: one of fieldRef and resourceFieldRef is required`,
+    `${volumePath}.downwardAPI: Required value: one of fieldRef and resourceFieldRef is required`,
   ],
   [
     volume({ projected: { sources: [{ secret: { name: 's' }, configMap: { name: 'c' } }] } }),
-    `${v}.projected.sources[0]: Forbidden: may not specify more than 1 volume type`,
+    `${volumePath}.projected.sources[0]: Forbidden: may not specify more than 1 volume type`,
   ],
   [
     volume({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 5 } }] } }),
-    `${v}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 5: may not specify a duration less than 10 minutes`,
+    `${volumePath}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 5: may not specify a duration less than 10 minutes`,
   ],
   [
     volume({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 2 ** 33 } }] } }),
-    `${v}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 8589934592: may not specify a duration larger than 2^32 seconds`,
+    `${volumePath}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 8589934592: may not specify a duration larger than 2^32 seconds`,
   ],
   [
     volume({ emptyDir: {}, secret: { secretName: 's' } }),
-    `${v}.secret: Forbidden: may not specify more than 1 volume type`,
+    `${volumePath}.secret: Forbidden: may not specify more than 1 volume type`,
   ],
 ];
 
-const c = 'spec.containers[0]';
+const containerPath = 'spec.containers[0]';
 const limits = (list: object) => ({ resources: { limits: list } });
 const probe = (more: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...more } });
 const containers: readonly Row[] = [
   [limits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
   [
     limits({ gpu: '1' }),
-    `${c}.resources.limits[gpu]: Invalid value: "gpu": must be a standard resource type or fully qualified`,
-    `${c}.resources.limits[gpu]: Invalid value: "gpu": must be a standard resource for containers`,
-    `${c}.resources.requests[gpu]: Invalid value: "gpu": must be a standard resource type or fully qualified`,
-    `${c}.resources.requests[gpu]: Invalid value: "gpu": must be a standard resource for containers`,
+    `${containerPath}.resources.limits[gpu]: Invalid value: "gpu": must be a standard resource type or fully qualified`,
+    `${containerPath}.resources.limits[gpu]: Invalid value: "gpu": must be a standard resource for containers`,
+    `${containerPath}.resources.requests[gpu]: Invalid value: "gpu": must be a standard resource type or fully qualified`,
+    `${containerPath}.resources.requests[gpu]: Invalid value: "gpu": must be a standard resource for containers`,
   ],
   [
     { resources: { requests: { cpu: '2' }, limits: { cpu: '1' } } },
-    `${c}.resources.requests: Invalid value: "2": must be less than or equal to cpu limit of 1`,
+    `${containerPath}.resources.requests: Invalid value: "2": must be less than or equal to cpu limit of 1`,
   ],
   [
     { resources: { requests: { memory: '-1' } } },
-    `${c}.resources.requests[memory]: Invalid value: "-1": must be greater than or equal to 0`,
+    `${containerPath}.resources.requests[memory]: Invalid value: "-1": must be greater than or equal to 0`,
   ],
   [
     { resources: { requests: { 'e.com/gpu': '1' } } },
-    `${c}.resources.limits: Required value: Limit must be set for non overcommitable resources`,
+    `${containerPath}.resources.limits: Required value: Limit must be set for non overcommitable resources`,
   ],
   [
     { resources: { requests: { 'e.com/gpu': '1' }, limits: { 'e.com/gpu': '2' } } },
-    `${c}.resources.requests: Invalid value: "1": must be equal to e.com/gpu limit of 2`,
+    `${containerPath}.resources.requests: Invalid value: "1": must be equal to e.com/gpu limit of 2`,
   ],
   [
     { resources: { requests: { 'e.com/gpu': '500m' }, limits: { 'e.com/gpu': '500m' } } },
-    `${c}.resources.limits[e.com/gpu]: Invalid value: "500m": must be an integer`,
-    `${c}.resources.requests[e.com/gpu]: Invalid value: "500m": must be an integer`,
+    `${containerPath}.resources.limits[e.com/gpu]: Invalid value: "500m": must be an integer`,
+    `${containerPath}.resources.requests[e.com/gpu]: Invalid value: "500m": must be an integer`,
   ],
-  [limits({ 'hugepages-2Mi': '4Mi' }), `${c}.resources: Forbidden: HugePages require cpu or memory`],
-  [{ securityContext: { runAsUser: -1 } }, `${c}.securityContext.runAsUser: Invalid value: -1: ${ids}`],
+  [
+    limits({ 'hugepages-2Mi': '4Mi' }),
+    `${containerPath}.resources: Forbidden: HugePages require cpu or memory`,
+  ],
+  [
+    { securityContext: { runAsUser: -1 } },
+    `${containerPath}.securityContext.runAsUser: Invalid value: -1: ${idRangeText}`,
+  ],
   [
     { securityContext: { procMount: 'Half' } },
-    `${c}.securityContext.procMount: Unsupported value: "Half": supported values: "Default", "Unmasked"`,
+    `${containerPath}.securityContext.procMount: Unsupported value: "Half": supported values: "Default", "Unmasked"`,
   ],
   [
     { securityContext: { procMount: 'Unmasked' } },
-    `${c}.securityContext.procMount: Invalid value: "Unmasked": \`hostUsers\` must be false to use \`Unmasked\``,
+    `${containerPath}.securityContext.procMount: Invalid value: "Unmasked": \`hostUsers\` must be false to use \`Unmasked\``,
   ],
   [
     { securityContext: { privileged: true, allowPrivilegeEscalation: false } },
-    `${c}.securityContext: Invalid value: {"Capabilities":null,"Privileged":true`,
+    `${containerPath}.securityContext: Invalid value: {"Capabilities":null,"Privileged":true`,
   ],
   [
     { securityContext: { seccompProfile: { type: 'Odd' } } },
-    `${c}.securityContext.seccompProfile.type: Unsupported value: "Odd": supported values: "Localhost", "RuntimeDefault", "Unconfined"`,
+    `${containerPath}.securityContext.seccompProfile.type: Unsupported value: "Odd": supported values: "Localhost", "RuntimeDefault", "Unconfined"`,
   ],
-  [{ livenessProbe: {} }, `${c}.livenessProbe: Required value: must specify a handler type`],
+  [{ livenessProbe: {} }, `${containerPath}.livenessProbe: Required value: must specify a handler type`],
   [
     probe({ exec: { command: ['a'] } }),
-    `${c}.livenessProbe.tcpSocket: Forbidden: may not specify more than 1 handler type`,
+    `${containerPath}.livenessProbe.tcpSocket: Forbidden: may not specify more than 1 handler type`,
   ],
   [
     { livenessProbe: { tcpSocket: { port: 0 } } },
-    `${c}.livenessProbe.tcpSocket.port: Invalid value: 0: ${between(1, 65_535)}`,
+    `${containerPath}.livenessProbe.tcpSocket.port: Invalid value: 0: ${between(1, 65_535)}`,
   ],
   [
     { livenessProbe: { httpGet: { port: 'a_b', path: '/' } } },
-    `${c}.livenessProbe.httpGet.port: Invalid value: "a_b": must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)`,
+    `${containerPath}.livenessProbe.httpGet.port: Invalid value: "a_b": must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)`,
   ],
-  [probe({ successThreshold: 2 }), `${c}.livenessProbe.successThreshold: Invalid value: 2: must be 1`],
+  [
+    probe({ successThreshold: 2 }),
+    `${containerPath}.livenessProbe.successThreshold: Invalid value: 2: must be 1`,
+  ],
   [
     probe({ periodSeconds: -1 }),
-    `${c}.livenessProbe.periodSeconds: Invalid value: -1: must be greater than or equal to 0`,
+    `${containerPath}.livenessProbe.periodSeconds: Invalid value: -1: must be greater than or equal to 0`,
   ],
   [
     { readinessProbe: { tcpSocket: { port: 1 }, terminationGracePeriodSeconds: 1 } },
-    `${c}.readinessProbe.terminationGracePeriodSeconds: Invalid value: 1: must not be set for readinessProbes`,
+    `${containerPath}.readinessProbe.terminationGracePeriodSeconds: Invalid value: 1: must not be set for readinessProbes`,
   ],
-  [{ volumeMounts: [{ name: 'n', mountPath: '/x' }] }, `${c}.volumeMounts[0].name: Not found: "n"`],
-  [{ volumeDevices: [{ name: 'n', devicePath: '/x' }] }, `${c}.volumeDevices[0].name: Not found: "n"`],
+  [
+    { volumeMounts: [{ name: 'n', mountPath: '/x' }] },
+    `${containerPath}.volumeMounts[0].name: Not found: "n"`,
+  ],
+  [
+    { volumeDevices: [{ name: 'n', devicePath: '/x' }] },
+    `${containerPath}.volumeDevices[0].name: Not found: "n"`,
+  ],
   [
     {
       ports: [
@@ -376,7 +398,7 @@ const containers: readonly Row[] = [
         { containerPort: 81, hostPort: 90 },
       ],
     },
-    `${c}.ports[1].hostPort: Duplicate value: "TCP//90"`,
+    `${containerPath}.ports[1].hostPort: Duplicate value: "TCP//90"`,
   ],
   [{ ports: [{ containerPort: 80, hostIP: 'x' }] }],
 ];
@@ -385,23 +407,23 @@ const withVolume = (spec: object, mount: object) =>
 const mounts: readonly Row[] = [
   [
     { volumeMounts: [{ name: 'v', mountPath: '/x', subPath: '/a' }] },
-    `${c}.volumeMounts.subPath: Invalid value: "/a": must be a relative path`,
+    `${containerPath}.volumeMounts.subPath: Invalid value: "/a": must be a relative path`,
   ],
   [
     { volumeMounts: [{ name: 'v', mountPath: '/x', subPath: 'a', subPathExpr: 'b' }] },
-    `${c}.volumeMounts[0].subPathExpr: Invalid value: "b": subPathExpr and subPath are mutually exclusive`,
+    `${containerPath}.volumeMounts[0].subPathExpr: Invalid value: "b": subPathExpr and subPath are mutually exclusive`,
   ],
   [
     { volumeMounts: [{ name: 'v', mountPath: '/x', mountPropagation: 'Up' }] },
-    `${c}.volumeMounts.mountPropagation: Unsupported value: "Up": supported values: "Bidirectional", "HostToContainer", "None"`,
+    `${containerPath}.volumeMounts.mountPropagation: Unsupported value: "Up": supported values: "Bidirectional", "HostToContainer", "None"`,
   ],
   [
     { volumeMounts: [{ name: 'v', mountPath: '/x', mountPropagation: 'Bidirectional' }] },
-    `${c}.volumeMounts.mountPropagation: Forbidden: Bidirectional mount propagation is available only to privileged containers`,
+    `${containerPath}.volumeMounts.mountPropagation: Forbidden: Bidirectional mount propagation is available only to privileged containers`,
   ],
   [
     { volumeDevices: [{ name: 'v', devicePath: '/x' }] },
-    `${c}.volumeDevices[0].name: Invalid value: "v": can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode`,
+    `${containerPath}.volumeDevices[0].name: Invalid value: "v": can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode`,
   ],
 ];
 

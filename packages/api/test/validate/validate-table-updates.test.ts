@@ -5,7 +5,7 @@ import { findings, podWith } from '../support.js';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
 const exists = (key: string) => ({ key, operator: 'Exists' });
-const choosing = (...all: object[][]) => ({
+const nodeAffinity = (...all: object[][]) => ({
   affinity: {
     nodeAffinity: {
       [required]: { nodeSelectorTerms: all.map((requirements) => ({ matchExpressions: requirements })) },
@@ -13,8 +13,8 @@ const choosing = (...all: object[][]) => ({
   },
 });
 const gated = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
-const frozen = 'spec: Forbidden: pod updates may not change fields other than';
-const neighbours = { affinity: { podAffinity: { [required]: [{ topologyKey: 'zone' }] } } };
+const immutableError = 'spec: Forbidden: pod updates may not change fields other than';
+const podAffinity = { affinity: { podAffinity: { [required]: [{ topologyKey: 'zone' }] } } };
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const workload = (status: object) => ({
@@ -22,7 +22,7 @@ const workload = (status: object) => ({
   spec: { selector: { matchLabels: { a: 'b' } }, template },
   status,
 });
-const settings = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
+const configMap = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
 const badHeader = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
 const service = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
 const event = (more: object) => ({
@@ -40,7 +40,13 @@ type Row = readonly [name: string, kind: string, before: object, after: object, 
 
 const rows: readonly Row[] = [
   ['a gated pod may get a node selector', 'pods', gated(), podWith({ nodeSelector: { a: '1' } })],
-  ['an ungated pod gets no node selector', 'pods', podWith(), podWith({ nodeSelector: { a: '1' } }), frozen],
+  [
+    'an ungated pod gets no node selector',
+    'pods',
+    podWith(),
+    podWith({ nodeSelector: { a: '1' } }),
+    immutableError,
+  ],
   [
     'the node selector of a gated pod allows only additions',
     'pods',
@@ -48,34 +54,34 @@ const rows: readonly Row[] = [
     gated({ nodeSelector: { a: '2' } }),
     'spec.nodeSelector: Invalid value: {"a":"2"}: only additions',
   ],
-  ['a gated pod may get a node affinity', 'pods', gated(), gated(choosing([exists('a')], [exists('b')]))],
+  ['a gated pod may get a node affinity', 'pods', gated(), gated(nodeAffinity([exists('a')], [exists('b')]))],
   [
     'a node affinity term may get another requirement',
     'pods',
-    gated(choosing([exists('a')])),
-    gated(choosing([exists('a'), exists('b')])),
+    gated(nodeAffinity([exists('a')])),
+    gated(nodeAffinity([exists('a'), exists('b')])),
   ],
   [
     'a node affinity term may not lose a requirement',
     'pods',
-    gated(choosing([exists('a')])),
-    gated(choosing([exists('b')])),
+    gated(nodeAffinity([exists('a')])),
+    gated(nodeAffinity([exists('b')])),
     `${terms}[0]: Invalid`,
   ],
   [
     'a node affinity may not get another term, which would allow more nodes',
     'pods',
-    gated(choosing([exists('a')])),
-    gated(choosing([exists('a')], [exists('b')])),
+    gated(nodeAffinity([exists('a')])),
+    gated(nodeAffinity([exists('a')], [exists('b')])),
     `${terms}: Invalid`,
   ],
-  ['a gated pod may not get a pod affinity', 'pods', gated(), gated(neighbours), frozen],
-  ['a stored invalid finalizer may stay', 'cm', settings(['mine']), settings(['mine'], { a: '' })],
+  ['a gated pod may not get a pod affinity', 'pods', gated(), gated(podAffinity), immutableError],
+  ['a stored invalid finalizer may stay', 'cm', configMap(['mine']), configMap(['mine'], { a: '' })],
   [
     'another invalid finalizer may not be added',
     'cm',
-    settings(['mine']),
-    settings(['mine', 'new']),
+    configMap(['mine']),
+    configMap(['mine', 'new']),
     'metadata.finalizers[1]: Invalid',
   ],
   [
@@ -140,12 +146,12 @@ const rows: readonly Row[] = [
   ],
 ];
 
-for (const [name, resource, before, after, ...wrong] of rows)
+for (const [name, resource, before, after, ...expectedErrors] of rows)
   t.test(name, async (t) => {
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
-    const found = findings(kind, after, before, wrong[0]?.startsWith('status.') ? 'status' : '').map(
-      (text, at) => text.slice(0, wrong[at]?.length),
+    const found = findings(kind, after, before, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
+      (text, at) => text.slice(0, expectedErrors[at]?.length),
     );
-    t.same(found, wrong);
+    t.same(found, expectedErrors);
   });

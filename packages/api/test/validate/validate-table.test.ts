@@ -1,6 +1,6 @@
 import { ipText as ip, type Row, type Table, testTables } from '../table-support.js';
 
-const cidr = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
+const cidrText = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
 const ports = [{ port: 80 }];
 const services: readonly Row[] = [
@@ -57,7 +57,7 @@ const services: readonly Row[] = [
   ],
   [
     { ports, type: 'LoadBalancer', loadBalancerSourceRanges: ['x'] },
-    `spec.LoadBalancerSourceRanges[0]: Invalid value: "x": ${cidr}`,
+    `spec.LoadBalancerSourceRanges[0]: Invalid value: "x": ${cidrText}`,
   ],
   [
     { ports, loadBalancerClass: 'e.com/c' },
@@ -98,56 +98,56 @@ const services: readonly Row[] = [
 ];
 
 const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'i:1' }] } };
-const failing = (rule: object, more: object = {}) => ({
+const withFailureRule = (rule: object, more: object = {}) => ({
   template,
   podFailurePolicy: { rules: [rule] },
   ...more,
 });
-const fail = 'spec.podFailurePolicy.rules[0]';
-const indexed = (rules: object[]) => ({
+const failureRulePath = 'spec.podFailurePolicy.rules[0]';
+const withSuccessRules = (rules: object[]) => ({
   template,
   completionMode: 'Indexed',
   completions: 5,
   successPolicy: { rules },
 });
-const won = 'spec.successPolicy.rules[0]';
+const successRulePath = 'spec.successPolicy.rules[0]';
 const jobs: readonly Row[] = [
-  [failing({ action: 'FailJob', onExitCodes: { operator: 'In', values: [1, 2] } })],
+  [withFailureRule({ action: 'FailJob', onExitCodes: { operator: 'In', values: [1, 2] } })],
   [
-    failing({ action: 'FailJob' }),
-    `${fail}: Invalid value: specifying one of OnExitCodes and OnPodConditions is required`,
+    withFailureRule({ action: 'FailJob' }),
+    `${failureRulePath}: Invalid value: specifying one of OnExitCodes and OnPodConditions is required`,
   ],
   [
-    failing({
+    withFailureRule({
       action: 'Ignore',
       onExitCodes: { operator: 'In', values: [1] },
       onPodConditions: [{ type: 'DisruptionTarget' }],
     }),
-    `${fail}: Invalid value: specifying both OnExitCodes and OnPodConditions is not supported`,
+    `${failureRulePath}: Invalid value: specifying both OnExitCodes and OnPodConditions is not supported`,
   ],
   [
-    failing({ action: 'FailIndex', onExitCodes: { operator: 'In', values: [1] } }),
-    `${fail}.action: Invalid value: "FailIndex": requires the backoffLimitPerIndex to be set`,
+    withFailureRule({ action: 'FailIndex', onExitCodes: { operator: 'In', values: [1] } }),
+    `${failureRulePath}.action: Invalid value: "FailIndex": requires the backoffLimitPerIndex to be set`,
   ],
   [
-    failing({ action: 'Explode', onExitCodes: { operator: 'In', values: [1] } }),
-    `${fail}.action: Unsupported value: "Explode": supported values: "Count", "FailIndex", "FailJob", "Ignore"`,
+    withFailureRule({ action: 'Explode', onExitCodes: { operator: 'In', values: [1] } }),
+    `${failureRulePath}.action: Unsupported value: "Explode": supported values: "Count", "FailIndex", "FailJob", "Ignore"`,
   ],
   [
-    failing({ action: 'FailJob', onExitCodes: { operator: 'In', values: [0] } }),
-    `${fail}.onExitCodes.values[0]: Invalid value: 0: must not be 0 for the In operator`,
+    withFailureRule({ action: 'FailJob', onExitCodes: { operator: 'In', values: [0] } }),
+    `${failureRulePath}.onExitCodes.values[0]: Invalid value: 0: must not be 0 for the In operator`,
   ],
   [
-    failing({ action: 'FailJob', onExitCodes: { operator: 'In', values: [2, 1] } }),
-    `${fail}.onExitCodes.values: Invalid value: [2,1]: must be ordered`,
+    withFailureRule({ action: 'FailJob', onExitCodes: { operator: 'In', values: [2, 1] } }),
+    `${failureRulePath}.onExitCodes.values: Invalid value: [2,1]: must be ordered`,
   ],
   [
-    failing({ action: 'FailJob', onExitCodes: { operator: 'In', values: [2, 2] } }),
-    `${fail}.onExitCodes.values[1]: Duplicate value: 2`,
+    withFailureRule({ action: 'FailJob', onExitCodes: { operator: 'In', values: [2, 2] } }),
+    `${failureRulePath}.onExitCodes.values[1]: Duplicate value: 2`,
   ],
   [
-    failing({ action: 'FailJob', onExitCodes: { containerName: 'x', operator: 'In', values: [2] } }),
-    `${fail}.onExitCodes.containerName: Invalid value: "x": must be one of the container or initContainer names in the pod template`,
+    withFailureRule({ action: 'FailJob', onExitCodes: { containerName: 'x', operator: 'In', values: [2] } }),
+    `${failureRulePath}.onExitCodes.containerName: Invalid value: "x": must be one of the container or initContainer names in the pod template`,
   ],
   [
     {
@@ -161,104 +161,107 @@ const jobs: readonly Row[] = [
     },
     'spec.podFailurePolicy.rules: Too many: 21: must have at most 20 items',
   ],
-  [indexed([{ succeededCount: 2, succeededIndexes: '0,2-4' }])],
+  [withSuccessRules([{ succeededCount: 2, succeededIndexes: '0,2-4' }])],
   [
-    indexed([{}]),
-    `${won}: Required value: at least one of succeededCount or succeededIndexes must be specified`,
+    withSuccessRules([{}]),
+    `${successRulePath}: Required value: at least one of succeededCount or succeededIndexes must be specified`,
   ],
   [
-    indexed([{ succeededCount: 6 }]),
-    `${won}.succeededCount: Invalid value: 6: must be less than or equal to 5 (the number of specified completions)`,
+    withSuccessRules([{ succeededCount: 6 }]),
+    `${successRulePath}.succeededCount: Invalid value: 6: must be less than or equal to 5 (the number of specified completions)`,
   ],
   [
-    indexed([{ succeededCount: 3, succeededIndexes: '0-1' }]),
-    `${won}.succeededCount: Invalid value: 3: must be less than or equal to 2 (the number of indexes in the specified succeededIndexes field)`,
+    withSuccessRules([{ succeededCount: 3, succeededIndexes: '0-1' }]),
+    `${successRulePath}.succeededCount: Invalid value: 3: must be less than or equal to 2 (the number of indexes in the specified succeededIndexes field)`,
   ],
   [
-    indexed([{ succeededIndexes: 'a' }]),
-    `${won}.succeededIndexes: Invalid value: "a": error parsing succeededIndexes: cannot convert string to integer for index: "a"`,
+    withSuccessRules([{ succeededIndexes: 'a' }]),
+    `${successRulePath}.succeededIndexes: Invalid value: "a": error parsing succeededIndexes: cannot convert string to integer for index: "a"`,
   ],
   [
-    indexed([{ succeededIndexes: '7' }]),
-    `${won}.succeededIndexes: Invalid value: "7": error parsing succeededIndexes: too large index: "7"`,
+    withSuccessRules([{ succeededIndexes: '7' }]),
+    `${successRulePath}.succeededIndexes: Invalid value: "7": error parsing succeededIndexes: too large index: "7"`,
   ],
-  [indexed([]), 'spec.successPolicy.rules: Required value'],
+  [withSuccessRules([]), 'spec.successPolicy.rules: Required value'],
 ];
 
-const scaled = (more: object) => ({
+const hpaSpec = (more: object) => ({
   scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
   maxReplicas: 3,
   ...more,
 });
 const cpu = (target: object) =>
-  scaled({ metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }] });
-const up = (rules: object) => scaled({ behavior: { scaleUp: rules } });
-const m = 'spec.metrics[0]';
+  hpaSpec({ metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }] });
+const scaleUp = (rules: object) => hpaSpec({ behavior: { scaleUp: rules } });
+const metricPath = 'spec.metrics[0]';
 const autoscalers: readonly Row[] = [
   [cpu({ type: 'Utilization', averageUtilization: 50 })],
   [
     cpu({ type: 'Utilization' }),
-    `${m}.resource.target.averageUtilization: Required value: must set either a target raw value or a target utilization`,
+    `${metricPath}.resource.target.averageUtilization: Required value: must set either a target raw value or a target utilization`,
   ],
   [
     cpu({ type: 'Utilization', averageUtilization: 50, averageValue: '1' }),
-    `${m}.resource.target.averageValue: Forbidden: may not set both a target raw value and a target utilization`,
+    `${metricPath}.resource.target.averageValue: Forbidden: may not set both a target raw value and a target utilization`,
   ],
   [
     cpu({ type: 'AverageValue', averageValue: '0' }),
-    `${m}.resource.target.averageValue: Invalid value: "0": must be positive`,
+    `${metricPath}.resource.target.averageValue: Invalid value: "0": must be positive`,
   ],
   [
-    scaled({
+    hpaSpec({
       metrics: [{ type: 'Pods', pods: { metric: { name: 'm' }, target: { type: 'AverageValue' } } }],
     }),
-    `${m}.pods.target.averageValue: Required value: must specify a positive target averageValue`,
+    `${metricPath}.pods.target.averageValue: Required value: must specify a positive target averageValue`,
   ],
   [
-    scaled({
+    hpaSpec({
       metrics: [{ type: 'External', external: { metric: { name: 'm' }, target: { type: 'Value' } } }],
     }),
-    `${m}.external.target.averageValue: Required value: must set either a target value for metric or a per-pod target`,
+    `${metricPath}.external.target.averageValue: Required value: must set either a target value for metric or a per-pod target`,
   ],
-  [up({ policies: [] }), 'spec.behavior.scaleUp.policies: Required value: must specify at least one Policy'],
   [
-    up({ stabilizationWindowSeconds: -1 }),
+    scaleUp({ policies: [] }),
+    'spec.behavior.scaleUp.policies: Required value: must specify at least one Policy',
+  ],
+  [
+    scaleUp({ stabilizationWindowSeconds: -1 }),
     'spec.behavior.scaleUp.stabilizationWindowSeconds: Invalid value: -1: must be greater than or equal to zero',
   ],
   [
-    up({ stabilizationWindowSeconds: 3601 }),
+    scaleUp({ stabilizationWindowSeconds: 3601 }),
     'spec.behavior.scaleUp.stabilizationWindowSeconds: Invalid value: 3601: must be less than or equal to 3600',
   ],
   [
-    up({ policies: [{ type: 'Pods', value: 0, periodSeconds: 1 }] }),
+    scaleUp({ policies: [{ type: 'Pods', value: 0, periodSeconds: 1 }] }),
     'spec.behavior.scaleUp.policies[0].value: Invalid value: 0: must be greater than zero',
   ],
   [
-    up({ policies: [{ type: 'Pods', value: 1, periodSeconds: 1801 }] }),
+    scaleUp({ policies: [{ type: 'Pods', value: 1, periodSeconds: 1801 }] }),
     'spec.behavior.scaleUp.policies[0].periodSeconds: Invalid value: 1801: must be less than or equal to 1800',
   ],
 ];
 
 const backend = { service: { name: 's', port: { number: 1 } } };
-const routed = (path: object, rule: object = {}) => ({
+const ingressSpec = (path: object, rule: object = {}) => ({
   rules: [{ ...rule, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...path }] } }],
 });
-const p = 'spec.rules[0].http.paths[0].path';
+const ingressPath = 'spec.rules[0].http.paths[0].path';
 const ingresses: readonly Row[] = [
-  [routed({}, { host: '*.e.com' })],
+  [ingressSpec({}, { host: '*.e.com' })],
   [
-    routed({}, { host: '*.*.com' }),
+    ingressSpec({}, { host: '*.*.com' }),
     `spec.rules[0].host: Invalid value: "*.*.com": a wildcard DNS-1123 subdomain must start with '*.'`,
   ],
   [
-    routed({}, { host: '1.2.3.4' }),
+    ingressSpec({}, { host: '1.2.3.4' }),
     'spec.rules[0].host: Invalid value: "1.2.3.4": must be a DNS name, not an IP address',
   ],
-  [routed({ path: 'x' }), `${p}: Invalid value: "x": must be an absolute path`],
-  [routed({ path: '/a//b' }), `${p}: Invalid value: "/a//b": must not contain '//'`],
-  [routed({ path: '/a/..' }), `${p}: Invalid value: "/a/..": cannot end with '/..'`],
+  [ingressSpec({ path: 'x' }), `${ingressPath}: Invalid value: "x": must be an absolute path`],
+  [ingressSpec({ path: '/a//b' }), `${ingressPath}: Invalid value: "/a//b": must not contain '//'`],
+  [ingressSpec({ path: '/a/..' }), `${ingressPath}: Invalid value: "/a/..": cannot end with '/..'`],
   [
-    routed({ pathType: 'Regex' }),
+    ingressSpec({ pathType: 'Regex' }),
     'spec.rules[0].http.paths[0].pathType: Unsupported value: "Regex": supported values: "Exact", "ImplementationSpecific", "Prefix"',
   ],
   [
@@ -267,18 +270,18 @@ const ingresses: readonly Row[] = [
   ],
 ];
 
-const from = (peer: object) => ({ podSelector: {}, ingress: [{ from: [peer] }] });
+const ingressFrom = (peer: object) => ({ podSelector: {}, ingress: [{ from: [peer] }] });
 const policies: readonly Row[] = [
-  [from({ ipBlock: { cidr: '10.0.0.0/8', except: ['10.1.0.0/16'] } })],
+  [ingressFrom({ ipBlock: { cidr: '10.0.0.0/8', except: ['10.1.0.0/16'] } })],
   [
-    from({ ipBlock: { cidr: '10.0.0.0/8', except: ['11.1.0.0/16'] } }),
+    ingressFrom({ ipBlock: { cidr: '10.0.0.0/8', except: ['11.1.0.0/16'] } }),
     'spec.ingress[0].from[0].ipBlock.except[0]: Invalid value: "11.1.0.0/16": must be a strict subset of `cidr`',
   ],
   [
-    from({ ipBlock: { cidr: '10.0.0.0/8', except: ['x'] } }),
-    `spec.ingress[0].from[0].ipBlock.except[0]: Invalid value: "x": ${cidr}`,
+    ingressFrom({ ipBlock: { cidr: '10.0.0.0/8', except: ['x'] } }),
+    `spec.ingress[0].from[0].ipBlock.except[0]: Invalid value: "x": ${cidrText}`,
   ],
-  [from({}), 'spec.ingress[0].from[0]: Required value: must specify a peer'],
+  [ingressFrom({}), 'spec.ingress[0].from[0]: Required value: must specify a peer'],
 ];
 
 const claim = (more: object) => ({
@@ -358,7 +361,7 @@ const quotas: readonly Row[] = [
   ],
 ];
 const item = (more: object, type = 'Container') => ({ limits: [{ type, ...more }] });
-const ranges: readonly Row[] = [
+const limitRanges: readonly Row[] = [
   [item({ min: { cpu: '1' }, max: { cpu: '2' } })],
   [
     item({ min: { cpu: '3' }, max: { cpu: '2' } }, 'Pod'),
@@ -393,7 +396,7 @@ const tables: readonly Table[] = [
   ['pvc', claims, spec],
   ['pv', volumes, spec],
   ['quota', quotas, spec],
-  ['limits', ranges, spec],
+  ['limits', limitRanges, spec],
 ];
 
 testTables(tables, 60);

@@ -1,11 +1,15 @@
 import t from 'tap';
 import { findResourceByName, warningsFor } from '../../src/index.js';
-import { accepted, podWith } from '../support.js';
+import { decodeWithDefaults, podWith } from '../support.js';
 
-const now = (kind: string, body: object, old?: object) => {
+const warningsOf = (kind: string, body: object, old?: object) => {
   const found = findResourceByName(kind);
   if (found === undefined) throw new Error(`no kind ${kind}`);
-  return warningsFor(found, accepted(found, body), old === undefined ? undefined : accepted(found, old));
+  return warningsFor(
+    found,
+    decodeWithDefaults(found, body),
+    old === undefined ? undefined : decodeWithDefaults(found, old),
+  );
 };
 
 const rows: readonly (readonly [kind: string, body: object, warnings: readonly string[]])[] = [
@@ -94,10 +98,11 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
 ];
 
 t.test('accepted values with warnings', async (t) => {
-  for (const [kind, body, wanted] of rows) t.same(now(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
+  for (const [kind, body, wanted] of rows)
+    t.same(warningsOf(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
 });
 
 t.test('an update of a pod does not repeat its warnings', async (t) => {
   const old = podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
-  t.same(now('pods', old, old), []);
+  t.same(warningsOf('pods', old, old), []);
 });

@@ -9,9 +9,9 @@ import {
   replicaSetKind,
   roundResources,
 } from '../../src/index.js';
-import { accepted, podWith } from '../support.js';
+import { decodeWithDefaults, podWith } from '../support.js';
 
-const text = (input: string) => parseQuantity(input)?.text;
+const canonical = (input: string) => parseQuantity(input)?.text;
 
 t.test('a quantity has one canonical form in its family of units', async (t) => {
   const rows: [string, string][] = [
@@ -34,33 +34,33 @@ t.test('a quantity has one canonical form in its family of units', async (t) => 
     ['1u', '1u'],
     ['100Ki', '100Ki'],
   ];
-  for (const [input, wanted] of rows) t.equal(text(input), wanted, input);
+  for (const [input, wanted] of rows) t.equal(canonical(input), wanted, input);
 });
 
 t.test('a quantity with an exponent keeps it, as a multiple of three', async (t) => {
-  t.equal(text('12e6'), '12e6');
-  t.equal(text('100e2'), '10e3');
-  t.equal(text('1e0'), '1');
-  t.equal(text('1E3'), '1e3');
-  t.equal(text('1.5e-3'), '1500e-6');
+  t.equal(canonical('12e6'), '12e6');
+  t.equal(canonical('100e2'), '10e3');
+  t.equal(canonical('1e0'), '1');
+  t.equal(canonical('1E3'), '1e3');
+  t.equal(canonical('1.5e-3'), '1500e-6');
 });
 
 t.test('binary quantities below 1024 and fractions are written in decimal form', async (t) => {
-  t.equal(text('0.5Ki'), '512');
-  t.equal(text('0.1Mi'), '104857600m');
-  t.equal(text('-0.1Mi'), '-104857600m');
-  t.equal(text('1.1Gi'), '1181116006400m');
-  t.equal(text('1.5Ki'), '1536');
+  t.equal(canonical('0.5Ki'), '512');
+  t.equal(canonical('0.1Mi'), '104857600m');
+  t.equal(canonical('-0.1Mi'), '-104857600m');
+  t.equal(canonical('1.1Gi'), '1181116006400m');
+  t.equal(canonical('1.5Ki'), '1536');
 });
 
 t.test('fractions of a billionth are rounded up', async (t) => {
-  t.equal(text('0.1n'), '1n');
-  t.equal(text('1.0000000001'), '1000000001n');
+  t.equal(canonical('0.1n'), '1n');
+  t.equal(canonical('1.0000000001'), '1000000001n');
 });
 
 t.test('only binary quantities are limited to 2^63 - 1', async (t) => {
-  t.equal(text('10Ei'), '9223372036854775807');
-  t.equal(text('10E'), '10E');
+  t.equal(canonical('10Ei'), '9223372036854775807');
+  t.equal(canonical('10E'), '10E');
 });
 
 t.test('invalid quantities are refused, however long they are', async (t) => {
@@ -85,7 +85,10 @@ t.test('the value of an absent quantity is 0', async (t) => {
 
 t.test('resources are rounded up to thousandths, unless that would change a stored template', async (t) => {
   const workload = (kind: KindInfo, cpu: string, metadata = {}) =>
-    accepted(kind, { metadata, spec: { template: podWith({}, { resources: { limits: { cpu } } }) } });
+    decodeWithDefaults(kind, {
+      metadata,
+      spec: { template: podWith({}, { resources: { limits: { cpu } } }) },
+    });
   const rounded = (kind: KindInfo, object: KubeObject, old?: KubeObject) => {
     roundResources(kind, object, old);
     return /"cpu":"(.*?)"/.exec(JSON.stringify(object))?.[1];

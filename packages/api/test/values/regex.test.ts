@@ -5,7 +5,7 @@ import { compilePattern } from '../../src/index.js';
  * Patterns from widely used CRDs: Gateway API, cert-manager, Cluster API, Istio,
  * Argo, Strimzi and AWS controllers.
  */
-const everyday: readonly (readonly [pattern: string, matching: string])[] = [
+const commonPatterns: readonly (readonly [pattern: string, matching: string])[] = [
   ['^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$', 'a.example.com'],
   ['^(\\*\\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$', '*.example.com'],
   ["^[A-Za-z0-9!#$%&'*+\\-.^_\\x60|~]+$", 'x-header'],
@@ -21,7 +21,7 @@ const everyday: readonly (readonly [pattern: string, matching: string])[] = [
 ];
 
 t.test('common CRD patterns are accepted', async (t) => {
-  for (const [pattern, text] of everyday) t.ok(compilePattern(pattern).test(text), pattern);
+  for (const [pattern, text] of commonPatterns) t.ok(compilePattern(pattern).test(text), pattern);
 });
 
 t.test('a pattern whose repetitions expand too far is refused before it is compiled', async (t) => {
@@ -42,13 +42,13 @@ t.test('a pattern whose repetitions expand too far is refused before it is compi
 });
 
 t.test('an unterminated class in a pattern takes no longer if the text ends with a backslash', async (t) => {
-  const open = '[[:a'.repeat(12_000);
+  const unterminated = '[[:a'.repeat(12_000);
   const cost = (pattern: string) => {
     const before = process.cpuUsage();
     t.throws(() => compilePattern(pattern), { name: 'SyntaxError' });
     return process.cpuUsage(before).user;
   };
-  const [usual, withBackslash] = [cost(open), cost(`${open}\\`)];
+  const [usual, withBackslash] = [cost(unterminated), cost(`${unterminated}\\`)];
   t.ok(withBackslash < 3 * usual, `${withBackslash} µs, and ${usual} µs without it`);
 });
 

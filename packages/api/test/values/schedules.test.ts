@@ -2,13 +2,13 @@ import t from 'tap';
 import { knownKind } from '../../src/index.js';
 import { findings } from '../support.js';
 
-const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 
 t.test('validation of CronJob schedules', async (t) => {
-  const wrong = (schedule: string) =>
+  const scheduleErrors = (schedule: string) =>
     findings(knownKind('batch', 'v1', 'CronJob'), {
       metadata: { name: 'x' },
-      spec: { schedule, jobTemplate: { spec: { template: once } } },
+      spec: { schedule, jobTemplate: { spec: { template: jobPodTemplate } } },
     }).map((text) => text.replace(/^spec.schedule: Invalid value: ".*?": /, ''));
   for (const schedule of [
     '* * * * *',
@@ -19,7 +19,7 @@ t.test('validation of CronJob schedules', async (t) => {
     '@yearly',
     '@every 1h30m',
   ])
-    t.same(wrong(schedule), [], schedule);
+    t.same(scheduleErrors(schedule), [], schedule);
   const cases = [
     ['x * * * *', 'failed to parse int from x: strconv.Atoi: parsing "x": invalid syntax'],
     ['* 24 * * *', 'end of range (24) above maximum (23): 24'],
@@ -31,5 +31,5 @@ t.test('validation of CronJob schedules', async (t) => {
     ['1-2-3 * * * *', 'too many hyphens: 1-2-3'],
     ['@never', 'unrecognized descriptor: @never'],
   ] as const;
-  for (const [schedule, text] of cases) t.same(wrong(schedule), [text]);
+  for (const [schedule, text] of cases) t.same(scheduleErrors(schedule), [text]);
 });

@@ -10,7 +10,7 @@ import {
   parseLabelSelector,
   podKind,
 } from '../../src/index.js';
-import { refusal } from '../support.js';
+import { apiErrorOf } from '../support.js';
 
 const selects = (selector: string, labels: Record<string, string>) =>
   matchesAll(parseLabelSelector(selector), labels);
@@ -80,23 +80,23 @@ t.test("invalid label selectors are refused with Kubernetes' error messages", as
   ];
   for (const [selector, text] of rows)
     t.equal(
-      refusal(() => parseLabelSelector(selector)),
+      apiErrorOf(() => parseLabelSelector(selector)),
       text,
       selector,
     );
   t.match(
-    refusal(() => parseLabelSelector('a/b/c')),
+    apiErrorOf(() => parseLabelSelector('a/b/c')),
     /^400 unable to parse requirement: .*Invalid value: "a\/b\/c": /,
   );
 });
 
 t.test('a value that no label can have is refused', async (t) => {
   t.match(
-    refusal(() => parseLabelSelector('a=$$')),
+    apiErrorOf(() => parseLabelSelector('a=$$')),
     /^400 .*a valid label must be an empty string or consist/,
   );
   t.match(
-    refusal(() => parseLabelSelector(`a=${'x'.repeat(64)}`)),
+    apiErrorOf(() => parseLabelSelector(`a=${'x'.repeat(64)}`)),
     /^400 .*must be no more than 63 characters/,
   );
 });
@@ -136,7 +136,7 @@ t.test('separators in a field selector can be escaped', async (t) => {
     { field: 'b', equal: false, value: '1' },
   ]);
   t.match(
-    refusal(() => parseFieldSelector('a=\\n')),
+    apiErrorOf(() => parseFieldSelector('a=\\n')),
     /^400 invalid field selector/,
   );
 });
@@ -144,23 +144,23 @@ t.test('separators in a field selector can be escaped', async (t) => {
 t.test('field selectors support the fields of the kind', async (t) => {
   assertSelectable(podKind, parseFieldSelector('spec.nodeName=n'));
   t.equal(
-    refusal(() => assertSelectable(configMapKind, parseFieldSelector('data.x=n'))),
+    apiErrorOf(() => assertSelectable(configMapKind, parseFieldSelector('data.x=n'))),
     '400 "data.x" is not a known field selector: only "metadata.name", "metadata.namespace"',
   );
   t.equal(
-    refusal(() => assertSelectable(podKind, parseFieldSelector('data.x=n'))),
+    apiErrorOf(() => assertSelectable(podKind, parseFieldSelector('data.x=n'))),
     '400 field label not supported: data.x',
   );
   t.equal(
-    refusal(() => assertSelectable({ group: 'batch', kind: 'Job' }, parseFieldSelector('spec.x=n'))),
+    apiErrorOf(() => assertSelectable({ group: 'batch', kind: 'Job' }, parseFieldSelector('spec.x=n'))),
     '400 field label "spec.x" not supported for Job',
   );
   t.equal(
-    refusal(() => parseFieldSelector('metadata.name=x,y')),
+    apiErrorOf(() => parseFieldSelector('metadata.name=x,y')),
     "400 invalid selector: 'metadata.name=x,y'; can't understand 'y'",
   );
   t.match(
-    refusal(() => parseFieldSelector('metadata.name')),
+    apiErrorOf(() => parseFieldSelector('metadata.name')),
     /^400 invalid selector: 'metadata.name'/,
   );
 });

@@ -6,17 +6,20 @@ import {
   apiVerbs,
   possibleVerbs,
 } from '../api-fault.js';
-import { ArgumentError, hyphenated, nameAmong } from '../arguments.js';
+import { ArgumentError, canonicalName, hyphenated } from '../arguments.js';
 import type { FaultType } from '../fault-type.js';
-import { FaultError, type Fields, faultLimits, namespaceForm, show } from '../fields.js';
+import { FaultError, type FieldReader, faultLimits, namespacePattern, show } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { flag, list, text, whole } from '../schema.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
-type Effect = Pick<ApiFault, 'effect' | 'code' | 'retryAfterSeconds' | 'delayMs' | 'revision' | 'anyVersion'>;
+type EffectSettings = Pick<
+  ApiFault,
+  'effect' | 'code' | 'retryAfterSeconds' | 'delayMs' | 'revision' | 'anyVersion'
+>;
 
-const resourceForm = /^[a-z][-a-z0-9]*(\.[-a-z0-9]+)*(\/([a-z]+|\*))?$/;
+const resourcePattern = /^[a-z][-a-z0-9]*(\.[-a-z0-9]+)*(\/([a-z]+|\*))?$/;
 
 export const api: FaultType<ApiFault> = {
   kind: 'api',
@@ -78,7 +81,7 @@ export const api: FaultType<ApiFault> = {
     ],
     // The option --name chooses the cluster, so the field `name` comes from --object-name.
     fields(words, { objectName, ...others }) {
-      const effect = nameAmong(apiEffects, words.join(' '));
+      const effect = canonicalName(apiEffects, words.join(' '));
       if (!apiEffects.some((known) => known === effect))
         throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`);
       return { effect, ...others, name: objectName };
@@ -115,7 +118,7 @@ export const api: FaultType<ApiFault> = {
   },
 };
 
-function parseApiFault(fields: Fields): ApiFault {
+function parseApiFault(fields: FieldReader): ApiFault {
   const effect = parseEffect(fields);
   const fault: ApiFault = {
     kind: 'api',
@@ -128,9 +131,9 @@ function parseApiFault(fields: Fields): ApiFault {
     ...fields.filter(
       'resource',
       'a lowercase plural, such as pods, deployments.apps or widgets/status',
-      resourceForm,
+      resourcePattern,
     ),
-    ...fields.filter('namespace', 'the name of a namespace', namespaceForm),
+    ...fields.filter('namespace', 'the name of a namespace', namespacePattern),
     ...fields.filter('name', 'an object name, or a prefix followed by *', /^([^*]+\*?|\*)$/),
     ...fields.whole('skip', { least: 0, most: faultLimits.requestsMax }),
     ...fields.whole('count', { least: 1, most: faultLimits.requestsMax }),
@@ -156,9 +159,9 @@ function parseApiFault(fields: Fields): ApiFault {
   return fault;
 }
 
-function parseEffect(fields: Fields): Effect {
+function parseEffect(fields: FieldReader): EffectSettings {
   const effect = fields.choice('effect', apiEffects);
-  const parsed: Effect = {
+  const parsed: EffectSettings = {
     effect,
     ...(effect === 'fail' ? { code: fields.choice('code', apiFaultCodes) } : {}),
     ...fields.whole('retryAfterSeconds', { least: 1, most: faultLimits.delayMsMax / 1_000 }),
@@ -181,7 +184,7 @@ function parseEffect(fields: Fields): Effect {
   return parsed;
 }
 
-function parseVerbs(fields: Fields, effect: Effect): Pick<ApiFault, 'verbs'> {
+function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault, 'verbs'> {
   const possible = possibleVerbs(effect);
   const verbs = fields.names('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((given) => {
     const verb = possible.find((known) => known === given);
@@ -219,9 +222,9 @@ function describeClients({ user, serviceAccount, group, userAgent }: ApiFault): 
   return parts.filter((part) => part !== undefined).join(', ') || 'all clients';
 }
 
-function describeEffect({ effect, code, delayMs = 0, revision, anyVersion }: Effect): string {
+function describeEffect({ effect, code, delayMs = 0, revision, anyVersion }: EffectSettings): string {
   const delay = formatDuration(delayMs);
-  const texts: Record<Effect['effect'], string> = {
+  const texts: Record<EffectSettings['effect'], string> = {
     fail: `requests fail with ${code}`,
     loseAnswer: 'responses are lost',
     delay: `requests are ${delay} late`,

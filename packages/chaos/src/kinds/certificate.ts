@@ -1,4 +1,4 @@
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { input } from '../form.js';
 
 /**
@@ -6,7 +6,7 @@ import { input } from '../form.js';
  * refuse its connections, and it cannot be reached. The fault is over when the component has a valid
  * certificate again, whoever renewed it.
  */
-export interface CertificateFault extends Lasting {
+export interface CertificateFault extends WithDuration {
   readonly kind: 'certificate';
   readonly target: string;
 }

@@ -1,12 +1,12 @@
 import { kindOf } from '../components.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { time } from '../schema.js';
 
 /** Shifts the wall clock by `skewMs`. The monotonic clock, and so the length of intervals, stays correct. */
-export interface ClockFault extends Lasting {
+export interface ClockFault extends WithDuration {
   readonly kind: 'clock';
   readonly target: string;
   readonly skewMs: number;
@@ -28,8 +28,8 @@ export const clock: FaultType<ClockFault> = {
     return { kind: 'clock', target, skewMs };
   },
   describe(fault) {
-    const off = formatDuration(Math.abs(fault.skewMs));
-    return `clock of ${fault.target}: ${off} ${fault.skewMs < 0 ? 'behind' : 'ahead'}`;
+    const offset = formatDuration(Math.abs(fault.skewMs));
+    return `clock of ${fault.target}: ${offset} ${fault.skewMs < 0 ? 'behind' : 'ahead'}`;
   },
   effects: ({ kind, target, skewMs }, cluster) =>
     cluster.healable(target).map((at) => ({ kind, at, skewMs })),

@@ -1,12 +1,12 @@
 import { kindOf } from '../components.js';
 import type { DiskDisturbance } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { flag, time } from '../schema.js';
 
-export interface DiskFault extends Lasting, DiskDisturbance {
+export interface DiskFault extends WithDuration, DiskDisturbance {
   readonly kind: 'disk';
   readonly target: string;
 }

@@ -1,14 +1,14 @@
 import { commaList } from '../arguments.js';
 import { kindOf } from '../components.js';
 import { type DnsDisturbance, dnsAnswers } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, show } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { list } from '../schema.js';
 
 /** Delays, drops or replaces DNS responses. */
-export interface DnsFault extends Lasting, DnsDisturbance {
+export interface DnsFault extends WithDuration, DnsDisturbance {
   readonly kind: 'dns';
   /** `dns-0`, or `dns` for all. */
   readonly target: string;
@@ -56,8 +56,8 @@ export const dns: FaultType<DnsFault> = {
     const { target, delayMs, answer, names = [] } = fault;
     const late = delayMs === undefined ? [] : [`${formatDuration(delayMs)} late`];
     const effects = [...late, ...(answer === undefined ? [] : [dnsTexts[answer]])];
-    const about = names.length === 0 ? '' : ` for ${names.join(', ')}`;
-    return `answers of ${target}${about}: ${effects.join(', ')}`;
+    const forNames = names.length === 0 ? '' : ` for ${names.join(', ')}`;
+    return `answers of ${target}${forNames}: ${effects.join(', ')}`;
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
     cluster.healable(target).map((at) => ({ kind, at, fault })),

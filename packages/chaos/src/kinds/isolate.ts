@@ -1,24 +1,24 @@
 import { kindOf } from '../components.js';
 import type { Effect, Resolver } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { input } from '../form.js';
 import type { NetworkCut } from '../node-fault.js';
-import { requirePlace, selectsPods } from '../place.js';
+import { requireTargetOf, selectsPods } from '../place.js';
 import {
-  componentsBehind,
-  everywhere,
-  instancesAt,
+  allAddresses,
+  componentsOnNodeNetwork,
   nodeControllerCuts,
   podsByNode,
   proxyCuts,
   requireAbility,
-  siteOf,
+  requireLookupResults,
+  resolveInstances,
   uncutPodWarnings,
 } from '../site.js';
 
 /** Each selected node or pod keeps running, but no traffic enters or leaves it. */
-export interface IsolateFault extends Lasting {
+export interface IsolateFault extends WithDuration {
   readonly kind: 'isolate';
   readonly target: string;
   /** Cuts only the access to the Kubernetes API. */
@@ -31,7 +31,7 @@ export const isolate: FaultType<IsolateFault> = {
   kind: 'isolate',
   parse: (fields) => ({
     kind: 'isolate',
-    target: requirePlace(fields.take('target'), fields.path('target'), ['nodes', 'pods']),
+    target: requireTargetOf(fields.take('target'), fields.path('target'), ['nodes', 'pods']),
     ...(fields.take('from') === undefined ? {} : { from: fields.choice('from', ['api'] as const) }),
     ...(fields.flag('oneWay') ? { oneWay: true } : {}),
   }),
@@ -42,7 +42,7 @@ export const isolate: FaultType<IsolateFault> = {
     const cut: NetworkCut = {
       action: 'cut',
       direction: fault.oneWay === true ? 'out' : 'both',
-      ...(fault.from && { peers: siteOf(cluster).peers(fault.from) }),
+      ...(fault.from && { peers: requireLookupResults(cluster).peers(fault.from) }),
     };
     if (cut.peers?.length === 0)
       throw new FaultError('fault.from', 'the Service kubernetes cannot be read at the moment');
@@ -51,7 +51,7 @@ export const isolate: FaultType<IsolateFault> = {
   warnings: ({ target }, cluster) =>
     selectsPods(target)
       ? []
-      : instancesAt(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
+      : resolveInstances(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
   command: {
     options: [['--from <peer>', "isolate: 'api' blocks only access to the Kubernetes API"]],
     examples: ['isolate node-1', 'isolate role=primary --from api'],
@@ -74,9 +74,9 @@ function podEffects(
   cut: NetworkCut,
   cluster: Resolver,
 ): Effect[] {
-  const selected = siteOf(cluster).pods(target);
+  const selected = requireLookupResults(cluster).pods(target);
   const byNode = podsByNode(cluster, selected, 'cut');
-  const ends = { from: { uids: selected.map(({ uid }) => uid) }, to: everywhere };
+  const ends = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
   return [
     ...byNode.map(([at, pods]): Effect => ({ kind: 'node', at, fault: { ...cut, pods } })),
     ...(from === undefined ? proxyCuts(cluster, ends, oneWay) : []),
@@ -88,14 +88,14 @@ function nodeEffects(
   cut: NetworkCut,
   cluster: Resolver,
 ): Effect[] {
-  const nodes = instancesAt(cluster, target);
+  const nodes = resolveInstances(cluster, target);
   const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
   // The packet filter leaves the components' ports open for healing, so their messages need link faults.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
   const peers = cluster.names.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
   const block = (at: string, to: string): Effect => ({ kind: 'link', at, to, fault: { blocked: true } });
   const links = nodes
-    .flatMap((node) => componentsBehind(cluster, node))
+    .flatMap((node) => componentsOnNodeNetwork(cluster, node))
     .flatMap((member) =>
       peers.flatMap((peer) => [block(member, peer), ...(oneWay ? [] : [block(peer, member)])]),
     );
@@ -103,6 +103,6 @@ function nodeEffects(
     ...nodes.map((at): Effect => ({ kind: 'node', at, fault: cut })),
     ...links,
     ...(from === undefined ? nodes.flatMap((node) => nodeControllerCuts(cluster, node)) : []),
-    ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: everywhere }, oneWay) : []),
+    ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: allAddresses }, oneWay) : []),
   ];
 }

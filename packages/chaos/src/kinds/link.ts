@@ -1,6 +1,6 @@
 import { commaList, splitTargets } from '../arguments.js';
 import type { LinkDisturbance } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
@@ -11,7 +11,7 @@ import { flag, list, rate, text, time } from '../schema.js';
  * affect only independent messages (Raft). Requests, responses and streams use a connection, so they keep
  * their order and only arrive late, like over TCP, which retransmits lost segments.
  */
-export interface LinkFault extends Lasting, LinkDisturbance {
+export interface LinkFault extends WithDuration, LinkDisturbance {
   readonly kind: 'link';
   readonly from: string;
   readonly to: string;

@@ -2,7 +2,7 @@
 import { kindOf } from '../components.js';
 import type { ClusterService, Effect, Resolver } from '../effect.js';
 import type { NetworkCut, Peer } from '../node-fault.js';
-import { problemOf, proxyCuts, siteOf, uncutPodWarnings } from '../site.js';
+import { proxyCuts, requireLookupResults, uncutPodWarnings, unsupportedReason } from '../site.js';
 
 type Groups = readonly (readonly string[])[];
 
@@ -17,14 +17,16 @@ export const nodesAmong = (names: readonly string[]): string[] => ofKind(names, 
 
 export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Effect[] {
   return groups.flatMap((group, index) => {
-    const peers = peersOf(opponents(groups, index, oneWay), cluster);
+    const peers = peersOf(separatedInstances(groups, index, oneWay), cluster);
     const oneDirection = index === 0 ? 'out' : 'in';
     const fault: NetworkCut = { action: 'cut', peers, direction: oneWay ? oneDirection : 'both' };
-    const able = nodesAmong(group).filter((node) => problemOf(cluster, node, 'cut') === undefined);
+    const capableNodes = nodesAmong(group).filter(
+      (node) => unsupportedReason(cluster, node, 'cut') === undefined,
+    );
     const from = { ranges: rangesOf(group, cluster) };
     const to = { ranges: oneWay && index > 0 ? [] : rangesOf(groups.slice(index + 1).flat(), cluster) };
     return [
-      ...able.map((at): Effect => ({ kind: 'node', at, fault })),
+      ...capableNodes.map((at): Effect => ({ kind: 'node', at, fault })),
       ...(from.ranges.length > 0 && to.ranges.length > 0 ? proxyCuts(cluster, { from, to }, oneWay) : []),
     ];
   });
@@ -34,14 +36,14 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
   if (nodesAmong(groups.flat()).length === 0) return ['--whole-node has no effect: no group contains a node'];
   return groups.flatMap((group, index) =>
     nodesAmong(group).flatMap((node) => {
-      const problem = problemOf(cluster, node, 'cut');
+      const problem = unsupportedReason(cluster, node, 'cut');
       if (problem !== undefined) return [`the pods of ${node} keep their direct connections: ${problem}`];
-      const others = opponents(groups, index, oneWay);
+      const others = separatedInstances(groups, index, oneWay);
       const reachable = services
         .filter(({ kind }) => ofKind(others, kind).length > 0)
         .filter(
           ({ service, kind }) =>
-            !hasAll(others, kind, cluster) || siteOf(cluster).peers(service).length === 0,
+            !hasAllOfKind(others, kind, cluster) || requireLookupResults(cluster).peers(service).length === 0,
         )
         .map(
           ({ kind }) =>
@@ -53,26 +55,26 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
 }
 
 /** The instances from which a group is separated. */
-function opponents(groups: Groups, index: number, oneWay: boolean): string[] {
+function separatedInstances(groups: Groups, index: number, oneWay: boolean): string[] {
   return groups.filter((_, other) => other !== index && (!oneWay || index === 0 || other === 0)).flat();
 }
 
-function hasAll(names: readonly string[], kind: string, cluster: Resolver): boolean {
+function hasAllOfKind(names: readonly string[], kind: string, cluster: Resolver): boolean {
   return ofKind(cluster.names, kind).every((name) => names.includes(name));
 }
 
 function rangesOf(names: readonly string[], cluster: Resolver): string[] {
   return nodesAmong(names).flatMap((node) => {
-    const facts = siteOf(cluster).facts(node);
+    const facts = requireLookupResults(cluster).facts(node);
     return typeof facts === 'string' ? [] : facts.ranges;
   });
 }
 
 /** Pods reach the API and DNS at one Service address each, so they lose all instances or none. */
 function peersOf(names: readonly string[], cluster: Resolver): Peer[] {
-  const lost = services.filter(({ kind }) => hasAll(names, kind, cluster));
+  const lost = services.filter(({ kind }) => hasAllOfKind(names, kind, cluster));
   return [
     ...rangesOf(names, cluster).map((range) => ({ range })),
-    ...lost.flatMap(({ service }) => siteOf(cluster).peers(service)),
+    ...lost.flatMap(({ service }) => requireLookupResults(cluster).peers(service)),
   ];
 }

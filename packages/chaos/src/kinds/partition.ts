@@ -1,16 +1,16 @@
 import { commaList, splitTargets } from '../arguments.js';
 import { isObserver, kindOf } from '../components.js';
 import type { Effect, Resolver } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
-import { placeOf, requirePlace } from '../place.js';
+import { parsePlacementTarget, requireTargetOf } from '../place.js';
 import { flag, list } from '../schema.js';
-import { componentsBehind, componentsOn, instancesAt, requireAbility } from '../site.js';
+import { componentsOn, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
 import { nodesAmong, podCuts, podCutWarnings } from './partition-pods.js';
 
 /** Blocks all messages between members of different groups. */
-export interface PartitionFault extends Lasting {
+export interface PartitionFault extends WithDuration {
   readonly kind: 'partition';
   readonly groups: readonly (readonly string[])[];
   /** Blocks only messages from the first group to the others, not those in the other direction. */
@@ -30,13 +30,15 @@ export const partition: FaultType<PartitionFault> = {
     const named = groups.map((group: unknown, index) => {
       if (!Array.isArray(group) || group.length === 0 || group.length > faultLimits.namesMax)
         throw new FaultError(`${path}[${index}]`, `must have 1 to ${faultLimits.namesMax} components`);
-      return group.map((name: unknown, place) =>
-        name === '*' ? name : requirePlace(name, `${path}[${index}][${place}]`, ['components', 'nodes']),
+      return group.map((name: unknown, position) =>
+        name === '*'
+          ? name
+          : requireTargetOf(name, `${path}[${index}][${position}]`, ['components', 'nodes']),
       );
     });
     const all = named.flat();
-    const twice = all.find((name, index) => all.indexOf(name) !== index);
-    if (twice !== undefined) throw new FaultError(path, `${twice} is in two groups`);
+    const duplicate = all.find((name, index) => all.indexOf(name) !== index);
+    if (duplicate !== undefined) throw new FaultError(path, `${duplicate} is in two groups`);
     const oneWay = fields.flag('oneWay');
     const wholeNode = fields.flag('wholeNode') || all.some(isPlace);
     return {
@@ -123,7 +125,7 @@ export const partition: FaultType<PartitionFault> = {
   },
 };
 
-const isPlace = (name: string) => placeOf(name) !== undefined;
+const isPlace = (name: string) => parsePlacementTarget(name) !== undefined;
 
 /** Groups are written as `a,b / c` or `a,b c`. */
 function parseGroups(line: string): string[][] {
@@ -148,21 +150,21 @@ function parseGroup(text: string): string[] {
  */
 function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: Resolver): string[][] {
   const seen = new Set<string>();
-  const claim = (names: readonly string[]) => {
+  const takeUnassigned = (names: readonly string[]) => {
     const members = [...new Set(names)].filter((name) => !seen.has(name));
     for (const name of members) seen.add(name);
     return members;
   };
   const named = groups.map((group) => {
-    const members = claim(
-      group.flatMap((name) => (name === '*' ? [] : instancesAt(cluster, name, 'groups'))),
+    const members = takeUnassigned(
+      group.flatMap((name) => (name === '*' ? [] : resolveInstances(cluster, name, 'groups'))),
     );
     const nodes = wholeNode ? nodesAmong(members) : [];
-    const behind = claim(nodes.flatMap((node) => componentsBehind(cluster, node)));
+    const nodeComponents = takeUnassigned(nodes.flatMap((node) => componentsOnNodeNetwork(cluster, node)));
     // A kube-proxy on a shared network stays outside the partition.
-    claim(nodes.flatMap((node) => componentsOn(cluster, node)));
-    return [...members, ...behind];
+    takeUnassigned(nodes.flatMap((node) => componentsOn(cluster, node)));
+    return [...members, ...nodeComponents];
   });
-  const rest = claim(cluster.names.filter((name) => !isObserver(name)));
+  const rest = takeUnassigned(cluster.names.filter((name) => !isObserver(name)));
   return named.map((names, index) => (groups[index]?.includes('*') ? [...names, ...rest] : names));
 }

@@ -1,11 +1,11 @@
 import type { PodSelection } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
-import { FaultError, faultLimits, podNameForm } from '../fields.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
+import { FaultError, faultLimits, podNamePattern } from '../fields.js';
 import { input } from '../form.js';
 import { text, whole } from '../schema.js';
 
 /** Deletes pods without a grace period. */
-export interface PodFault extends Lasting, PodSelection {
+export interface PodFault extends WithDuration, PodSelection {
   readonly kind: 'podKill';
 }
 
@@ -57,7 +57,7 @@ export const podKill: FaultType<PodFault> = {
     /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
     fields(words, { count }) {
       const [, namespace = 'default', pods = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(words.join(' ')) ?? [];
-      return { namespace, [podNameForm.test(pods) ? 'name' : 'selector']: pods, count };
+      return { namespace, [podNamePattern.test(pods) ? 'name' : 'selector']: pods, count };
     },
   },
   form: {

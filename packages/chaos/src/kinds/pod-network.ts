@@ -2,13 +2,13 @@
 import { ArgumentError, type FaultOptions } from '../arguments.js';
 import { linkSegmentOf } from '../composition.js';
 import type { FaultType } from '../fault-type.js';
-import { FaultError, type Fields, faultLimits } from '../fields.js';
+import { FaultError, type FieldReader, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
 import { flag } from '../schema.js';
-import { podsByNode, siteOf } from '../site.js';
+import { podsByNode, requireLookupResults } from '../site.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;
@@ -103,7 +103,7 @@ export const podLink: FaultType<PodNetworkFault> = {
   lookups: ({ from, to }) => ({ targets: [from, to].map(targetOf), inspects: true }),
   effects(fault, cluster) {
     const pin = (set: PodSet) => {
-      const pods = siteOf(cluster).pods(targetOf(set));
+      const pods = requireLookupResults(cluster).pods(targetOf(set));
       podsByNode(cluster, pods, 'cut'); // Refuses pods whose packets cannot be filtered.
       return { uids: pods.map(({ uid }) => uid) };
     };
@@ -148,7 +148,7 @@ function argumentFields(command: string, words: readonly string[], options: Faul
   return { from, to, lossRate: loss, ...others };
 }
 
-function parseEnds(fields: Fields): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {
+function parseEnds(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {
   const from = parsePodSet(fields.take('from'), fields.path('from'));
   const to = parsePodSet(fields.take('to'), fields.path('to'));
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)

@@ -1,19 +1,19 @@
 import type { Effect } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { input } from '../form.js';
-import { requirePlace } from '../place.js';
+import { requireTargetOf } from '../place.js';
 import {
-  componentsBehind,
-  everywhere,
-  instancesAt,
+  allAddresses,
+  componentsOnNodeNetwork,
   nodeControllerCuts,
   proxyCuts,
   requireAbility,
+  resolveInstances,
   uncutPodWarnings,
 } from '../site.js';
 
 /** The node stops responding, and then its processes are killed. Healing boots it. */
-export interface PowerOffFault extends Lasting {
+export interface PowerOffFault extends WithDuration {
   readonly kind: 'powerOff';
   readonly target: string;
 }
@@ -22,25 +22,28 @@ export const powerOff: FaultType<PowerOffFault> = {
   kind: 'powerOff',
   parse: (fields) => ({
     kind: 'powerOff',
-    target: requirePlace(fields.take('target'), fields.path('target'), ['nodes']),
+    target: requireTargetOf(fields.take('target'), fields.path('target'), ['nodes']),
   }),
   describe: ({ target }) => `power off ${target}`,
   lookups: ({ target }) => ({ targets: [target], inspects: true }),
   effects({ target }, cluster) {
-    const nodes = instancesAt(cluster, target);
+    const nodes = resolveInstances(cluster, target);
     const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
     const effectsOn = (node: string): Effect[] => [
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
       ...nodeControllerCuts(cluster, node),
-      ...componentsBehind(cluster, node).map(
+      ...componentsOnNodeNetwork(cluster, node).map(
         (at): Effect => ({ kind: 'down', at, wholeNode: at === node, killed: true, silencedBy: node }),
       ),
     ];
-    return [...nodes.flatMap(effectsOn), ...proxyCuts(cluster, { from: { ranges }, to: everywhere }, false)];
+    return [
+      ...nodes.flatMap(effectsOn),
+      ...proxyCuts(cluster, { from: { ranges }, to: allAddresses }, false),
+    ];
   },
   warnings: ({ target }, cluster) => [
     'writes that were not synced to disk survive, unlike in a real power loss',
-    ...instancesAt(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
+    ...resolveInstances(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
   ],
   command: {
     examples: ['power-off node-of/role=primary --duration 1m', 'power-off zone=a'],

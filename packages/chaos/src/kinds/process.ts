@@ -1,21 +1,21 @@
 import type { Effect, Resolver } from '../effect.js';
-import type { FaultType, Lasting } from '../fault-type.js';
+import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { input } from '../form.js';
-import { placeOf, requirePlace, selectsNodes, selectsPods } from '../place.js';
+import { parsePlacementTarget, requireTargetOf, selectsNodes, selectsPods } from '../place.js';
 import { flag } from '../schema.js';
 import {
-  componentsBehind,
   componentsOn,
-  instancesAt,
+  componentsOnNodeNetwork,
   podsByNode,
-  problemOf,
   requireAbility,
-  siteOf,
+  requireLookupResults,
+  resolveInstances,
+  unsupportedReason,
 } from '../site.js';
 
 /** `kill` and `restart` end when the process is back. `stop` and `pause` last until they are healed. */
-export interface ProcessFault extends Lasting {
+export interface ProcessFault extends WithDuration {
   readonly kind: 'kill' | 'stop' | 'pause' | 'restart';
   readonly target: string;
   /**
@@ -70,26 +70,29 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
     const target =
       kind === 'restart'
         ? fields.target('target')
-        : requirePlace(
+        : requireTargetOf(
             fields.take('target'),
             fields.path('target'),
             takesPods ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
           );
-    const whole = fields.flag('wholeNode') || (placeOf(target) !== undefined && selectsNodes(target));
-    if (whole && !selectsNodes(target))
+    const isWholeNode =
+      fields.flag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
+    if (isWholeNode && !selectsNodes(target))
       throw new FaultError(fields.path('wholeNode'), `is only for a node (node-1), not for ${target}`);
-    return { kind, target, ...(whole ? { wholeNode: true } : {}) };
+    return { kind, target, ...(isWholeNode ? { wholeNode: true } : {}) };
   },
   describe: ({ target, wholeNode }) => `${kind} ${target}${wholeNode === true ? ' (whole node)' : ''}`,
   lookups({ target, wholeNode }) {
     const inspects = selectsPods(target) || (kind === 'pause' && wholeNode === true);
-    return inspects || placeOf(target) !== undefined ? { targets: [target], inspects } : undefined;
+    return inspects || parsePlacementTarget(target) !== undefined
+      ? { targets: [target], inspects }
+      : undefined;
   },
   effects(fault, cluster) {
     const { target } = fault;
     if (selectsPods(target)) return podEffects(fault, cluster);
-    const needsHealing = (kind === 'stop' || kind === 'pause') && placeOf(target) === undefined;
-    const names = needsHealing ? cluster.healable(target) : instancesAt(cluster, target);
+    const needsHealing = (kind === 'stop' || kind === 'pause') && parsePlacementTarget(target) === undefined;
+    const names = needsHealing ? cluster.healable(target) : resolveInstances(cluster, target);
     return names.flatMap((name) => effectsAt(name, fault, cluster));
   },
   warnings({ target, wholeNode, durationMs }, cluster) {
@@ -99,7 +102,7 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
     if (kind === 'restart')
       return ['the pods keep running: to reboot the node, use power-off with a duration'];
     return kind === 'pause'
-      ? instancesAt(cluster, target).flatMap((node) => pauseWarnings(node, cluster))
+      ? resolveInstances(cluster, target).flatMap((node) => pauseWarnings(node, cluster))
       : [];
   },
   properties: {
@@ -117,15 +120,15 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: Resolve
       'fault.duration',
       'does not apply to killing a pod, because its kubelet restarts it',
     );
-  const selected = siteOf(cluster).pods(target);
+  const selected = requireLookupResults(cluster).pods(target);
   return podsByNode(cluster, selected, kind === 'kill' ? 'crash' : 'freeze').map(([at, pods]) =>
     kind === 'kill' ? { kind: 'crash', at, pods } : { kind: 'node', at, fault: { action: 'freeze', pods } },
   );
 }
 
 function pauseWarnings(node: string, cluster: Resolver): string[] {
-  const problem = problemOf(cluster, node, 'freeze');
-  const exclusive = componentsBehind(cluster, node);
+  const problem = unsupportedReason(cluster, node, 'freeze');
+  const exclusive = componentsOnNodeNetwork(cluster, node);
   const shared = componentsOn(cluster, node).filter((name) => !exclusive.includes(name));
   return [
     ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),
@@ -139,7 +142,7 @@ function effectsAt(
   { kind, target, wholeNode = false }: ProcessFault,
   cluster: Resolver,
 ): Effect[] {
-  if (kind === 'pause' && placeOf(target) !== undefined) requireAbility(cluster, name, 'freeze');
+  if (kind === 'pause' && parsePlacementTarget(target) !== undefined) requireAbility(cluster, name, 'freeze');
   const names = wholeNode ? [...new Set([name, ...componentsOn(cluster, name)])] : [name];
   if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return names.map((at) => ({ kind, at }));
   return names.map((at) => ({

@@ -1,4 +1,10 @@
-import { type CheckOptions, checkLinearizable, type Order, searchOrder, upTo } from './linearizability.js';
+import {
+  type CheckOptions,
+  checkLinearizable,
+  historyUpTo,
+  type Order,
+  searchOrder,
+} from './linearizability.js';
 import type { HistoryEntry, Model } from './model.js';
 import { omissions } from './shrink.js';
 
@@ -55,35 +61,35 @@ function shrink<State, Operation>(
   };
   for (const { omitted } of omissions(() => entries)) {
     if (searches >= searchesMax) break;
-    const rest = without(model, entries, new Set(omitted));
+    const rest = removeWithObservers(model, entries, new Set(omitted));
     if (rest.length > 0 && violates(rest)) entries = rest;
   }
   // In the smaller history the failure may come earlier. Operations called after it are not needed.
   const { failsAtMs } = searchOrder(model, entries);
-  const cut = upTo(model, entries, failsAtMs);
-  return searchOrder(model, cut).verdict === 'violation' ? cut : entries;
+  const truncated = historyUpTo(model, entries, failsAtMs);
+  return searchOrder(model, truncated).verdict === 'violation' ? truncated : entries;
 }
 
 /**
- * Returns the history without the operations in `gone`, and without all operations that observed them,
+ * Returns the history without the operations in `removed`, and without all operations that observed them,
  * directly or indirectly.
  */
-function without<State, Operation>(
+function removeWithObservers<State, Operation>(
   model: Model<State, Operation>,
   entries: readonly HistoryEntry<Operation>[],
-  gone: Set<HistoryEntry<Operation>>,
+  removed: Set<HistoryEntry<Operation>>,
 ): readonly HistoryEntry<Operation>[] {
-  const open = [...gone];
-  for (let entry = open.pop(); entry !== undefined; entry = open.pop()) {
+  const pending = [...removed];
+  for (let entry = pending.pop(); entry !== undefined; entry = pending.pop()) {
     const { operation } = entry;
     if (!model.changes(operation)) continue;
     for (const other of entries) {
-      if (gone.has(other) || !model.observes(other.operation, operation)) continue;
-      gone.add(other);
-      open.push(other);
+      if (removed.has(other) || !model.observes(other.operation, operation)) continue;
+      removed.add(other);
+      pending.push(other);
     }
   }
-  return entries.filter((entry) => !gone.has(entry));
+  return entries.filter((entry) => !removed.has(entry));
 }
 
 /**

@@ -38,8 +38,8 @@ export interface LeaseBounds {
  */
 export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds): string | undefined {
   for (const lease of leases) {
-    const wrong = expiredEarly(lease, bounds) ?? expiredLate(lease, bounds);
-    if (wrong !== undefined) return `${lease.name} ${wrong}`;
+    const violation = expiredEarly(lease, bounds) ?? expiredLate(lease, bounds);
+    if (violation !== undefined) return `${lease.name} ${violation}`;
   }
   return undefined;
 }

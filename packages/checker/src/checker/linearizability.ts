@@ -67,7 +67,7 @@ export function checkLinearizable<State, Operation>(
       return {
         verdict: 'violation',
         ...metrics(),
-        violation: { partition, history: upTo(model, entries, found.failsAtMs) },
+        violation: { partition, history: historyUpTo(model, entries, found.failsAtMs) },
       };
   }
   return { verdict: undecided.length > 0 ? 'undecided' : 'linearizable', ...metrics() };
@@ -78,7 +78,7 @@ export function checkLinearizable<State, Operation>(
  * yet may or may not have taken effect; if they did, then with the response that they returned later. If no
  * order explains this part, none explains the whole history.
  */
-export function upTo<State, Operation>(
+export function historyUpTo<State, Operation>(
   model: Model<State, Operation>,
   history: readonly HistoryEntry<Operation>[],
   atMs: number,
@@ -134,11 +134,11 @@ class Search<State, Operation> {
    */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
-  readonly #done: Uint32Array;
+  readonly #placedBits: Uint32Array;
   /** Every completed entry below #lowest is placed, and none above #highest. */
   #lowest = 0;
   #highest = -1;
-  #left: number;
+  #remaining: number;
   readonly #seen = new Set<string>();
   readonly #frames: Frame<State>[] = [];
   #state: State;
@@ -163,8 +163,8 @@ class Search<State, Operation> {
     );
     this.#entries = [...completed, ...unknown];
     this.#completed = completed.length;
-    this.#left = completed.length;
-    this.#done = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
+    this.#remaining = completed.length;
+    this.#placedBits = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
     const count = this.#entries.length;
     this.#next = new Int32Array(1 + 2 * count).fill(-1);
     this.#previous = new Int32Array(1 + 2 * count).fill(-1);
@@ -191,11 +191,11 @@ class Search<State, Operation> {
 
   run(): Order<State, Operation> {
     let cursor = this.#first();
-    while (this.#left > 0) {
+    while (this.#remaining > 0) {
       if (this.#seen.size > this.#configurationsMax) return this.#result('undecided');
       if (cursor > this.#entries.length) {
-        this.#failed(cursor - 1 - this.#entries.length);
-        const back = this.#back();
+        this.#recordFailure(cursor - 1 - this.#entries.length);
+        const back = this.#backtrack();
         if (back === undefined) return this.#result('violation');
         cursor = back;
         continue;
@@ -204,7 +204,7 @@ class Search<State, Operation> {
       if (placed === 'yes') cursor = this.#first();
       else if (placed === 'no') cursor = this.#next[cursor] ?? -1;
       else {
-        const back = this.#back();
+        const back = this.#backtrack();
         if (back === undefined) return this.#result('violation');
         cursor = back;
       }
@@ -233,7 +233,7 @@ class Search<State, Operation> {
     const forced = unchanged && !this.#model.changes(entry.operation);
     const frame = { at, state: this.#state, highest: this.#highest, forced };
     this.#lift(at);
-    const configuration = `${this.#doneKey()}|${key}`;
+    const configuration = `${this.#placedKey()}|${key}`;
     if (this.#seen.has(configuration)) {
       this.#unlift(frame);
       return forced ? 'dead' : 'no';
@@ -248,7 +248,7 @@ class Search<State, Operation> {
    * Undoes the last choice that had an alternative. Returns the list node to continue with, or undefined when
    * everything was tried.
    */
-  #back(): number | undefined {
+  #backtrack(): number | undefined {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
       this.#unlift(frame);
       this.#state = frame.state;
@@ -257,7 +257,7 @@ class Search<State, Operation> {
     return undefined;
   }
 
-  #failed(at: number): void {
+  #recordFailure(at: number): void {
     const { returnedAtMs = 0 } = this.#entries[at] ?? {};
     if (this.#best !== undefined && returnedAtMs < this.#failsAtMs) return;
     if (returnedAtMs === this.#failsAtMs && this.#frames.length <= (this.#best?.placed.length ?? -1)) return;
@@ -268,12 +268,12 @@ class Search<State, Operation> {
   #lift(at: number): void {
     this.#unlink(1 + at);
     const word = at >>> 5;
-    this.#done[word] = (this.#done[word] ?? 0) | (1 << (at & 31));
+    this.#placedBits[word] = (this.#placedBits[word] ?? 0) | (1 << (at & 31));
     if (at >= this.#completed) return;
     this.#unlink(1 + this.#entries.length + at);
-    this.#left -= 1;
+    this.#remaining -= 1;
     this.#highest = Math.max(this.#highest, at);
-    while (this.#lowest < this.#completed && this.#isDone(this.#lowest)) this.#lowest += 1;
+    while (this.#lowest < this.#completed && this.#isPlaced(this.#lowest)) this.#lowest += 1;
   }
 
   /**
@@ -282,10 +282,10 @@ class Search<State, Operation> {
    */
   #unlift({ at, highest }: Frame<State>): void {
     const word = at >>> 5;
-    this.#done[word] = (this.#done[word] ?? 0) & ~(1 << (at & 31));
+    this.#placedBits[word] = (this.#placedBits[word] ?? 0) & ~(1 << (at & 31));
     if (at < this.#completed) {
       this.#relink(1 + this.#entries.length + at);
-      this.#left += 1;
+      this.#remaining += 1;
       this.#highest = highest;
       this.#lowest = Math.min(this.#lowest, at);
     }
@@ -306,24 +306,24 @@ class Search<State, Operation> {
     if (next !== -1) this.#previous[next] = node;
   }
 
-  #isDone(at: number): boolean {
-    return ((this.#done[at >>> 5] ?? 0) & (1 << (at & 31))) !== 0;
+  #isPlaced(at: number): boolean {
+    return ((this.#placedBits[at >>> 5] ?? 0) & (1 << (at & 31))) !== 0;
   }
 
   /**
    * A short, exact key of the set of placed entries. Only the part between #lowest and #highest and the
    * entries of unknown outcome vary.
    */
-  #doneKey(): string {
+  #placedKey(): string {
     let key = this.#lowest.toString(36);
     for (
       let word = this.#lowest >>> 5;
       word <= this.#highest >>> 5 && this.#highest >= this.#lowest;
       word += 1
     )
-      key += `.${(this.#done[word] ?? 0).toString(36)}`;
-    for (let word = this.#completed >>> 5; word < this.#done.length; word += 1)
-      key += `,${(this.#done[word] ?? 0).toString(36)}`;
+      key += `.${(this.#placedBits[word] ?? 0).toString(36)}`;
+    for (let word = this.#completed >>> 5; word < this.#placedBits.length; word += 1)
+      key += `,${(this.#placedBits[word] ?? 0).toString(36)}`;
     return key;
   }
 

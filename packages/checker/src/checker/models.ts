@@ -50,14 +50,14 @@ export const registerModel: Model<string | null, RegisterOperation> = {
   describe: (operation) => {
     switch (operation.type) {
       case 'read':
-        return { call: `read ${operation.key}`, answer: text(operation.found) };
+        return { call: `read ${operation.key}`, answer: formatValue(operation.found) };
       case 'write':
         return operation.value === undefined
           ? { call: `delete ${operation.key}`, answer: 'ok' }
           : { call: `write ${operation.key} = ${operation.value}`, answer: 'ok' };
       case 'compareAndSwap':
         return {
-          call: `swap ${operation.key}: ${text(operation.expected)} for ${operation.value}`,
+          call: `swap ${operation.key}: ${formatValue(operation.expected)} for ${operation.value}`,
           answer: swapResult(operation),
         };
       default:
@@ -76,10 +76,10 @@ function stepRegister(state: string | null, operation: RegisterOperation): strin
       return operation.value ?? null;
     case 'compareAndSwap': {
       const { swapped, read, found } = operation;
-      const fits = operation.expected === value;
-      if (swapped !== undefined && swapped !== fits) return undefined;
+      const matches = operation.expected === value;
+      if (swapped !== undefined && swapped !== matches) return undefined;
       if (swapped === false && read === true && found !== value) return undefined;
-      return fits ? operation.value : state;
+      return matches ? operation.value : state;
     }
     default:
       return operation satisfies never;
@@ -89,10 +89,10 @@ function stepRegister(state: string | null, operation: RegisterOperation): strin
 function swapResult(operation: { swapped: boolean | undefined; found?: Value; read?: boolean }): string {
   if (operation.swapped === undefined) return '?';
   if (operation.swapped) return 'swapped';
-  return operation.read === true ? `refused, found ${text(operation.found)}` : 'refused';
+  return operation.read === true ? `refused, found ${formatValue(operation.found)}` : 'refused';
 }
 
-function text(value: Value): string {
+function formatValue(value: Value): string {
   return value ?? 'nothing';
 }
 
@@ -161,10 +161,10 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
   name: 'txn',
   initial: new Map(),
   step: (state, operation) => {
-    const fits = operation.compare.every(([key, value]) => state.get(key) === value);
-    if (operation.succeeded !== undefined && operation.succeeded !== fits) return undefined;
+    const matches = operation.compare.every(([key, value]) => state.get(key) === value);
+    if (operation.succeeded !== undefined && operation.succeeded !== matches) return undefined;
     if (operation.found.some(([key, value]) => state.get(key) !== value)) return undefined;
-    if (!fits || operation.puts.length === 0) return state;
+    if (!matches || operation.puts.length === 0) return state;
     const after = new Map(state);
     for (const [key, value] of operation.puts) {
       if (value === undefined) after.delete(key);
@@ -185,13 +185,15 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
       [...observer.found, ...(observer.succeeded === false ? [] : observer.compare)].some(
         ([known, found]) => known === key && found === value,
       );
-    const blind = observer.succeeded === false && observer.found.length < observer.compare.length;
+    const failedWithoutReading =
+      observer.succeeded === false && observer.found.length < observer.compare.length;
     return operation.puts.some(
-      ([key, value]) => seen(key, value) || (blind && observer.compare.some(([known]) => known === key)),
+      ([key, value]) =>
+        seen(key, value) || (failedWithoutReading && observer.compare.some(([known]) => known === key)),
     );
   },
   describe: (operation) => {
-    const list = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${text(value)}`).join(' ');
+    const list = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
     if (operation.puts.length === 0) return { call: 'read together', answer: list(operation.found) };
     const results = { true: 'done', false: `refused, found ${list(operation.found)}`, undefined: '?' };
     return {

@@ -9,7 +9,7 @@ const rowHeight = 64;
 const barHeight = 22;
 const columnMin = 34;
 const characterWidth = 7.3;
-const top = 58;
+const topMargin = 58;
 
 interface Bar {
   readonly entry: HistoryEntry<unknown>;
@@ -37,7 +37,7 @@ export function counterexampleHtml<State, Operation>(
   const bars = layOut(found);
   const stuck = bars.find((bar) => bar.isStuck);
   const last = order.placed.at(-1)?.state ?? model.initial;
-  const why =
+  const explanation =
     stuck === undefined
       ? 'No order of these operations explains all answers.'
       : `After the operations that could be placed, the state is <code>${escapeHtml(model.describeState(last))}</code>: ` +
@@ -59,7 +59,7 @@ export function counterexampleHtml<State, Operation>(
 <h1>${escapeHtml(options.title)}</h1>
 <p><strong>${escapeHtml(partition)}</strong> (${escapeHtml(model.name)}) is not linearizable.
 Of ${found.operationsBefore} operations these ${history.length} are enough to show it; none of them can be left out.</p>
-<p>${why}</p>
+<p>${explanation}</p>
 <div class="scroll">
 ${counterexampleSvg(found)}
 </div>
@@ -87,9 +87,9 @@ export function counterexampleSvg<State, Operation>(found: Counterexample<State,
   const left = 34 + Math.max(5, ...clients.map((client) => client.length)) * characterWidth;
   const edges = columnEdges(bars, left);
   const width = (edges.at(-1) ?? left) + 30;
-  const height = top + clients.length * rowHeight + 34;
+  const height = topMargin + clients.length * rowHeight + 34;
   const x = (column: number) => edges[column] ?? left;
-  const y = (row: number) => top + row * rowHeight + 26;
+  const y = (row: number) => topMargin + row * rowHeight + 26;
   const lanes = clients.map(
     (client, row) =>
       `<text class="client" x="${left - 14}" y="${y(row) + 15}" text-anchor="end">${escapeHtml(client)}</text>` +
@@ -104,7 +104,7 @@ ${ticks(bars, x, height, startOf(found.history))}
 ${effectsSvg(found, bars, x, y)}
 ${bars.map((bar) => barSvg(bar, x, y, width)).join('\n')}
 ${orderSvg(found, bars, x, y)}
-<text class="client" x="${left - 14}" y="${top - 18}" text-anchor="end">state</text>
+<text class="client" x="${left - 14}" y="${topMargin - 18}" text-anchor="end">state</text>
 </svg>`;
 }
 
@@ -116,7 +116,7 @@ function layOut<State, Operation>(found: Counterexample<State, Operation>): Bar[
   const clients = [...new Set(history.map((entry) => entry.client))].sort();
   return history.map((entry) => ({
     entry,
-    ...described(model, entry),
+    ...describeEntry(model, entry),
     row: clients.indexOf(entry.client),
     from: times.indexOf(entry.calledAtMs),
     to: Number.isFinite(entry.returnedAtMs) ? times.indexOf(entry.returnedAtMs) : times.length,
@@ -126,7 +126,7 @@ function layOut<State, Operation>(found: Counterexample<State, Operation>): Bar[
 }
 
 /** Shows "?" as the response of a write whose response was lost. */
-function described<State, Operation>(model: Model<State, Operation>, entry: HistoryEntry<Operation>) {
+function describeEntry<State, Operation>(model: Model<State, Operation>, entry: HistoryEntry<Operation>) {
   const { call, answer } = model.describe(entry.operation);
   return { call, answer: answer === 'ok' && !Number.isFinite(entry.returnedAtMs) ? '?' : answer };
 }
@@ -137,11 +137,11 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
   const widths = Array.from({ length: count - 1 }, () => columnMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.from - (b.to - b.from))) {
     const wanted = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
-    const has = widths.slice(bar.from, bar.to).reduce((all, width) => all + width, 0);
+    const currentWidth = widths.slice(bar.from, bar.to).reduce((all, width) => all + width, 0);
     const columns = bar.to - bar.from;
-    if (columns === 0 || has >= wanted) continue;
+    if (columns === 0 || currentWidth >= wanted) continue;
     for (let column = bar.from; column < bar.to; column += 1)
-      widths[column] = (widths[column] ?? columnMin) + (wanted - has) / columns;
+      widths[column] = (widths[column] ?? columnMin) + (wanted - currentWidth) / columns;
   }
   const edges = [left + 10];
   for (const width of widths) edges.push((edges.at(-1) ?? left) + width);
@@ -158,7 +158,7 @@ function ticks(bars: readonly Bar[], x: (column: number) => number, height: numb
   return [...at]
     .sort(([a], [b]) => a - b)
     .map(([column, ms]) => {
-      const line = `<line class="tick" x1="${x(column)}" x2="${x(column)}" y1="${top - 8}" y2="${height - 30}"/>`;
+      const line = `<line class="tick" x1="${x(column)}" x2="${x(column)}" y1="${topMargin - 8}" y2="${height - 30}"/>`;
       const text = `${(ms - startMs).toFixed(1)} ms`;
       if (x(column) < nextFreeX) return line;
       nextFreeX = x(column) + text.length * characterWidth + 8;
@@ -226,8 +226,8 @@ function effectsSvg<State, Operation>(
       const from = Math.max(step.x, nextFreeX);
       nextFreeX = from + (text.length + 2) * characterWidth;
       return (
-        `<line class="effect" x1="${step.x}" x2="${step.x}" y1="${top - 12}" y2="${step.y - 9}"/>` +
-        `<text class="state" x="${from - 4}" y="${top - 18}">${escapeHtml(text)}</text>`
+        `<line class="effect" x1="${step.x}" x2="${step.x}" y1="${topMargin - 12}" y2="${step.y - 9}"/>` +
+        `<text class="state" x="${from - 4}" y="${topMargin - 18}">${escapeHtml(text)}</text>`
       );
     })
     .join('\n');

@@ -27,13 +27,13 @@ export function checkReads(
       else state.delete(event.key);
       at += 1;
     }
-    const wrong = differs(read, state);
-    if (wrong !== undefined) return `${read.client} read at revision ${read.revision} ${wrong}`;
+    const mismatch = findMismatch(read, state);
+    if (mismatch !== undefined) return `${read.client} read at revision ${read.revision} ${mismatch}`;
   }
   return undefined;
 }
 
-function differs(read: RevisionRead, state: ReadonlyMap<string, WatchedEvent>): string | undefined {
+function findMismatch(read: RevisionRead, state: ReadonlyMap<string, WatchedEvent>): string | undefined {
   const found = new Map(read.found.map((kv) => [kv.key, kv]));
   for (const { key, value, modRevision } of read.found) {
     const event = state.get(key);
@@ -65,9 +65,9 @@ export function historyOf(
       value: value ?? '',
       revision,
     });
-  const whole = watches.filter((watch) => watch.options.ofEverything);
+  const fullWatches = watches.filter((watch) => watch.options.ofEverything);
   return {
     events: [...events.values()].sort((a, b) => a.revision - b.revision),
-    completeTo: Math.max(0, ...whole.map((watch) => watch.complete)),
+    completeTo: Math.max(0, ...fullWatches.map((watch) => watch.complete)),
   };
 }

@@ -16,13 +16,13 @@ export interface RevisionEntry {
  * write must get a higher one. Returns a description of the first violation, or undefined.
  */
 export function checkRevisions(entries: readonly RevisionEntry[]): string | undefined {
-  const owners = new Map<number, RevisionEntry>();
+  const writesByRevision = new Map<number, RevisionEntry>();
   for (const entry of entries) {
     if (!entry.changed) continue;
-    const other = owners.get(entry.revision);
+    const other = writesByRevision.get(entry.revision);
     if (other !== undefined)
       return `revision ${entry.revision} was given twice: ${describeEntry(other)}; ${describeEntry(entry)}`;
-    owners.set(entry.revision, entry);
+    writesByRevision.set(entry.revision, entry);
   }
   const byCall = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);
   const byReturn = [...entries].sort((a, b) => a.returnedAtMs - b.returnedAtMs);

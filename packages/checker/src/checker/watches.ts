@@ -28,8 +28,8 @@ export class WatchRecord {
   /** The store reported that all history before this revision is compacted. */
   compactRevision: number | undefined;
   violation: string | undefined;
-  #last = 0;
-  #keysOfLast = new Set<string>();
+  #lastRevision = 0;
+  #lastRevisionKeys = new Set<string>();
 
   constructor(options: WatchOptions) {
     this.options = options;
@@ -37,28 +37,29 @@ export class WatchRecord {
   }
 
   response(headerRevision: number, events: readonly WatchedEvent[]): void {
-    for (const event of events) this.#event(event, headerRevision);
+    for (const event of events) this.#recordEvent(event, headerRevision);
     if (headerRevision > this.complete) this.complete = headerRevision;
   }
 
-  #event(event: WatchedEvent, headerRevision: number): void {
+  #recordEvent(event: WatchedEvent, headerRevision: number): void {
     const { name, startRevision, matches } = this.options;
     const { revision, key } = event;
-    const wrong = (what: string) => {
+    const reportViolation = (what: string) => {
       this.violation ??= `${name}: ${event.type} ${key} of revision ${revision} ${what}`;
     };
-    if (revision < startRevision) wrong(`came though the watch began at ${startRevision}`);
-    if (!matches(key)) wrong('is not of its range');
-    if (revision < this.#last) wrong(`came after revision ${this.#last}`);
-    else if (revision === this.#last && this.#keysOfLast.has(key)) wrong('came twice');
-    else if (revision <= this.complete && revision !== this.#last)
-      wrong(`came after ${this.complete} was complete`);
-    if (revision > headerRevision) wrong(`came in a response of revision ${headerRevision}`);
-    if (revision !== this.#last) {
-      this.#last = Math.max(revision, this.#last);
-      this.#keysOfLast = new Set();
+    if (revision < startRevision) reportViolation(`came though the watch began at ${startRevision}`);
+    if (!matches(key)) reportViolation('is not of its range');
+    if (revision < this.#lastRevision) reportViolation(`came after revision ${this.#lastRevision}`);
+    else if (revision === this.#lastRevision && this.#lastRevisionKeys.has(key))
+      reportViolation('came twice');
+    else if (revision <= this.complete && revision !== this.#lastRevision)
+      reportViolation(`came after ${this.complete} was complete`);
+    if (revision > headerRevision) reportViolation(`came in a response of revision ${headerRevision}`);
+    if (revision !== this.#lastRevision) {
+      this.#lastRevision = Math.max(revision, this.#lastRevision);
+      this.#lastRevisionKeys = new Set();
     }
-    this.#keysOfLast.add(key);
+    this.#lastRevisionKeys.add(key);
     this.events.push(event);
   }
 }
@@ -102,13 +103,13 @@ export function checkWatches(
   }
   const inOrder = [...history.values()].sort((a, b) => a.event.revision - b.event.revision);
   for (const watch of watches) {
-    const missing = missingOf(watch, inOrder);
+    const missing = findMissingEvent(watch, inOrder);
     if (missing !== undefined) return missing;
   }
   return undefined;
 }
 
-function missingOf(
+function findMissingEvent(
   { options, events, complete }: WatchRecord,
   history: readonly { readonly event: WatchedEvent; readonly source: string }[],
 ): string | undefined {

@@ -82,15 +82,15 @@ class Client {
     this.#count += 1;
     const { register, read, set, txn, serializable } = workload.mix;
     const draw = world.random.next() * (register + read + set + txn + serializable);
-    if (draw < register) await this.#register();
+    if (draw < register) await this.#operateOnRegister();
     else if (draw < register + read) await this.#readRegister();
-    else if (draw < register + read + set) await this.#set();
+    else if (draw < register + read + set) await this.#operateOnSet();
     else if (draw < register + read + set + txn) await this.#txn();
-    else await this.#serializable();
+    else await this.#readSerializable();
   }
 
   /** A new value for each operation, so that a value identifies its writer. */
-  #value(): string {
+  #uniqueValue(): string {
     return `${this.#dependencies.name}.${this.#count}`;
   }
 
@@ -107,17 +107,17 @@ class Client {
     return Math.floor(entries.length / this.#dependencies.workload.operationsPerGroup);
   }
 
-  async #register(): Promise<void> {
+  async #operateOnRegister(): Promise<void> {
     const { name, world, recorder } = this.#dependencies;
     const key = this.#registerKey();
     const draw = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
     if (draw < 0.4) await this.#readRegister(key);
     else if (draw < 0.75) {
-      const value = draw < 0.7 ? this.#value() : undefined;
+      const value = draw < 0.7 ? this.#uniqueValue() : undefined;
       const outcome = await this.#commit(`write ${key}`, [], [put(key, value)], [], calledAtMs);
       if (outcome === 'refused') return;
-      this.#acknowledge(outcome, [[key, value]]);
+      this.#recordWrites(outcome, [[key, value]]);
       recorder.registers.push({
         client: name,
         operation: { type: 'write', key, value },
@@ -143,7 +143,7 @@ class Client {
     const before = await this.#range(key, true);
     if (before === undefined) return;
     const expected = before.get(key);
-    const value = this.#value();
+    const value = this.#uniqueValue();
     const calledAtMs = world.clock.monotonicMs();
     const outcome = await this.#commit(
       `swap ${key}`,
@@ -154,7 +154,7 @@ class Client {
     );
     if (outcome === 'refused') return;
     const swapped = outcome === 'unknown' ? undefined : outcome.answer.succeeded;
-    this.#acknowledge(outcome, [[key, value]]);
+    this.#recordWrites(outcome, [[key, value]]);
     const found =
       outcome === 'unknown' || swapped === true
         ? {}
@@ -167,7 +167,7 @@ class Client {
     });
   }
 
-  async #set(): Promise<void> {
+  async #operateOnSet(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
     const set = `${workload.prefix}set/${this.#group(recorder.sets)}`;
     const draw = world.random.next();
@@ -183,10 +183,10 @@ class Client {
     const element = `e${world.random.int(workload.elements)}`;
     const type = draw < 0.75 ? 'add' : 'remove';
     const key = `${set}/${element}`;
-    const value = type === 'add' ? this.#value() : undefined;
+    const value = type === 'add' ? this.#uniqueValue() : undefined;
     const outcome = await this.#commit(`${type} ${key}`, [], [put(key, value)], [], calledAtMs);
     if (outcome === 'refused') return;
-    this.#acknowledge(outcome, [[key, value]]);
+    this.#recordWrites(outcome, [[key, value]]);
     recorder.sets.push({
       client: name,
       operation: { type, set, element },
@@ -212,7 +212,7 @@ class Client {
       calledAtMs: readAtMs,
       returnedAtMs: world.clock.monotonicMs(),
     });
-    const puts = keys.map((key): [string, Value] => [key, this.#value()]);
+    const puts = keys.map((key): [string, Value] => [key, this.#uniqueValue()]);
     const calledAtMs = world.clock.monotonicMs();
     const compare = before.map(([key, value]) => equals(key, value));
     const outcome = await this.#commit(
@@ -224,7 +224,7 @@ class Client {
     );
     if (outcome === 'refused') return;
     const succeeded = outcome === 'unknown' ? undefined : outcome.answer.succeeded;
-    this.#acknowledge(outcome, puts);
+    this.#recordWrites(outcome, puts);
     const seen = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.answer) : undefined;
     recorder.txns.push({
       client: name,
@@ -240,7 +240,7 @@ class Client {
     });
   }
 
-  async #serializable(): Promise<void> {
+  async #readSerializable(): Promise<void> {
     const { workload } = this.#dependencies;
     await this.#range(`${workload.prefix}register/`, true, true);
   }
@@ -299,7 +299,7 @@ class Client {
    * Records acknowledged writes, which watches must deliver exactly once. Deleting
    * an absent key causes no event.
    */
-  #acknowledge(outcome: Attempt<TxnResponse>, writes: readonly (readonly [string, Value])[]): void {
+  #recordWrites(outcome: Attempt<TxnResponse>, writes: readonly (readonly [string, Value])[]): void {
     if (typeof outcome === 'string' || !outcome.answer.succeeded) return;
     const { header, responses } = outcome.answer;
     writes.forEach(([key, value], at) => {

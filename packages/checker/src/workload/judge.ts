@@ -40,13 +40,16 @@ export interface Judgement {
  * violation.
  */
 export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOptions = {}): Judgement {
-  const simple = (property: string, message: string | undefined): Finding | undefined =>
+  const toFinding = (property: string, message: string | undefined): Finding | undefined =>
     message === undefined ? undefined : { property, message, story: [] };
   const found =
     (recorder.violation === undefined ? undefined : { ...recorder.violation, story: [] }) ??
-    simple('watch', checkWatches(recorder.watches, recorder.writes)) ??
-    simple('reads at a revision', checkReads(recorder.reads, historyOf(recorder.watches, recorder.writes))) ??
-    simple('leases', checkLeases(recorder.leases, bounds));
+    toFinding('watch', checkWatches(recorder.watches, recorder.writes)) ??
+    toFinding(
+      'reads at a revision',
+      checkReads(recorder.reads, historyOf(recorder.watches, recorder.writes)),
+    ) ??
+    toFinding('leases', checkLeases(recorder.leases, bounds));
   const searches = [
     search(registerModel, recorder.registers, options),
     search(setModel, recorder.sets, options),
@@ -57,7 +60,7 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
   const finding =
     searches.find((search) => search.finding !== undefined)?.finding ??
     found ??
-    simple('order of revisions', checkRevisions(recorder.revisions));
+    toFinding('order of revisions', checkRevisions(recorder.revisions));
   return {
     finding,
     undecided: searches.flatMap((search) => search.undecided),

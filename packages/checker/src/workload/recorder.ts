@@ -56,8 +56,8 @@ export class Recorder {
     const { revision } = response.header;
     this.reads.push({ client, matches, revision, found });
     if (session === undefined) return;
-    const wrong = this.#monotonic.read(`${client} at ${session}`, revision);
-    if (wrong !== undefined) this.fail('monotonic reads', wrong);
+    const violation = this.#monotonic.read(`${client} at ${session}`, revision);
+    if (violation !== undefined) this.fail('monotonic reads', violation);
   }
 
   /** Records the revision in the response of a linearizable operation. */

@@ -26,7 +26,7 @@ export interface WatcherDependencies {
 /** Watches until it is stopped, and records all events. */
 export async function runWatcher(dependencies: WatcherDependencies): Promise<void> {
   const { name, world, recorder, stop } = dependencies;
-  let record = begin(
+  let record = startRecord(
     dependencies,
     name,
     dependencies.startRevision,
@@ -50,11 +50,11 @@ export async function runWatcher(dependencies: WatcherDependencies): Promise<voi
       return;
     }
     record.compactRevision = outcome.compactRevision;
-    record = begin(dependencies, `${name} (${turn})`, outcome.compactRevision, false);
+    record = startRecord(dependencies, `${name} (${turn})`, outcome.compactRevision, false);
   }
 }
 
-function begin(
+function startRecord(
   { recorder, watched }: WatcherDependencies,
   name: string,
   startRevision: number,
@@ -71,17 +71,17 @@ type Outcome = 'left' | 'stopped' | { readonly compactRevision: number };
 async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord): Promise<Outcome> {
   const { world, store, watched, leaveAfterMsMax, stop, recorder, name } = dependencies;
   const key = encoder.encode(watched);
-  const leave = new AbortController();
-  const stopped = () => leave.abort();
-  stop.addEventListener('abort', stopped, { once: true });
+  const disconnect = new AbortController();
+  const onStop = () => disconnect.abort();
+  stop.addEventListener('abort', onStop, { once: true });
   const timer =
     leaveAfterMsMax === undefined
       ? undefined
-      : world.timers.setTimeout(() => leave.abort(), world.random.next() * leaveAfterMsMax);
+      : world.timers.setTimeout(() => disconnect.abort(), world.random.next() * leaveAfterMsMax);
   try {
     const watch = store.watch(
       { key, rangeEnd: prefixEnd(key), startRevision: record.complete + 1 },
-      { signal: leave.signal },
+      { signal: disconnect.signal },
     );
     for await (const { events, header, fragment } of watch) {
       const seen = events.map(
@@ -97,10 +97,10 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     if (error.code === 'compacted') return { compactRevision: error.compactRevision ?? 0 };
-    if (!leave.signal.aborted) recorder.fail('watch', `${name} ended: ${error.message}`);
+    if (!disconnect.signal.aborted) recorder.fail('watch', `${name} ended: ${error.message}`);
   } finally {
     timer?.cancel();
-    stop.removeEventListener('abort', stopped);
+    stop.removeEventListener('abort', onStop);
   }
   return stop.aborted ? 'stopped' : 'left';
 }

@@ -9,9 +9,9 @@ import { readKubeconfig } from './kubeconfig.js';
 import { httpsTransport } from './transport.adapter.js';
 
 /** A token file is read again after this time, as in client-go. */
-const tokenFileMs = 60_000;
+const tokenReloadMs = 60_000;
 /** A lasting problem is logged this often. */
-const warningMs = 30_000;
+const warningIntervalMs = 30_000;
 
 export interface KubeconfigConnection {
   readonly transport: ApiTransport;
@@ -29,17 +29,17 @@ export async function connectKubeconfig(
   const tls = { ca: caPem, cert: context.certPem, key: context.keyPem };
   let warnedMs = Number.NEGATIVE_INFINITY;
   const warn = (problem: string) => {
-    if (world.clock.monotonicMs() - warnedMs < warningMs) return;
+    if (world.clock.monotonicMs() - warnedMs < warningIntervalMs) return;
     warnedMs = world.clock.monotonicMs();
     log.warn({ server, kubeconfig: path }, problem);
   };
   let readToken: (() => Promise<string>) | undefined;
   try {
     createSecureContext(tls);
-    if (tokenFile !== undefined) readToken = await followToken(world, tokenFile, warn);
+    if (tokenFile !== undefined) readToken = await tokenFileReader(world, tokenFile, warn);
     else if (token !== undefined) {
-      const word = checked(token);
-      readToken = async () => word;
+      const validToken = validateToken(token);
+      readToken = async () => validToken;
     }
   } catch (error) {
     if (!(error instanceof Error)) throw error;
@@ -70,7 +70,7 @@ export async function connectKubeconfig(
   return { transport: { ...transport, request }, caPem };
 }
 
-function checked(text: string): string {
+function validateToken(text: string): string {
   const token = text.trim();
   if (!/^[!-~]+$/.test(token)) throw new Error('the token must be one word of ASCII characters');
   return token;
@@ -80,12 +80,12 @@ function checked(text: string): string {
  * Reads a token file and returns a getter. The getter rereads the file when the token is stale, and keeps the
  * previous token if that fails.
  */
-async function followToken({ disk, clock }: World, path: string, warn: (problem: string) => void) {
-  const read = async () => checked(await readPemFile(disk, path));
+async function tokenFileReader({ disk, clock }: World, path: string, warn: (problem: string) => void) {
+  const read = async () => validateToken(await readPemFile(disk, path));
   let token = await read();
   let readMs = clock.monotonicMs();
   return async () => {
-    if (clock.monotonicMs() - readMs < tokenFileMs) return token;
+    if (clock.monotonicMs() - readMs < tokenReloadMs) return token;
     readMs = clock.monotonicMs();
     try {
       token = await read();

@@ -18,12 +18,12 @@ export interface KubeconfigContext {
   readonly tokenFile: string | undefined;
 }
 
-const credentials = 'give the user a client certificate, a token or a tokenFile instead';
+const credentialsHint = 'give the user a client certificate, a token or a tokenFile instead';
 /** Fields that change the client's identity or its route to the server, so they must not be ignored. */
 const unsupported: Readonly<Record<string, string>> = {
-  exec: `plugins for credentials are not run; ${credentials}`,
-  'auth-provider': credentials,
-  username: credentials,
+  exec: `plugins for credentials are not run; ${credentialsHint}`,
+  'auth-provider': credentialsHint,
+  username: credentialsHint,
   as: 'use the credentials of that user',
   'proxy-url': 'name a server that can be reached without a proxy',
 };
@@ -31,46 +31,48 @@ const unsupported: Readonly<Record<string, string>> = {
 /** Reads https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/. Rejects with UserFileError. */
 export async function readKubeconfig(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
   try {
-    return await contextOf(disk, path);
+    return await readCurrentContext(disk, path);
   } catch (error) {
     if (error instanceof DiskError) throw new UserFileError({ file: path }, error.message, { cause: error });
     throw withFileName(path, error);
   }
 }
 
-async function contextOf(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
+async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
   const config = parseFirstDocument(await readUserFile(disk, path));
-  if (!isObject(config)) throw mistake('this is not a kubeconfig');
+  if (!isObject(config)) throw configError('this is not a kubeconfig');
   const current = textOf(config, 'current-context');
-  if (current === undefined) throw mistake("it has no current-context; 'kubectl config use-context' sets it");
+  if (current === undefined)
+    throw configError("it has no current-context; 'kubectl config use-context' sets it");
   const context = entryOf(config, 'context', current);
   const cluster = entryOf(config, 'cluster', textOf(context, 'cluster') ?? '');
   const userName = textOf(context, 'user');
   const user = userName === undefined ? {} : entryOf(config, 'user', userName);
   for (const [field, remedy] of Object.entries(unsupported))
-    if (user[field] || cluster[field]) throw mistake(`"${field}" is not supported: ${remedy}`);
+    if (user[field] || cluster[field]) throw configError(`"${field}" is not supported: ${remedy}`);
   const server = textOf(cluster, 'server') ?? '';
   if (!server.startsWith('https://') || !URL.canParse(server))
-    throw mistake('the server of the cluster must be a URL like https://127.0.0.1:6443');
+    throw configError('the server of the cluster must be a URL like https://127.0.0.1:6443');
   const pathOf = (fields: Fields, name: string) => {
     const file = textOf(fields, name);
     return file === undefined ? undefined : resolve(dirname(path), file);
   };
-  const pemOf = async (fields: Fields, name: string) => {
+  const readPem = async (fields: Fields, name: string) => {
     const data = textOf(fields, `${name}-data`);
     const file = pathOf(fields, name);
-    const pem = data === undefined ? file && (await readPemFile(disk, file)) : decoded(data);
-    if (pem !== undefined && !pem.includes('-----BEGIN ')) throw mistake(`"${name}" is not in PEM format`);
+    const pem = data === undefined ? file && (await readPemFile(disk, file)) : decodeBase64(data);
+    if (pem !== undefined && !pem.includes('-----BEGIN '))
+      throw configError(`"${name}" is not in PEM format`);
     return pem;
   };
-  const [certPem, keyPem] = [await pemOf(user, 'client-certificate'), await pemOf(user, 'client-key')];
+  const [certPem, keyPem] = [await readPem(user, 'client-certificate'), await readPem(user, 'client-key')];
   if ((certPem === undefined) !== (keyPem === undefined))
-    throw mistake('the user needs both "client-certificate" and "client-key"');
+    throw configError('the user needs both "client-certificate" and "client-key"');
   return {
     server: server.replace(/\/+$/, ''),
     serverName: textOf(cluster, 'tls-server-name'),
     skipsVerification: cluster['insecure-skip-tls-verify'] === true,
-    caPem: await pemOf(cluster, 'certificate-authority'),
+    caPem: await readPem(cluster, 'certificate-authority'),
     certPem,
     keyPem,
     token: textOf(user, 'token'),
@@ -78,19 +80,19 @@ async function contextOf(disk: Pick<Disk, 'readFile'>, path: string): Promise<Ku
   };
 }
 
-const mistake = (reason: string) => new UserFileError({}, reason);
-const decoded = (base64: string) => Buffer.from(base64, 'base64').toString();
+const configError = (reason: string) => new UserFileError({}, reason);
+const decodeBase64 = (base64: string) => Buffer.from(base64, 'base64').toString();
 
 function textOf(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? '';
-  if (typeof value !== 'string') throw mistake(`"${name}" must be a text`);
+  if (typeof value !== 'string') throw configError(`"${name}" must be a text`);
   return value === '' ? undefined : value;
 }
 
 function entryOf(config: Fields, kind: 'context' | 'cluster' | 'user', name: string): Fields {
   const list: unknown = config[`${kind}s`];
   const entry: unknown = Array.isArray(list) ? list.find((item) => item?.name === name) : undefined;
-  if (!isObject(entry)) throw mistake(`it has no ${kind} "${name}"`);
+  if (!isObject(entry)) throw configError(`it has no ${kind} "${name}"`);
   const fields = entry[kind];
   return isObject(fields) ? fields : {};
 }

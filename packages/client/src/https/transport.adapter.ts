@@ -23,17 +23,19 @@ const keepAliveMs = 30_000;
 
 /** Sends requests as kubectl does. It rejects with the errors of `server.broken`, and never retries. */
 export function httpsTransport(server: HttpsServer): ApiTransport {
-  const broken = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
+  const toConnectionError = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
   return {
     request: async (given) => {
-      const ending = new AbortController();
-      const abort = () => ending.abort();
+      const controller = new AbortController();
+      const abort = () => controller.abort();
       const timer = setTimeout(abort, given.deadlineMs ?? requestTimeoutMs);
       given.signal?.addEventListener('abort', abort);
       if (given.signal?.aborted === true) abort();
       try {
-        const response = await send(server, { ...given, signal: ending.signal });
-        const body = await buffer(response).catch((error: unknown) => Promise.reject(broken(error)));
+        const response = await send(server, { ...given, signal: controller.signal });
+        const body = await buffer(response).catch((error: unknown) =>
+          Promise.reject(toConnectionError(error)),
+        );
         return { ...headOf(response), body };
       } finally {
         clearTimeout(timer);
@@ -47,7 +49,7 @@ export function httpsTransport(server: HttpsServer): ApiTransport {
         try {
           for await (const bytes of response) yield { bytes, trace: undefined };
         } catch (error) {
-          throw broken(error);
+          throw toConnectionError(error);
         }
       };
       return { ...headOf(response), [Symbol.asyncIterator]: chunks, cancel: () => response.destroy() };
@@ -73,18 +75,21 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
   };
   return new Promise<IncomingMessage>((resolve, reject) => {
     let wasSent = false;
-    const sent = request(url, { ...server.tls, method, headers, signal }, resolve);
-    sent.on('socket', (socket) => {
+    const outgoing = request(url, { ...server.tls, method, headers, signal }, resolve);
+    outgoing.on('socket', (socket) => {
       wasSent = !socket.connecting;
       if (wasSent) return;
-      const timer = setTimeout(() => sent.destroy(new Error('TLS handshake timeout')), handshakeTimeoutMs);
+      const timer = setTimeout(
+        () => outgoing.destroy(new Error('TLS handshake timeout')),
+        handshakeTimeoutMs,
+      );
       socket.once('close', () => clearTimeout(timer));
       socket.once('secureConnect', () => {
         clearTimeout(timer);
         wasSent = true;
       });
     });
-    sent.on('error', (error) => reject(server.broken(error, wasSent))).end(body);
+    outgoing.on('error', (error) => reject(server.broken(error, wasSent))).end(body);
   });
 }
 

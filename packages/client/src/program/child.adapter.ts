@@ -13,7 +13,7 @@ const drainMs = 200;
  * Wait this long before signalling the program. The supervisor may already have signalled the whole process
  * group, and a second SIGTERM makes Kubernetes' programs exit without releasing their Lease.
  */
-const ownEndMs = 500;
+const signalDelayMs = 500;
 const stopGraceMs = 3_000;
 
 /**
@@ -21,7 +21,7 @@ const stopGraceMs = 3_000;
  * even by SIGKILL. A line on stdin means that the program has already exited. The script also kills the
  * program's children through process group $2, which exists only if the host is the group leader.
  */
-const watchdog = 'read _ || kill -s KILL "$1"; read _; kill -s KILL -- "-$2"';
+const watchdogScript = 'read _ || kill -s KILL "$1"; read _; kill -s KILL -- "-$2"';
 
 export interface Child {
   /** 0 if it could not be started. */
@@ -48,8 +48,8 @@ export const isNodeScript = (path: string): boolean => /\.[cm]?js$/.test(path);
 
 /** Starts a program in this process group, so that the signals for a component also reach the program. */
 export async function startChild({ path, args, directory, env, output }: ChildOptions): Promise<Child> {
-  const [command, first] = isNodeScript(path) ? [process.execPath, [path]] : [path, []];
-  const child = spawn(command, [...first, ...args], {
+  const [command, scriptArgs] = isNodeScript(path) ? [process.execPath, [path]] : [path, []];
+  const child = spawn(command, [...scriptArgs, ...args], {
     cwd: directory,
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -57,23 +57,27 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
   const { pid } = child;
   if (pid === undefined) return notStarted((await once(child, 'error'))[0]);
   // The watchdog has its own session, so it keeps running while the component is paused.
-  const guard = spawn('/bin/sh', ['-c', watchdog, 'watchdog', String(pid), String(process.pid)], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-    detached: true,
-  });
-  guard.unref();
-  if (guard.stdin instanceof Socket) guard.stdin.unref();
-  guard.stdin.on('error', () => undefined); // EPIPE: the watchdog was killed.
+  const watchdogProcess = spawn(
+    '/bin/sh',
+    ['-c', watchdogScript, 'watchdog', String(pid), String(process.pid)],
+    {
+      stdio: ['pipe', 'ignore', 'ignore'],
+      detached: true,
+    },
+  );
+  watchdogProcess.unref();
+  if (watchdogProcess.stdin instanceof Socket) watchdogProcess.stdin.unref();
+  watchdogProcess.stdin.on('error', () => undefined); // EPIPE: the watchdog was killed.
   for (const stream of [child.stdout, child.stderr]) readLines(stream, output);
   const closed = once(child, 'close');
   const ended = once(child, 'exit').then(async ([code, signal]) => {
-    guard.stdin.write('\n');
+    watchdogProcess.stdin.write('\n');
     await Promise.race([closed, sleep(drainMs)]);
     return signal === null ? `ended with exit code ${code}` : `ended by ${signal}`;
   });
   const stop = async () => {
     const timers = [
-      setTimeout(() => child.kill('SIGTERM'), ownEndMs),
+      setTimeout(() => child.kill('SIGTERM'), signalDelayMs),
       setTimeout(() => child.kill('SIGKILL'), stopGraceMs),
     ];
     await ended;

@@ -53,10 +53,10 @@ async function serve(
   incoming: IncomingMessage,
   response: ServerResponse,
 ) {
-  const gone = new AbortController();
-  response.on('close', () => gone.abort());
+  const disconnected = new AbortController();
+  response.on('close', () => disconnected.abort());
   try {
-    const request = { signal: gone.signal, ...(await requestOf(incoming, token)) };
+    const request = { signal: disconnected.signal, ...(await readApiRequest(incoming, token)) };
     if (!isStream(request)) {
       const { code, headers, body } = await transport.request(request);
       response.writeHead(code, { ...headers, 'content-length': body.byteLength }).end(body);
@@ -65,10 +65,10 @@ async function serve(
     const stream = await transport.stream(request);
     response.writeHead(stream.code, stream.headers).flushHeaders();
     for await (const { bytes } of stream)
-      if (!response.write(bytes)) await once(response, 'drain', { signal: gone.signal });
+      if (!response.write(bytes)) await once(response, 'drain', { signal: disconnected.signal });
     response.end();
   } catch (error) {
-    if (gone.signal.aborted) return;
+    if (disconnected.signal.aborted) return;
     if (!(error instanceof ApiError)) throw error;
     // A watch that broke just ends, and the program opens the next one, at another apiserver.
     if (response.headersSent) response.end();
@@ -79,7 +79,7 @@ async function serve(
   }
 }
 
-async function requestOf(incoming: IncomingMessage, token: string): Promise<ApiRequest> {
+async function readApiRequest(incoming: IncomingMessage, token: string): Promise<ApiRequest> {
   const { authorization = '', traceparent } = incoming.headers;
   if (!/^Bearer \S+$/i.test(authorization)) throw statusErrors.unauthorized();
   const method = methods.find((known) => known === incoming.method);
@@ -88,25 +88,25 @@ async function requestOf(incoming: IncomingMessage, token: string): Promise<ApiR
   for (const [name, values = []] of Object.entries(incoming.headersDistinct))
     if (forwardedHeaders.test(name))
       headers[name] = name.startsWith('impersonate-') ? values : values.join(',');
-  if (!isSame(authorization.slice('Bearer '.length), token)) headers.authorization = authorization;
+  if (!tokensEqual(authorization.slice('Bearer '.length), token)) headers.authorization = authorization;
   const url = requestUrl(incoming);
   return {
     method,
     path: url.pathname,
     query: Object.fromEntries(url.searchParams),
     headers,
-    body: await bodyOf(incoming),
+    body: await readBody(incoming),
     trace: typeof traceparent === 'string' ? traceparent : undefined,
     deadlineMs,
   };
 }
 
-function isSame(given: string, token: string): boolean {
+function tokensEqual(given: string, token: string): boolean {
   const [left, right] = [Buffer.from(given), Buffer.from(token)];
   return left.length === right.length && timingSafeEqual(left, right);
 }
 
-async function bodyOf(incoming: IncomingMessage): Promise<Uint8Array> {
+async function readBody(incoming: IncomingMessage): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of incoming) {

@@ -18,7 +18,7 @@ const lastLineLengthMax = 220;
  * The delay before the program's exit counts as a failure. A signal to the process group may end the program
  * before this process has begun to stop.
  */
-const signalMs = 100;
+const exitGraceMs = 100;
 
 /** Another program that runs in the place of a scheduler or a controller-manager. */
 export interface ProgramConfig {
@@ -53,7 +53,7 @@ export interface HostedProgram {
   stop(): Promise<void>;
 }
 
-export const kubeconfigOf = ({ directory }: ProgramConfig): string => `${directory}/kubeconfig`;
+export const programKubeconfigPath = ({ directory }: ProgramConfig): string => `${directory}/kubeconfig`;
 
 /**
  * Recognizes Kubernetes' own programs: they are named like their Leases. `kube-scheduler-1.34` matches too.
@@ -64,7 +64,7 @@ export const isKubernetesProgram = ({ path }: ProgramConfig, lease: string): boo
 /** Returns the flags that Kubernetes' own program needs here, and then the user's arguments. */
 export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>): string[] {
   const { program, lease, kubernetesFlags } = options;
-  const kubeconfig = kubeconfigOf(program);
+  const kubeconfig = programKubeconfigPath(program);
   const programArgs = program.args.map((argument) => argument.replaceAll('$(KUBECONFIG)', () => kubeconfig));
   if (!isKubernetesProgram(program, lease)) return programArgs;
   const given = new Set(programArgs.map((argument) => argument.split('=')[0]));
@@ -81,12 +81,12 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
   const name = basename(program.path);
   const lease = new ObservedLease(options);
   const traces = new InferredTraces(telemetry.tracer, world.clock, name);
-  const { transport, calls } = observed(options.transport, lease, traces);
+  const { transport, calls } = observeTransport(options.transport, lease, traces);
   const token = world.random.id(43);
   const gateway = await serveGateway({ transport, tls, log, token });
   await world.disk.makeDirectory(program.directory, { private: true });
   const kubeconfig = kubeconfigText({ server: gateway.url, caPem: tls.caPem, token });
-  await world.disk.writeFileAtomic(kubeconfigOf(program), kubeconfig, { mode: 0o600 });
+  await world.disk.writeFileAtomic(programKubeconfigPath(program), kubeconfig, { mode: 0o600 });
   const lastLines: string[] = [];
   const output = (line: string) => {
     // Skips stack frames, which would push the error message out of the buffer.
@@ -95,17 +95,22 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     log[levelOf(line)]({ program: name }, line);
   };
   const args = argumentsOf(options);
-  const child = await startChild({ ...program, args, env: { KUBECONFIG: kubeconfigOf(program) }, output });
+  const child = await startChild({
+    ...program,
+    args,
+    env: { KUBECONFIG: programKubeconfigPath(program) },
+    output,
+  });
   if (child.pid > 0) log.info({ program: name, pid: child.pid }, 'the program has started');
   const startedMs = world.clock.monotonicMs();
   let [isStopping, wasReady] = [false, false];
   let failure: string | undefined;
   const failed = new Promise<Error>((resolve) => {
-    void child.ended.then(async (how) => {
-      const message = [`${program.path} ${how}`, ...lastLines].join('\n');
+    void child.ended.then(async (exitReason) => {
+      const message = [`${program.path} ${exitReason}`, ...lastLines].join('\n');
       failure = message;
       lease.stop();
-      await world.timers.sleep(signalMs + (wasReady ? 0 : (program.failureMs ?? 0)));
+      await world.timers.sleep(exitGraceMs + (wasReady ? 0 : (program.failureMs ?? 0)));
       if (isStopping) return;
       // Replaces the stack, because the host's stack is irrelevant to the program's error.
       resolve(Object.assign(new Error(message), { stack: message }));
@@ -131,20 +136,20 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
 }
 
 /** Returns a transport that shows all traffic to `lease` and `traces`. */
-function observed(inner: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
+function observeTransport(inner: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
   const calls = { made: false, answered: false };
-  const prepared = (request: ApiRequest): ApiRequest => {
+  const prepare = (request: ApiRequest): ApiRequest => {
     calls.made = true;
     return { ...request, headers: preferJson(request), trace: request.trace ?? traces.of(request) };
   };
   const transport: ApiTransport = {
     request: async (request) => {
-      const response = await inner.request(prepared(request));
+      const response = await inner.request(prepare(request));
       calls.answered ||= response.code < 400;
       return lease.observe(request, response);
     },
     stream: async (request) => {
-      const stream = await inner.stream(prepared(request));
+      const stream = await inner.stream(prepare(request));
       calls.answered ||= stream.code < 400;
       const isJson = stream.headers['content-type'] === 'application/json';
       const chunks = async function* () {

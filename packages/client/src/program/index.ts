@@ -1,2 +1,2 @@
 export { isNodeScript } from './child.adapter.js';
-export { hostProgram, isKubernetesProgram, kubeconfigOf, type ProgramConfig } from './host.js';
+export { hostProgram, isKubernetesProgram, type ProgramConfig, programKubeconfigPath } from './host.js';

@@ -8,7 +8,7 @@ import type { ApiRequest } from '../transport.js';
 const changesMax = 2_048;
 /** A write counts as a reaction to a change only within this time. */
 const reactionMs = 10_000;
-const uids = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+const uidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 /** Captures the namespace, the resource and the name. */
 const apiPath = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?/;
 const decoder = new TextDecoder();
@@ -53,10 +53,10 @@ export class InferredTraces {
       span.set('k8s.object', key);
       const change = { span, atMs: this.#clock.monotonicMs() };
       const { uid = '', ownerReferences = [] } = event.object.metadata;
-      for (const owner of ownerReferences) this.#keep(owner.uid, change);
+      for (const owner of ownerReferences) this.#remember(owner.uid, change);
       const before = this.#changes.get(`${resource} ${key}`);
       if (before?.awaitsEcho === true) before.awaitsEcho = false;
-      else for (const name of [`${resource} ${key}`, uid]) this.#keep(name, change);
+      else for (const name of [`${resource} ${key}`, uid]) this.#remember(name, change);
     }
   }
 
@@ -66,7 +66,7 @@ export class InferredTraces {
     const [, namespace, resource, name] = apiPath.exec(path) ?? [];
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
     const sinceMs = this.#clock.monotonicMs() - reactionMs;
-    const [latest] = [key, ...(decoder.decode(body).match(uids) ?? [])]
+    const [latest] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]
       .flatMap((named) => this.#changes.get(named) ?? [])
       .filter(({ atMs }) => atMs >= sinceMs)
       .sort((a, b) => b.atMs - a.atMs);
@@ -76,7 +76,7 @@ export class InferredTraces {
     return latest?.span.traceparent;
   }
 
-  #keep(key: string, change: Change): void {
+  #remember(key: string, change: Change): void {
     this.#changes.delete(key);
     this.#changes.set(key, change);
     const [oldest] = this.#changes.keys();

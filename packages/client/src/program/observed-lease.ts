@@ -5,9 +5,9 @@ import { electionTimes, holderAnnotations, holderNameOf } from '../leader-electi
 import { recordLeaseLost, recordTakeover } from '../lease-steps.js';
 import type { ApiRequest, ApiResponse, ApiTransport } from '../transport.js';
 
-const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
 /** Timeout for annotating the Lease. The program waits meanwhile, and must not miss its renew deadline. */
-const annotateMs = 2_000;
+const annotateTimeoutMs = 2_000;
 
 export interface ObservedLeaseOptions {
   readonly world: World;
@@ -30,7 +30,7 @@ export class ObservedLease {
   readonly #options: ObservedLeaseOptions;
   /** The Lease as the program last saw it. */
   #lease: Lease | undefined;
-  #takesPart = false;
+  #usesElection = false;
   #hasLed = false;
   #term: { readonly identity: string; readonly ending: AbortController } | undefined;
   #expiry: Timer | undefined;
@@ -42,25 +42,25 @@ export class ObservedLease {
   /** `serving`: the program has not asked for the Lease, so it runs without leader election. */
   get role(): 'active' | 'standby' | 'serving' {
     if (this.#term !== undefined) return 'active';
-    return this.#takesPart ? 'standby' : 'serving';
+    return this.#usesElection ? 'standby' : 'serving';
   }
 
   /** Inspects a request of the program and its response. Returns the response to pass on to the program. */
   async observe({ method, path, query }: ApiRequest, response: ApiResponse): Promise<ApiResponse> {
-    const isOwnPath = path === `${leases}/${this.#options.lease}`;
-    if (isOwnPath) this.#takesPart = true;
-    const lease = isOwnPath || path === leases ? leaseIn(response) : undefined;
+    const isOwnPath = path === `${leasesPath}/${this.#options.lease}`;
+    if (isOwnPath) this.#usesElection = true;
+    const lease = isOwnPath || path === leasesPath ? parseLease(response) : undefined;
     if (lease?.metadata.name !== this.#options.lease || query?.dryRun !== undefined) return response;
     const before = this.#lease;
     this.#lease = lease;
-    this.#takesPart = true;
+    this.#usesElection = true;
     const holder = lease.spec?.holderIdentity ?? '';
-    if (this.#term !== undefined && this.#term.identity !== holder) this.#lose(undefined);
+    if (this.#term !== undefined && this.#term.identity !== holder) this.#loseLease(undefined);
     if (holder === '' || method === 'GET' || method === 'DELETE') return response;
-    if (this.#term === undefined) this.#win(holder, before);
+    if (this.#term === undefined) this.#startTerm(holder, before);
     this.#expiry?.cancel();
-    const lastsMs = durationMsOf(lease);
-    this.#expiry = this.#options.world.timers.setTimeout(() => this.#lose(lastsMs), lastsMs);
+    const durationMs = durationMsOf(lease);
+    this.#expiry = this.#options.world.timers.setTimeout(() => this.#loseLease(durationMs), durationMs);
     if (holderNameOf(lease) === this.#options.name) return response;
     return { ...response, body: (await this.#annotate(lease, holder)) ?? response.body };
   }
@@ -72,7 +72,7 @@ export class ObservedLease {
     this.#term = undefined;
   }
 
-  #win(identity: string, before: Lease | undefined): void {
+  #startTerm(identity: string, before: Lease | undefined): void {
     const { telemetry, lease, name, lead } = this.#options;
     telemetry.log.info({ lease, identity }, 'started leading');
     recordTakeover(
@@ -90,7 +90,7 @@ export class ObservedLease {
     void lead?.(this.#term.ending.signal);
   }
 
-  #lose(afterMs: number | undefined): void {
+  #loseLease(afterMs: number | undefined): void {
     const { telemetry, lease, name } = this.#options;
     telemetry.log.info({ lease }, 'stopped leading');
     // A released Lease is not recorded as lost: the program releases it on a normal shutdown.
@@ -110,12 +110,12 @@ export class ObservedLease {
     const annotations = { ...metadata.annotations, ...holderAnnotations(identity, address, name) };
     const body = JSON.stringify({ ...this.#lease, metadata: { ...metadata, annotations } });
     try {
-      const path = `${leases}/${lease}`;
+      const path = `${leasesPath}/${lease}`;
       const response = await transport.request({
         method: 'PUT',
         path,
         body: Buffer.from(body),
-        deadlineMs: annotateMs,
+        deadlineMs: annotateTimeoutMs,
       });
       return response.code === 200 ? response.body : undefined;
     } catch (error) {
@@ -131,7 +131,7 @@ function durationMsOf({ spec }: Lease): number {
   return Math.min(dayMs, (spec?.leaseDurationSeconds ?? 0) * 1000 || electionTimes.leaseDurationMs);
 }
 
-function leaseIn({ code, headers, body }: ApiResponse): Lease | undefined {
+function parseLease({ code, headers, body }: ApiResponse): Lease | undefined {
   if (code >= 300 || !(headers['content-type'] ?? '').startsWith('application/json')) return undefined;
   const value: unknown = JSON.parse(new TextDecoder().decode(body));
   return isLease(value) ? value : undefined;

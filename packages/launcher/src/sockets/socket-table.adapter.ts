@@ -84,11 +84,11 @@ export class SocketTable {
         stdio: ['pipe', 'pipe', 'ignore', ...files],
       }),
     );
-    const failed = (error: Error) => {
+    const onFailure = (error: Error) => {
       if (this.#relay === relay) this.close(error);
     };
-    relay.on('exit', (code, signal) => failed(new Error(`${relayName} exited with ${signal ?? code}`)));
-    for (const emitter of [relay, relay.stdin, relay.stdout]) emitter?.on('error', failed);
+    relay.on('exit', (code, signal) => onFailure(new Error(`${relayName} exited with ${signal ?? code}`)));
+    for (const emitter of [relay, relay.stdin, relay.stdout]) emitter?.on('error', onFailure);
     relay.stdout?.on('data', (chunk: Buffer) => this.#parse(chunk));
     return relay;
   }
@@ -97,13 +97,13 @@ export class SocketTable {
     let rest = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
     while (rest.length >= netlinkHeadBytes && rest.length >= rest.readUInt32LE(0)) {
       const length = rest.readUInt32LE(0);
-      this.#take(rest.readUInt16LE(4), rest.subarray(netlinkHeadBytes, length));
+      this.#handleMessage(rest.readUInt16LE(4), rest.subarray(netlinkHeadBytes, length));
       rest = rest.subarray(length);
     }
     this.#unparsed = rest;
   }
 
-  #take(type: number, body: Buffer): void {
+  #handleMessage(type: number, body: Buffer): void {
     const [request] = this.#pending;
     if (request === undefined) return;
     const { results, resolve, reject } = request;

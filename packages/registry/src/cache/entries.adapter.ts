@@ -48,9 +48,9 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
 
 /** Moves a folder of the cache to the scratch folder, unless another run was faster. */
 export async function discard({ root, scratch }: CacheBinding, path: string): Promise<void> {
-  await rename(`${root}/${path}`, `${scratch}/old-${randomUUID()}`).catch(ifMissing);
+  await rename(`${root}/${path}`, `${scratch}/old-${randomUUID()}`).catch(ignoreMissing);
 }
 
-export function ifMissing(error: unknown): undefined {
+export function ignoreMissing(error: unknown): undefined {
   if (!['ENOENT', 'ENOTDIR'].includes(codeOf(error))) throw error;
 }

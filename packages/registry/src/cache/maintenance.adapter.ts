@@ -10,7 +10,7 @@ import {
   type OpenCache,
   type RemoveFolder,
 } from './contract.js';
-import { discard, ifMissing, sizeFile, warningFile } from './entries.adapter.js';
+import { discard, ignoreMissing, sizeFile, warningFile } from './entries.adapter.js';
 
 /** The number is the version of the format. */
 const rootName = 'layers-1';
@@ -48,7 +48,7 @@ export async function openCache(
   const close = async (): Promise<string | undefined> => {
     try {
       await trim();
-      return await readFile(`${scratch}/${warningFile}`, 'utf8').catch(ifMissing);
+      return await readFile(`${scratch}/${warningFile}`, 'utf8').catch(ignoreMissing);
     } finally {
       await lock.release();
       await disk.remove(scratch);
@@ -114,10 +114,10 @@ async function evict(binding: CacheBinding): Promise<void> {
 async function entriesOf(root: string): Promise<Entry[]> {
   const entries: Entry[] = [];
   for (const kind of entryKinds) {
-    for (const name of (await readdir(`${root}/${kind}`).catch(ifMissing)) ?? []) {
+    for (const name of (await readdir(`${root}/${kind}`).catch(ignoreMissing)) ?? []) {
       const key: EntryKey = `${kind}/${name}`;
-      const size = Number(await readFile(`${root}/${key}/${sizeFile}`, 'utf8').catch(ifMissing));
-      const found = await lstat(`${root}/${key}`).catch(ifMissing);
+      const size = Number(await readFile(`${root}/${key}/${sizeFile}`, 'utf8').catch(ignoreMissing));
+      const found = await lstat(`${root}/${key}`).catch(ignoreMissing);
       if (found) entries.push({ key, sizeBytes: size > 0 ? size : undefined, usedAtMs: found.mtimeMs });
     }
   }

@@ -78,7 +78,7 @@ export function openChannel(
 ): GrpcChannel {
   const target = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   const client = new Client(target, credentialsOf(host, security), {
-    ...(isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': nameOfAddress }),
+    ...(isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName }),
     'grpc.max_receive_message_length': -1,
     'grpc.max_send_message_length': -1,
     'grpc.initial_reconnect_backoff_ms': 100,
@@ -91,12 +91,12 @@ export function openChannel(
     // Gives each client its own connection, so that closing one client does not disturb another.
     'grpc.use_local_subchannel_pool': 1,
   });
-  const connected = (timeoutMs: number) =>
+  const ensureConnected = (timeoutMs: number) =>
     waitForConnection(client, world.clock, Math.min(timeoutMs, connectTimeoutMs));
   return {
     unary: async (method, request, options) => {
       const untilMs = world.clock.nowMs() + options.deadlineMs;
-      await connected(options.deadlineMs);
+      await ensureConnected(options.deadlineMs);
       return new Promise((resolve, reject) => {
         const call = client.makeUnaryRequest(
           method.path,
@@ -118,7 +118,7 @@ export function openChannel(
       });
     },
     stream: async (method) => {
-      await connected(connectTimeoutMs);
+      await ensureConnected(connectTimeoutMs);
       return streamOf(
         client.makeBidiStreamRequest(
           method.path,
@@ -171,7 +171,7 @@ function noResponse(): GrpcError {
  * A placeholder for the TLS server name, which must not be an IP address (RFC 6066). The certificate is still
  * checked against the address.
  */
-const nameOfAddress = 'etcd.invalid';
+const placeholderServerName = 'etcd.invalid';
 
 function credentialsOf(host: string, security: ChannelSecurity) {
   if ('plain' in security) return credentials.createInsecure();

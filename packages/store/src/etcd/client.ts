@@ -17,12 +17,12 @@ import type {
   WatchRequest,
 } from '../contract.js';
 import { StoreError } from '../contract.js';
-import { deadlineMsDefault, lateError, mayRetry, retryDelayMaxMs, retryDelayMinMs } from '../retry.js';
+import { deadlineError, deadlineMsDefault, mayRetry, retryDelayMaxMs, retryDelayMinMs } from '../retry.js';
 import { type CallOptions, type ChannelSecurity, type GrpcChannel, GrpcError } from './channel.adapter.js';
 import { type Endpoint, Endpoints } from './endpoints.js';
 import { firstResponse } from './first-response.js';
-import { statusOf } from './member-status.js';
-import { inPages } from './pages.js';
+import { fetchMemberStatus } from './member-status.js';
+import { readInPages } from './pages.js';
 import { ProgressCheck } from './progress.js';
 import {
   kvMethods,
@@ -40,7 +40,7 @@ import { EtcdWatch } from './watch.js';
  * Time limit for the first attempt of a read. Each further attempt gets twice as long, so that a
  * slow read succeeds in the end.
  */
-const tryDeadlineMs = 2_000;
+const firstAttemptTimeoutMs = 2_000;
 
 export type EtcdOptions = ChannelSecurity & {
   /** Client addresses of the members. */
@@ -59,7 +59,7 @@ export function connectEtcd(context: EtcdContext, options: EtcdOptions): Store {
   return new EtcdStore(context.world, options);
 }
 
-interface TryOptions extends StoreCallOptions {
+interface RetryOptions extends StoreCallOptions {
   /** The call may change something: it is repeated only if it was certainly not executed. */
   readonly write: boolean;
   /** Default true; see CallOptions. Not needed for responses from a member's own state. */
@@ -86,7 +86,7 @@ class EtcdStore implements Store {
   range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const untilMs = this.#world.clock.monotonicMs() + (options?.deadlineMs ?? deadlineMsDefault);
     const requireLeader = request.serializable !== true;
-    return inPages(request, async (page) => {
+    return readInPages(request, async (page) => {
       const deadlineMs = untilMs - this.#world.clock.monotonicMs();
       const response = await this.#call(kvMethods.range, page, {
         ...options,
@@ -108,7 +108,7 @@ class EtcdStore implements Store {
         const endpoint = this.#endpoints.current();
         this.#watches.set(watch, endpoint);
         const version = async () => {
-          const call = { deadlineMs: tryDeadlineMs, requireLeader: false };
+          const call = { deadlineMs: firstAttemptTimeoutMs, requireLeader: false };
           return (await endpoint.channel.unary(maintenanceMethods.status, {}, call)).version;
         };
         const progress = new ProgressCheck({ version, range: (keys) => this.range(keys) }, request);
@@ -145,7 +145,7 @@ class EtcdStore implements Store {
    * harm, so it is retried like a read.
    */
   leaseKeepAlive(id: LeaseId, options?: StoreCallOptions): Promise<LeaseKeepAliveResponse> {
-    return this.#try({ ...options, write: false }, async (channel, call) => {
+    return this.#withRetries({ ...options, write: false }, async (channel, call) => {
       const options = { method: leaseKeepAliveMethod, request: { id }, call, wanted: () => true };
       const response = await firstResponse(this.#world, channel, options);
       return { ...response, header: headerOf(response) };
@@ -167,8 +167,8 @@ class EtcdStore implements Store {
   }
 
   status(options?: StoreCallOptions): Promise<StatusResponse> {
-    return this.#try({ ...options, write: false, requireLeader: false }, (channel, call) =>
-      statusOf(this.#world, channel, call),
+    return this.#withRetries({ ...options, write: false, requireLeader: false }, (channel, call) =>
+      fetchMemberStatus(this.#world, channel, call),
     );
   }
 
@@ -181,25 +181,25 @@ class EtcdStore implements Store {
   #call<Request, RequestInput, Response, ResponseInput>(
     method: Method<Request, RequestInput, Response, ResponseInput>,
     request: RequestInput,
-    options: TryOptions,
+    options: RetryOptions,
   ): Promise<Response> {
-    return this.#try(options, (channel, call) => channel.unary(method, request, call));
+    return this.#withRetries(options, (channel, call) => channel.unary(method, request, call));
   }
 
   /**
    * Tries members until the deadline. Any member serves any request, because etcd's
    * followers forward to the leader.
    */
-  async #try<T>(
-    options: TryOptions,
+  async #withRetries<T>(
+    options: RetryOptions,
     attempt: (channel: GrpcChannel, call: CallOptions) => Promise<T>,
   ): Promise<T> {
     const { timers, clock, random } = this.#world;
     const { write, signal, requireLeader = true } = options;
     const untilMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMsDefault);
     let delayMs = retryDelayMinMs;
-    let tryMs = tryDeadlineMs;
-    let earlier: StoreError | undefined;
+    let tryMs = firstAttemptTimeoutMs;
+    let previousError: StoreError | undefined;
     for (;;) {
       const endpoint = this.#endpoints.current();
       const leftMs = untilMs - clock.monotonicMs();
@@ -212,18 +212,20 @@ class EtcdStore implements Store {
       } catch (error) {
         const failure = error instanceof GrpcError ? fromGrpcStatus(error, { write }) : error;
         if (!(failure instanceof StoreError)) throw error;
-        const hangs = failure.code === 'timeout' && !failure.message.startsWith('etcdserver');
-        endRequest(hangs || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
+        const isHung = failure.code === 'timeout' && !failure.message.startsWith('etcdserver');
+        endRequest(isHung || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
         if (signal?.aborted === true || this.#closed || !mayRetry(failure, false)) throw failure;
-        if (hangs && deadlineMs >= tryDeadlineMs) this.#endpoints.hangs(endpoint);
-        else if (!hangs) this.#endpoints.leave(endpoint);
+        if (isHung && deadlineMs >= firstAttemptTimeoutMs) this.#endpoints.hangs(endpoint);
+        else if (!isHung) this.#endpoints.leave(endpoint);
         if (!mayRetry(failure, write)) throw failure;
         // If the deadline cut the last attempt short, the previous error is the more useful one.
         const reason =
-          clock.monotonicMs() >= untilMs - 1 && deadlineMs < tryDeadlineMs ? (earlier ?? failure) : failure;
-        if (clock.monotonicMs() + delayMs >= untilMs) throw lateError(reason);
-        earlier = reason;
-        if (hangs) tryMs *= 2;
+          clock.monotonicMs() >= untilMs - 1 && deadlineMs < firstAttemptTimeoutMs
+            ? (previousError ?? failure)
+            : failure;
+        if (clock.monotonicMs() + delayMs >= untilMs) throw deadlineError(reason);
+        previousError = reason;
+        if (isHung) tryMs *= 2;
       }
       await timers.sleep(delayMs * (0.5 + random.next() / 2));
       delayMs = Math.min(retryDelayMaxMs, delayMs * 2);

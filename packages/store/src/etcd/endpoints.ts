@@ -16,7 +16,7 @@ export interface Endpoint {
 export class Endpoints {
   readonly #world: Pick<World, 'clock' | 'random'>;
   readonly #endpoints: readonly Endpoint[];
-  readonly #hung: (endpoint: Endpoint) => void;
+  readonly #onHung: (endpoint: Endpoint) => void;
   #currentIndex: number;
   #closed = false;
 
@@ -31,7 +31,7 @@ export class Endpoints {
     if (options.endpoints.length === 0)
       throw storeError('invalidArgument', { detail: 'no endpoints of etcd are configured' });
     this.#world = world;
-    this.#hung = options.hung;
+    this.#onHung = options.hung;
     this.#endpoints = options.endpoints.map((address) => ({
       channel: openChannel(world, address, options),
       silence: new ResponseMonitor(),
@@ -49,7 +49,7 @@ export class Endpoints {
   /** Moves calls and watches away from a member that accepts requests but does not respond. */
   hangs(endpoint: Endpoint): void {
     this.leave(endpoint);
-    this.#hung(endpoint);
+    this.#onHung(endpoint);
   }
 
   /**

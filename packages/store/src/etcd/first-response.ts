@@ -20,7 +20,7 @@ export async function firstResponse<Request, RequestInput, Response, ResponseInp
   const { method, request, call, wanted } = options;
   const stream = await channel.stream(method);
   const cancel = () => stream.cancel();
-  const late = timers.setTimeout(cancel, call.deadlineMs);
+  const deadlineTimer = timers.setTimeout(cancel, call.deadlineMs);
   call.signal?.addEventListener('abort', cancel, { once: true });
   if (call.signal?.aborted === true) cancel();
   try {
@@ -28,7 +28,7 @@ export async function firstResponse<Request, RequestInput, Response, ResponseInp
     for await (const response of stream.responses) if (wanted(response)) return response;
     throw storeError('unavailable', { detail: `${method.path} ended without an answer` });
   } finally {
-    late.cancel();
+    deadlineTimer.cancel();
     call.signal?.removeEventListener('abort', cancel);
     cancel();
   }

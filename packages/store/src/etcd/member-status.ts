@@ -6,22 +6,22 @@ import { clusterMethods, kvMethods, maintenanceMethods, watchMethod } from './se
 import { fromGrpcStatus } from './status.js';
 import { headerOf } from './translate.js';
 
-type Timed = Pick<World, 'timers'>;
+type TimerWorld = Pick<World, 'timers'>;
 
 const noMember = '0'.repeat(16);
 /** The smallest possible key. */
 const anyKey = new Uint8Array(1);
 
 /** Collects the status of one member of etcd. */
-export async function statusOf(
-  world: Timed,
+export async function fetchMemberStatus(
+  world: TimerWorld,
   channel: GrpcChannel,
   call: CallOptions,
 ): Promise<StatusResponse> {
   const [response, list, compactRevision] = await Promise.all([
     channel.unary(maintenanceMethods.status, {}, call),
     channel.unary(clusterMethods.memberList, {}, call),
-    compactRevisionOf(world, channel, call),
+    fetchCompactRevision(world, channel, call),
   ]);
   const { dbSize: dbBytes, dbSizeInUse: dbBytesInUse, ...status } = response;
   const header = headerOf(response);
@@ -41,7 +41,11 @@ export async function statusOf(
  * etcd reports the compact revision only to a watch that starts before it. (HashKV
  * returns it too, but reads every key.)
  */
-async function compactRevisionOf(world: Timed, channel: GrpcChannel, call: CallOptions): Promise<number> {
+async function fetchCompactRevision(
+  world: TimerWorld,
+  channel: GrpcChannel,
+  call: CallOptions,
+): Promise<number> {
   const first = { key: anyKey, revision: 1, serializable: true, countOnly: true };
   try {
     await channel.unary(kvMethods.range, first, call);

@@ -6,24 +6,24 @@ const pageKeys = 10_000;
  * If a compaction removes the revision between two pages, the read starts again at the current
  * revision, up to this many times in all.
  */
-const startsMax = 3;
+const attemptsMax = 3;
 
 /**
  * Reads a range page by page, and returns it as one response of one revision. This needs results in the order
  * of keys; other ranges, and serializable reads, are sent as one request.
  */
-export async function inPages(
+export async function readInPages(
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
   if (!canPage(request)) return read(request);
-  for (let start = 1; ; start += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
       return await readAll(request, read);
     } catch (error) {
-      const again =
+      const canRetry =
         error instanceof StoreError && error.code === 'compacted' && (request.revision ?? 0) === 0;
-      if (!again || start === startsMax) throw error;
+      if (!canRetry || attempt === attemptsMax) throw error;
     }
   }
 }
@@ -37,15 +37,15 @@ async function readAll(
   const first = await read({ ...request, limit });
   const revision = (request.revision ?? 0) === 0 ? first.header.revision : request.revision;
   const pages: (readonly KeyValue[])[] = [first.kvs];
-  let got = first.kvs.length;
+  let received = first.kvs.length;
   let { more } = first;
-  while (more && got < wanted) {
+  while (more && received < wanted) {
     const last = pages.at(-1)?.at(-1);
     if (last === undefined) break;
     const key = keyAfter(last.key);
-    const page = await read({ ...request, key, revision, limit: Math.min(wanted - got, pageKeys) });
+    const page = await read({ ...request, key, revision, limit: Math.min(wanted - received, pageKeys) });
     pages.push(page.kvs);
-    got += page.kvs.length;
+    received += page.kvs.length;
     more = page.more;
   }
   return { ...first, kvs: pages.length === 1 ? first.kvs : pages.flat(), more };

@@ -107,12 +107,12 @@ function fromOperationResponses(
         return { txn: { header, succeeded: response.succeeded, responses } };
       }
       default:
-        return never(response);
+        return assertNever(response);
     }
   });
 }
 
-function never(value: never): never {
+function assertNever(value: never): never {
   throw new TypeError(`not a part of the contract: ${JSON.stringify(value)}`);
 }
 
@@ -137,7 +137,7 @@ function fromOperation(operation: Operation): NonNullable<m.TxnRequestInput['suc
     case 'txn':
       return { txn: fromTxn(operation) };
     default:
-      return never(operation);
+      return assertNever(operation);
   }
 }
 

@@ -89,7 +89,7 @@ export class EtcdWatch implements StoreWatch {
             if (this.#closed) return;
           }
         } catch (error) {
-          const failure = this.#failure(error);
+          const failure = this.#fatalError(error);
           if (failure !== undefined) throw failure;
         }
         if (this.#closed) return;
@@ -111,10 +111,10 @@ export class EtcdWatch implements StoreWatch {
       for await (const response of stream.responses) {
         if (response.canceled) throw cancelError(response);
         const update = response.created
-          ? this.#start(headerOf(response))
+          ? this.#handleCreated(headerOf(response))
           : response.events.length > 0
             ? this.#deliver(response, progress)
-            : await this.#progress(response, progress);
+            : await this.#handleProgress(response, progress);
         if (update !== undefined) yield update;
       }
     } finally {
@@ -124,7 +124,7 @@ export class EtcdWatch implements StoreWatch {
     }
   }
 
-  #start(header: ResponseHeader): WatchResponse | undefined {
+  #handleCreated(header: ResponseHeader): WatchResponse | undefined {
     this.#skip = this.#deliveredOfNext;
     this.#created = true;
     if (this.#progressWanted) this.requestProgress();
@@ -149,7 +149,7 @@ export class EtcdWatch implements StoreWatch {
    * Handles a progress response. Its revision can be trusted if it names the watch, or if the server responds
    * in order with its events. Otherwise ProgressCheck must confirm it.
    */
-  async #progress(
+  async #handleProgress(
     response: Message<typeof m.watchResponse>,
     progress: ProgressCheck,
   ): Promise<WatchResponse | undefined> {
@@ -159,8 +159,8 @@ export class EtcdWatch implements StoreWatch {
       return { header, events: [] };
     }
     if (this.#deliveredOfNext > 0) return undefined; // In the middle of a revision.
-    const holds = await progress.holds({ from: this.#nextRevision, through: header.revision });
-    return holds ? { header, events: [] } : undefined;
+    const isConfirmed = await progress.holds({ from: this.#nextRevision, through: header.revision });
+    return isConfirmed ? { header, events: [] } : undefined;
   }
 
   #advance({ events, fragment }: Message<typeof m.watchResponse>, delivered: number): void {
@@ -169,10 +169,10 @@ export class EtcdWatch implements StoreWatch {
       this.#moveTo(last + 1);
       return;
     }
-    const begun = events.filter((event) => event.kv?.modRevision === last).length;
-    const goesOn = this.#nextRevision === last;
+    const lastRevisionEvents = events.filter((event) => event.kv?.modRevision === last).length;
+    const isSameRevision = this.#nextRevision === last;
     this.#moveTo(last);
-    this.#deliveredOfNext = goesOn ? this.#deliveredOfNext + delivered : begun;
+    this.#deliveredOfNext = isSameRevision ? this.#deliveredOfNext + delivered : lastRevisionEvents;
   }
 
   #moveTo(revision: number): void {
@@ -182,7 +182,7 @@ export class EtcdWatch implements StoreWatch {
   }
 
   /** Returns the error if it ends the watch; undefined if the watch survives it. */
-  #failure(error: unknown): StoreError | undefined {
+  #fatalError(error: unknown): StoreError | undefined {
     if (this.#closed) return undefined;
     const failure = error instanceof GrpcError ? fromGrpcStatus(error, { write: false }) : error;
     if (!(failure instanceof StoreError)) throw error;

@@ -1,13 +1,13 @@
 import type { MessageRecord } from '../contract.js';
 import type { Connection, DnsQuery, Hop } from './contract.js';
-import { lastHop, leadsOn, serviceOf } from './words.js';
+import { hasNextHop, lastHop, serviceOf } from './words.js';
 
 /** The records of different components arrive within this time. */
 const settleMs = 200;
 /** A hop waits this long for its neighbour, which may only be recorded once it has lasted a second. */
-const neighbourMs = 2_000;
+const neighbourWaitMs = 2_000;
 /** The tolerated difference between the clocks of two components. */
-const clocksMs = 1_000;
+const clockSkewMs = 1_000;
 /** A DNS query belongs to a connection that follows within this time. */
 const queryWindowMs = 5_000;
 /** Limit of each table. The oldest entries are dropped. */
@@ -51,9 +51,9 @@ export class ConnectionJoiner {
       for (const [id, { record, sinceMs }] of this.#waiting) {
         if (record.hop.role !== role || nowMs - sinceMs < settleMs) continue;
         const { hop, ...message } = record;
-        const hops = this.#wayTo(hop);
-        if ((leadsOn(hop) && hop.upstream !== undefined) || hops[0].isRelayed === true)
-          if (nowMs - sinceMs < neighbourMs) continue;
+        const hops = this.#hopsUpTo(hop);
+        if ((hasNextHop(hop) && hop.upstream !== undefined) || hops[0].isRelayed === true)
+          if (nowMs - sinceMs < neighbourWaitMs) continue;
         this.#waiting.delete(id);
         const connection = this.#connectionOf(hops);
         if (connection === undefined) continue;
@@ -63,20 +63,20 @@ export class ConnectionJoiner {
     return found.sort((a, b) => a.timeMs - b.timeMs);
   }
 
-  #wayTo(hop: Hop): Connection['hops'] {
+  #hopsUpTo(hop: Hop): Connection['hops'] {
     const before = this.#byUpstream.get(hop.source);
-    if (before === undefined || !leadsOn(before) || roles.indexOf(before.role) <= roles.indexOf(hop.role))
+    if (before === undefined || !hasNextHop(before) || roles.indexOf(before.role) <= roles.indexOf(hop.role))
       return [hop];
     // Ports are used again, so the times must fit too.
     const afterMs = hop.startMs - before.startMs;
     const isDuring =
-      afterMs > -clocksMs && (before.outcome === 'open' || afterMs < before.durationMs + clocksMs);
+      afterMs > -clockSkewMs && (before.outcome === 'open' || afterMs < before.durationMs + clockSkewMs);
     if (!isDuring) return [hop];
     // An immediate reset looks like a refusal to the sender, but this hop proves that the attempt arrived.
     const attempts = before.attempts.map((attempt) =>
       attempt === before.attempts.at(-1) ? { ...attempt, result: 'connected' as const } : attempt,
     );
-    return [...this.#wayTo({ ...before, attempts }), hop];
+    return [...this.#hopsUpTo({ ...before, attempts }), hop];
   }
 
   /** Returns undefined if another hop reports the connection. */

@@ -19,13 +19,13 @@ export interface HopRecorderOptions {
   readonly telemetry: Pick<Telemetry, 'instance' | 'messages' | 'tracer'>;
   readonly role: Hop['role'];
   /**
-   * Names the client. The hop's records wait for a promise, which must not reject. It calls `searching` with
+   * Names the client. The hop's records wait for a promise, which must not reject. It calls `onSearch` with
    * work that needs the client's socket to be open.
    */
   readonly identify?: (
     start: HopStart,
     isWatched: boolean,
-    searching: (search: Promise<unknown>) => void,
+    onSearch: (search: Promise<unknown>) => void,
   ) => HopClient | Promise<HopClient>;
   /** For a simulation, whose records must not depend on whether anybody is watching. */
   readonly isAlwaysWatched?: boolean;
@@ -67,7 +67,7 @@ export class HopRecorder {
     if (this.#seen === load.connections) this.#loadUntilSecond = second + load.seconds;
     const unwatchedMax = second < this.#loadUntilSecond ? perSecondMax.underLoad : perSecondMax.unwatched;
     const seen = this.#seen;
-    const begin = (skipped: number): Beginning => {
+    const begin = (skipped: number): HopHeader => {
       this.#skipped.delete(service);
       const id = hashOf(`${seen} ${second} ${this.#options.telemetry.instance}`);
       return { id, skipped, service, startMs: nowMs, ...describe() };
@@ -105,24 +105,24 @@ function hashOf(text: string): string {
   return (hash >>> 0).toString(16).padStart(8, '0');
 }
 
-type Beginning = HopStart & Pick<Hop, 'id' | 'skipped' | 'startMs'>;
+type HopHeader = HopStart & Pick<Hop, 'id' | 'skipped' | 'startMs'>;
 
 /** Returns undefined if a hop with this outcome is not recorded. */
-type Admit = (outcome: Outcome) => Beginning | undefined;
+type Admit = (outcome: Outcome) => HopHeader | undefined;
 
 /** A hop in progress. Only the first call that ends it counts. */
 export class HopTrace {
   readonly #options: HopRecorderOptions;
   readonly #startMs: number;
   readonly #admit: Admit;
-  #beginning: Beginning | undefined;
+  #header: HopHeader | undefined;
   #client: HopClient | Promise<HopClient> = {};
   #attempts: readonly Attempt[] = [];
   #abandoned: readonly string[] | undefined;
   #sentBytes = 0;
   #receivedBytes = 0;
   #timer: Timer | undefined;
-  #isOver = false;
+  #hasEnded = false;
   #stalledAtMs: number | undefined;
   /** The verdict on the backend that is being tried. */
   policy: string | undefined;
@@ -141,7 +141,7 @@ export class HopTrace {
 
   /** If false, only a failure is recorded, and callers skip the details that cost system calls. */
   get isRecorded(): boolean {
-    return this.#beginning !== undefined;
+    return this.#header !== undefined;
   }
 
   get awaitsResponse(): boolean {
@@ -162,30 +162,30 @@ export class HopTrace {
   }
 
   /** Counts bytes from and to the client. */
-  count(way: 'sent' | 'received', bytes: number): void {
-    if (way === 'sent') this.#sentBytes += bytes;
+  count(direction: 'sent' | 'received', bytes: number): void {
+    if (direction === 'sent') this.#sentBytes += bytes;
     else this.#receivedBytes += bytes;
-    if (this.#timer === undefined && !this.#isOver && isWatched(this.#options)) this.#recordLater();
+    if (this.#timer === undefined && !this.#hasEnded && isWatched(this.#options)) this.#recordLater();
   }
 
   /** Packets no longer pass. Further calls do nothing until resumed(). */
   stalled(cause: StallCause, detail: string): void {
-    if (this.#stalledAtMs !== undefined || this.#isOver) return;
+    if (this.#stalledAtMs !== undefined || this.#hasEnded) return;
     this.#stalledAtMs = this.#elapsedMs();
     this.#record('open', '', { cause, detail });
   }
 
   resumed(): void {
-    if (this.#stalledAtMs === undefined || this.#isOver) return;
+    if (this.#stalledAtMs === undefined || this.#hasEnded) return;
     const seconds = (this.#elapsedMs() - this.#stalledAtMs) / 1_000;
     this.#stalledAtMs = undefined;
     this.#record('open', '', { detail: `resumed after ${seconds.toFixed(1)} s` });
   }
 
   /** No backend has taken the connection. */
-  giveUp(withoutAttempt = 'the Service has no ready endpoint for this client'): void {
+  giveUp(noEndpointReason = 'the Service has no ready endpoint for this client'): void {
     const last = this.#attempts.at(-1);
-    if (last === undefined) this.end('refused', withoutAttempt);
+    if (last === undefined) this.end('refused', noEndpointReason);
     else if (last.result === 'denied') this.end('denied', attemptText(last));
     else if (this.#attempts.length === 1) this.end('refused', attemptText(last));
     else this.end('refused', `all ${this.#attempts.length} attempts failed; ${attemptText(last)}`);
@@ -197,20 +197,20 @@ export class HopTrace {
   }
 
   end(outcome: Exclude<Outcome, 'open'>, reason = ''): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#timer?.cancel();
     if (!this.isRecorded) this.#begin(outcome);
     this.#record(outcome, reason);
   }
 
   #begin(outcome: Outcome): void {
-    this.#beginning = this.#admit(outcome);
-    if (this.#beginning === undefined) return;
-    const searching = (search: Promise<unknown>) => {
+    this.#header = this.#admit(outcome);
+    if (this.#header === undefined) return;
+    const onSearch = (search: Promise<unknown>) => {
       this.search = search;
     };
-    this.#client = this.#options.identify?.(this.#beginning, isWatched(this.#options), searching) ?? {};
+    this.#client = this.#options.identify?.(this.#header, isWatched(this.#options), onSearch) ?? {};
   }
 
   #elapsedMs(): number {
@@ -227,7 +227,7 @@ export class HopTrace {
   }
 
   #record(outcome: Outcome, reason: string, stall?: Hop['stall']): void {
-    if (this.#beginning === undefined) return;
+    if (this.#header === undefined) return;
     const { role, telemetry } = this.#options;
     const { instance, messages } = telemetry;
     const hop: Hop = {
@@ -243,7 +243,7 @@ export class HopTrace {
       outcome,
       reason,
       stall,
-      ...this.#beginning,
+      ...this.#header,
     };
     const record = (client: HopClient) =>
       messages.record({

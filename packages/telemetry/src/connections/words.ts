@@ -40,7 +40,7 @@ export function serviceOf({ service, isHostPort, role }: Hop): string {
 }
 
 /** Whether the hop's backend is a component that passes the connection on. */
-export function leadsOn(hop: Hop): boolean {
+export function hasNextHop(hop: Hop): boolean {
   return hop.role === 'load-balancer' || serviceOf(hop) === systemServices.ingress;
 }
 
@@ -50,11 +50,13 @@ export function shortKey(key: string): string {
 }
 
 /** Returns the names from the client to the last backend that was tried. */
-export function stationsOf(connection: Connection): string[] {
+export function routeNamesOf(connection: Connection): string[] {
   const { hops } = connection;
-  const passed = hops.map(({ by, ingress }) => (ingress === undefined ? by : `ingress/${shortKey(ingress)}`));
+  const proxies = hops.map(({ by, ingress }) =>
+    ingress === undefined ? by : `ingress/${shortKey(ingress)}`,
+  );
   const backend = lastHop(connection).attempts.at(-1)?.name ?? [];
-  return [shortKey(hops[0].clientPod ?? 'client'), ...passed].concat(backend);
+  return [shortKey(hops[0].clientPod ?? 'client'), ...proxies].concat(backend);
 }
 
 /** Returns the cause of a failure or of a retry, the limit of what is known, or ''. */
@@ -65,7 +67,7 @@ export function remarkOn(connection: Connection): string {
   if (outcome === 'ok' && reason !== '') return reason;
   const [first, ...more] = failedAttempts(connection);
   if (first !== undefined) return attemptText(first) + (more.length > 0 ? `, and ${more.length} more` : '');
-  return leadsOn(lastHop(connection))
+  return hasNextHop(lastHop(connection))
     ? 'the pod is unknown: the next hop left no record, as with nftables, where the kernel chooses'
     : '';
 }
@@ -79,7 +81,7 @@ export function resultOf(connection: Connection): Connection['outcome'] | 'rerou
 }
 
 /** False for connections to the API, and for DNS queries that were answered. */
-export function isOfApplication(connection: Connection): boolean {
+export function isApplicationTraffic(connection: Connection): boolean {
   const { service, hops } = connection;
   if (hops[0].role === 'endpoint') return false;
   return hasFailed(connection) || (service !== systemServices.dns && service !== systemServices.api);

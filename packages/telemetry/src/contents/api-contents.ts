@@ -1,7 +1,7 @@
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
 import { hidden, type Resource, withoutSecrets } from '../redaction/live-messages.js';
-import { decoded, type Fields, type Parse } from './values.js';
+import { decodeForDisplay, type Fields, type Parse } from './values.js';
 
 /** A path with escapes, dots for a name, or another subresource does not match, so its bodies stay hidden. */
 const objectPath = new RegExp(
@@ -27,7 +27,7 @@ export interface ApiRequestHead {
 }
 
 /** Reads the head of `api.request` or `api.stream`. */
-export function requestOfWire(head: unknown): ApiRequestHead {
+export function parseRequestHead(head: unknown): ApiRequestHead {
   const { method, path, query, headers } = propertiesOf(head);
   return {
     method: String(method),
@@ -72,12 +72,12 @@ export function watchContent(path: string, bytes: Uint8Array): MessageContent | 
     const [type, object] = [String(valueAt(event, 'type')), valueAt(event, 'object')];
     if (!/^(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)$/.test(type)) return hidden;
     if (type !== 'BOOKMARK') revisions.push(Number(valueAt(object, 'metadata', 'resourceVersion')));
-    return { type, object: filtered(resource, object) };
+    return { type, object: redactBody(resource, object) };
   };
   let rest = bytes;
   while (rest.byteLength > 0 && events.length < eventsMax) {
     const end = rest.indexOf(lineFeed) + 1 || rest.byteLength;
-    events.push(decoded(rest.subarray(0, end), filter));
+    events.push(decodeForDisplay(rest.subarray(0, end), filter));
     rest = rest.subarray(end);
   }
   if (rest.byteLength > 0) events.push('(more events)');
@@ -92,17 +92,17 @@ function resourceOf(path: string): Resource | undefined {
 function bodyOf(path: string, bytes: Uint8Array, parse: Parse | undefined): unknown {
   const resource = resourceOf(path);
   if (resource === undefined) return bytes.byteLength === 0 ? undefined : hidden;
-  return decoded(bytes, (value) => filtered(resource, value), parse);
+  return decodeForDisplay(bytes, (value) => redactBody(resource, value), parse);
 }
 
 /** The texts of a Status quote refused values, so only its codes are shown. */
-function filtered(resource: Resource, value: unknown): unknown {
+function redactBody(resource: Resource, value: unknown): unknown {
   if (!isRecord(value) || value.kind !== 'Status') return withoutSecrets(resource, value);
-  const word = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hidden);
+  const safeCode = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hidden);
   return {
     kind: 'Status',
-    status: word(value.status),
-    reason: word(value.reason),
+    status: safeCode(value.status),
+    reason: safeCode(value.reason),
     message: value.message && hidden,
   };
 }

@@ -58,13 +58,13 @@ export class MessageArchive {
     const key = `${record.from}>${record.to} ${rank}`;
     const list = this.#lists.get(key) ?? [];
     if (list.push(message) > this.#perList) list.shift();
-    setWithin(this.#lists, listsMax, key, list);
+    setBounded(this.#lists, listsMax, key, list);
     if (content === undefined) return message;
     this.#contents[rank].add(message.id, content, charactersMax[rank]);
     // All other contents are only parsed when they are opened.
     if (content.startsWith('{"writes"'))
       for (const write of this.#contentOf(message)?.writes ?? [])
-        setWithin(this.#writes, writesMax, write.revision, write);
+        setBounded(this.#writes, writesMax, write.revision, write);
     return message;
   }
 
@@ -146,7 +146,7 @@ function isRaftReply(request: unknown, reply: unknown): boolean {
   }
 }
 
-function setWithin<Key, Value>(map: Map<Key, Value>, sizeMax: number, key: Key, value: Value): void {
+function setBounded<Key, Value>(map: Map<Key, Value>, sizeMax: number, key: Key, value: Value): void {
   map.delete(key);
   if (map.set(key, value).size <= sizeMax) return;
   const [oldest = key] = map.keys();

@@ -1,16 +1,16 @@
 /** Formats the body of a message in the style of YAML. No line contains a line break. */
 export function bodyLines(body: unknown): string[] {
-  if (!isFilled(body)) return [scalar(body)];
+  if (!isNonEmptyCollection(body)) return [scalar(body)];
   if (Array.isArray(body))
     return body.flatMap((item) => bodyLines(item).map((line, at) => `${at === 0 ? '-' : ' '} ${line}`));
   return Object.entries(body).flatMap(([name, value]) => {
-    if (!isFilled(value)) return `${scalar(name)}: ${scalar(value)}`;
+    if (!isNonEmptyCollection(value)) return `${scalar(name)}: ${scalar(value)}`;
     const indent = Array.isArray(value) ? '' : '  ';
     return [`${scalar(name)}:`, ...bodyLines(value).map((line) => indent + line)];
   });
 }
 
-function isFilled(value: unknown): value is object {
+function isNonEmptyCollection(value: unknown): value is object {
   return typeof value === 'object' && value !== null && Object.keys(value).length > 0;
 }
 

@@ -2,7 +2,7 @@ export {
   type ApiRequestHead,
   apiRequestContent,
   apiResponseContent,
-  requestOfWire,
+  parseRequestHead,
   watchContent,
 } from './api-contents.js';
 export {
@@ -16,4 +16,4 @@ export { bodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';
 export { isRoutineMessage, subjectOf } from './message-ranks.js';
 export { changesOf } from './object-changes.js';
-export { decoded } from './values.js';
+export { decodeForDisplay } from './values.js';

@@ -2,7 +2,8 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { Fields } from './values.js';
 
 /** Fields that change with every write, or that repeat another field's information. */
-const noise = /^(managedFields|resourceVersion|generation|observedGeneration|last\w*Time|message|reason)$/;
+const ignoredFields =
+  /^(managedFields|resourceVersion|generation|observedGeneration|last\w*Time|message|reason)$/;
 /** The fields that identify an item of a list. */
 const identifyingFields = ['type', 'name', 'ip', 'uid'] as const;
 const valueLengthMax = 40;
@@ -16,27 +17,28 @@ const listedFieldsMax = 3;
 export function changesOf(before: unknown, after: unknown, hideValues = false): string[] {
   const found: string[] = [];
   const valueText = (value: unknown) => (hideValues ? '...' : shortened(value));
-  const visit = (path: string, was: unknown, is: unknown): void => {
-    if (JSON.stringify(was) === JSON.stringify(is)) return;
-    const named = path.replace(/^status\.conditions\[(.*)\]$/, 'condition $1');
-    if (path.startsWith('status.conditions[') && isRecord(is)) {
-      const status = isRecord(was) ? was.status : undefined;
-      if (status !== is.status) visit(named, status, is.status);
+  const visit = (path: string, oldValue: unknown, newValue: unknown): void => {
+    if (JSON.stringify(oldValue) === JSON.stringify(newValue)) return;
+    const label = path.replace(/^status\.conditions\[(.*)\]$/, 'condition $1');
+    if (path.startsWith('status.conditions[') && isRecord(newValue)) {
+      const status = isRecord(oldValue) ? oldValue.status : undefined;
+      if (status !== newValue.status) visit(label, status, newValue.status);
       return;
     }
     if (path === 'spec.taints') {
-      found.push(...taintChanges(was, is));
+      found.push(...taintChanges(oldValue, newValue));
       return;
     }
-    const [a, b] = [fieldsOf(was), fieldsOf(is)];
-    if (b !== undefined && (a !== undefined || (was === undefined && isListedByField(path, b)))) {
+    const [a, b] = [fieldsOf(oldValue), fieldsOf(newValue)];
+    if (b !== undefined && (a !== undefined || (oldValue === undefined && isListedByField(path, b)))) {
       const names = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
       for (const name of names)
-        if (!noise.test(name)) visit(childPath(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
-    } else if (is === undefined) found.push(`${named} removed`);
-    else if (was === undefined)
-      found.push(b === undefined ? `${named} = ${valueText(is)}` : `${named} added`);
-    else found.push(`${named} ${valueText(was)} -> ${valueText(is)}`);
+        if (!ignoredFields.test(name))
+          visit(childPath(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
+    } else if (newValue === undefined) found.push(`${label} removed`);
+    else if (oldValue === undefined)
+      found.push(b === undefined ? `${label} = ${valueText(newValue)}` : `${label} added`);
+    else found.push(`${label} ${valueText(oldValue)} -> ${valueText(newValue)}`);
   };
   visit('', before, after);
   return found;
@@ -44,12 +46,12 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
 
 function taintChanges(before: unknown, after: unknown): string[] {
   const textOf = ({ key, value, effect }: Fields) => `${key}${value ? `=${value}` : ''}:${effect}`;
-  const [was = [], is = []] = [before, after].map((taints) =>
+  const [oldValue = [], newValue = []] = [before, after].map((taints) =>
     Array.isArray(taints) ? taints.map(textOf) : [],
   );
   return [
-    ...is.filter((taint) => !was.includes(taint)).map((taint) => `taint ${taint} added`),
-    ...was.filter((taint) => !is.includes(taint)).map((taint) => `taint ${taint} removed`),
+    ...newValue.filter((taint) => !oldValue.includes(taint)).map((taint) => `taint ${taint} added`),
+    ...oldValue.filter((taint) => !newValue.includes(taint)).map((taint) => `taint ${taint} removed`),
   ];
 }
 

@@ -8,7 +8,11 @@ const decoder = new TextDecoder();
 const parseJson: Parse = (bytes) => JSON.parse(decoder.decode(bytes));
 
 /** Parses an object or a list and passes it through `filter`. Returns a note for all other bytes. */
-export function decoded(bytes: Uint8Array, filter: (value: object) => unknown, parse = parseJson): unknown {
+export function decodeForDisplay(
+  bytes: Uint8Array,
+  filter: (value: object) => unknown,
+  parse = parseJson,
+): unknown {
   if (bytes.byteLength === 0) return undefined;
   if (bytes.byteLength > decodedBytesMax) return `(${bytes.byteLength} bytes, too large to show)`;
   const note = `(${bytes.byteLength} bytes in a form that is not shown)`;

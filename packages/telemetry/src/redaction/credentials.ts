@@ -7,14 +7,14 @@ const longWords =
 const shortWords = 'pass|pwd?|jwt|dsn|auth|key';
 export const credentialWords = `${longWords}|${shortWords}`;
 
-const mention = new RegExp(`${credentialWords}|private|cert`, 'i');
-const lastWord = new RegExp(`(?:${longWords}|(?<![a-z])(?:${shortWords}))$`, 'i');
+const mentionPattern = new RegExp(`${credentialWords}|private|cert`, 'i');
+const credentialSuffix = new RegExp(`(?:${longWords}|(?<![a-z])(?:${shortWords}))$`, 'i');
 
 /**
  * Credentials that are recognizable in any sentence. Group 1 is kept. Every repetition that can fail is
  * bounded, so the work is linear in the length of the text.
  */
-const forms = [
+const credentialPatterns = [
   /()-----BEGIN [A-Z ]{0,30}PRIVATE KEY.*/gs,
   // A JWT.
   /()\beyJ[\w-]{8,500}\.[\w.-]+/g,
@@ -26,7 +26,7 @@ const forms = [
   /(Bearer |Authorization: Basic )[\w.~+/=-]+/g,
 ];
 /** Any PEM block, the start of a JWT, a bootstrap token, `user:password@`, and a URL query. */
-const possibleForms =
+const suspiciousPattern =
   /-----BEGIN|eyJ[\w-]{8}|^[a-z\d]{6}\.[a-z\d]{16}$|:[^\s:/@]{1,300}@(?!sha\d+:)|\?[^\s=]{1,100}=/;
 
 /** Each of these matches a name and what separates it from its value. */
@@ -39,17 +39,17 @@ const assignedValue =
 /** True for `DB_PW`, `signing-key` and `apiKey`, but not for `TOKEN_PATH`. */
 export function isCredentialName(name: string): boolean {
   // Selectors, tolerations and most examples have a plain `key`.
-  return name !== 'key' && lastWord.test(name.replace(/([a-z])([A-Z])/g, '$1_$2'));
+  return name !== 'key' && credentialSuffix.test(name.replace(/([a-z])([A-Z])/g, '$1_$2'));
 }
 
 /** A wider test than isCredentialName, for destinations that hide a value when in doubt. */
 export function mentionsCredential(text: string): boolean {
-  return mention.test(text);
+  return mentionPattern.test(text);
 }
 
 /** A wider test than redactText, for destinations that hide a value when in doubt. */
 export function resemblesCredential(text: string): boolean {
-  return possibleForms.test(text) || redactText(text) !== text;
+  return suspiciousPattern.test(text) || redactText(text) !== text;
 }
 
 /** Masks unmistakable credentials. It leaves object names, images and selectors in a sentence intact. */
@@ -72,9 +72,9 @@ export function redactFreeText(text: string, known: readonly Range[] = []): stri
 
 function credentialRanges(text: string): Range[] {
   const ranges = namedValues(text, flagOrQuery);
-  for (const form of forms) {
-    for (let match = form.exec(text); match !== null; match = form.exec(text))
-      ranges.push({ start: match.index + (match[1]?.length ?? 0), end: form.lastIndex });
+  for (const pattern of credentialPatterns) {
+    for (let match = pattern.exec(text); match !== null; match = pattern.exec(text))
+      ranges.push({ start: match.index + (match[1]?.length ?? 0), end: pattern.lastIndex });
   }
   return ranges;
 }

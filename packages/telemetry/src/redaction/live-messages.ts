@@ -18,7 +18,7 @@ export interface Resource {
  * Only these resources show their values. All others show names of fields and the object's identity: Secrets,
  * TokenReviews, CertificateSigningRequests, custom resources, and any resource that is added later.
  */
-const openResources = new Map(
+const visibleResources = new Map(
   Object.entries({
     '': `bindings configmaps endpoints events limitranges namespaces nodes persistentvolumeclaims
       persistentvolumes pods podtemplates replicationcontrollers resourcequotas serviceaccounts services`,
@@ -54,33 +54,33 @@ type Fields = Readonly<Record<string, unknown>>;
  * managedFields. If `before` is given, hidden values that differ from it are marked as new.
  */
 export function withoutSecrets({ group, resource }: Resource, object: unknown, before?: unknown): unknown {
-  const copy = (value: unknown, path: FieldPath, parent: Fields, isOpen: boolean): unknown => {
+  const copy = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
     if (path.length > depthMax || value instanceof Uint8Array) return hidden;
     if (Array.isArray(value))
-      return value.map((item, at) => copy(item, [...path, String(at)], parent, isOpen));
+      return value.map((item, at) => copy(item, [...path, String(at)], parent, showsValues));
     if (isRecord(value)) {
       // A Secret may be sent to the wrong path, or be wrapped in another object.
-      const staysOpen = isOpen && !(value.kind === 'Secret' && 'data' in value);
+      const stillShowsValues = showsValues && !(value.kind === 'Secret' && 'data' in value);
       const names = Object.keys(value).filter((name) => name !== 'managedFields');
       return Object.fromEntries(
-        names.map((name) => [name, copy(value[name], [...path, name], value, staysOpen)]),
+        names.map((name) => [name, copy(value[name], [...path, name], value, stillShowsValues)]),
       );
     }
     if (value === null || value === undefined) return value;
-    if (isOpen ? isHarmless(value, path, parent) : identityPaths.test(path.join('.')))
+    if (showsValues ? isHarmless(value, path, parent) : identityPaths.test(path.join('.')))
       return typeof value === 'bigint' ? String(value) : value;
     return (valueAt(before, ...path) ?? value) === value ? hidden : hiddenAndChanged;
   };
   const isTableOfEvents = resource === 'events' && valueAt(object, 'kind') === 'Table';
-  const isOpen = openResources.get(group)?.includes(resource) === true && !isTableOfEvents;
-  if (!Array.isArray(object)) return copy(object, [], {}, isOpen);
+  const showsValues = visibleResources.get(group)?.includes(resource) === true && !isTableOfEvents;
+  if (!Array.isArray(object)) return copy(object, [], {}, showsValues);
   // In a JSON patch (RFC 6902), the place of a value is in `path`.
   return object.map((step: unknown) => {
     if (!isRecord(step) || typeof step.path !== 'string' || !step.path.startsWith('/')) return hidden;
     return {
       op: String(step.op),
       path: step.path,
-      value: copy(step.value, step.path.split('/').slice(1), {}, isOpen),
+      value: copy(step.value, step.path.split('/').slice(1), {}, showsValues),
     };
   });
 }

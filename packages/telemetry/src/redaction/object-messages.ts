@@ -12,17 +12,17 @@ const referenceErrors =
 
 /** Returns a copy of a Pod, or of an Event about that pod, with redacted messages. */
 export function redactMessages<T extends object>(object: T, source: OutputSource): T {
-  if ('status' in object) return { ...object, status: redactBelow(object.status, 'status', source) };
+  if ('status' in object) return { ...object, status: redactNested(object.status, 'status', source) };
   const message = valueAt(object, 'message');
   if (typeof message !== 'string') return object;
   return { ...object, message: redactMessage(message, valueAt(object, 'reason'), source) };
 }
 
-function redactBelow(value: unknown, field: string, source: OutputSource): unknown {
-  if (Array.isArray(value)) return value.map((item) => redactBelow(item, field, source));
+function redactNested(value: unknown, field: string, source: OutputSource): unknown {
+  if (Array.isArray(value)) return value.map((item) => redactNested(item, field, source));
   if (!isRecord(value)) return value;
   const entries = Object.entries(value).map(([name, part]) => {
-    if (name !== 'message' || typeof part !== 'string') return [name, redactBelow(part, name, source)];
+    if (name !== 'message' || typeof part !== 'string') return [name, redactNested(part, name, source)];
     // The container writes its own termination message.
     return [
       name,

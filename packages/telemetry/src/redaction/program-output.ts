@@ -8,7 +8,7 @@ const outputLengthMax = 16_384;
 const credentialsLengthMax = 262_144;
 
 /** The prefix that the kubelet adds to a program's output. Diagnosis selects Events by it. */
-const introduction =
+const kubeletPrefix =
   /^(\(combined from similar events\): )?((Readiness|Liveness|Startup) probe (failed|errored|warning): |Error: )?/;
 /** Phrases of the kernel, runtimes and probes. They explain most failures and contain no user data. */
 const systemPhrases = new RegExp(
@@ -47,7 +47,7 @@ export function redactOutput(text: string, source: OutputSource): string {
 export function outputRedactor(source: OutputSource): (text: string) => string {
   const find = credentialFinder(podCredentials(source));
   return (text) => {
-    const start = introduction.exec(text)?.[0] ?? '';
+    const start = kubeletPrefix.exec(text)?.[0] ?? '';
     const output = text.slice(start.length);
     const ranges = output.length > outputLengthMax ? undefined : find(output);
     return (

@@ -35,7 +35,7 @@ export function withoutCredentials(
   json: string,
   involvedPod?: unknown,
 ): string {
-  if (group === '' && resource === 'secrets') return JSON.stringify(emptied(JSON.parse(json)));
+  if (group === '' && resource === 'secrets') return JSON.stringify(redactSecret(JSON.parse(json)));
   if (!candidate.test(json)) return json;
   let object: object = JSON.parse(json);
   if (group === '' && resource === 'pods' && isRecord(object)) {
@@ -92,7 +92,7 @@ interface Secret {
   readonly stringData?: Values;
 }
 
-function emptied(secret: Secret): object {
+function redactSecret(secret: Secret): object {
   const hide = (values: Values | undefined, retained: readonly string[] = []) =>
     values &&
     Object.fromEntries(

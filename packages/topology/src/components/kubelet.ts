@@ -2,13 +2,13 @@ import { addressList, describe } from '../describe.js';
 import { groups } from '../groups.js';
 
 /** Reports whether NodeRestriction lets a kubelet set a label. The supervisor sets the others. */
-function isForKubelets(label: string): boolean {
+function kubeletMaySetLabel(label: string): boolean {
   const isReserved = /^([^/]*\.)?(kubernetes|k8s)\.io\//.test(label);
   return !isReserved || /^topology\.kubernetes\.io\/(zone|region)$/.test(label);
 }
 
 function labelList(labels: Readonly<Record<string, string>> = {}): string | undefined {
-  const allowed = Object.entries(labels).filter(([key]) => isForKubelets(key));
+  const allowed = Object.entries(labels).filter(([key]) => kubeletMaySetLabel(key));
   return allowed.map(([key, value]) => `${key}=${value}`).join(',') || undefined;
 }
 

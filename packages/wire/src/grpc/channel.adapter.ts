@@ -2,7 +2,7 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { connect as connectSocket, type Socket } from 'node:net';
 import type { Address } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type Call, framed, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
+import { type Call, frameMessage, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
@@ -50,7 +50,7 @@ export class GrpcChannel {
       const parts: Buffer[] = [];
       let size = 0;
       let status: Readonly<Record<string, unknown>> = {};
-      const note = (headers: Readonly<Record<string, unknown>>) => {
+      const collectHeaders = (headers: Readonly<Record<string, unknown>>) => {
         status = { ...status, ...headers };
       };
       call.setTimeout(Math.min(timeoutMs, timerMsMax), () => {
@@ -58,8 +58,8 @@ export class GrpcChannel {
         call.close();
       });
       call.on('error', (error) => fail(grpcCode.unavailable, error.message));
-      call.on('response', note);
-      call.on('trailers', note);
+      call.on('response', collectHeaders);
+      call.on('trailers', collectHeaders);
       call.on('data', (part: Buffer) => {
         size += part.length;
         if (size <= this.#responseBytesMax) parts.push(part);
@@ -74,7 +74,7 @@ export class GrpcChannel {
           return fail(code, decodeMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
         resolve(Buffer.concat(parts).subarray(headBytes));
       });
-      call.end(framed(request));
+      call.end(frameMessage(request));
     });
   }
 

@@ -76,7 +76,7 @@ export const messageBytesMax = 16 * 1024 * 1024;
 /** A message begins with one byte for the compression flag, and four for its length. */
 export const headBytes = 5;
 
-export function framed(encoded: Uint8Array): Buffer {
+export function frameMessage(encoded: Uint8Array): Buffer {
   const head = Buffer.alloc(headBytes);
   head.writeUInt32BE(encoded.byteLength, 1);
   return Buffer.concat([head, encoded]);

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
-import { framed, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
+import { frameMessage, GrpcError, grpcCode, headBytes, messageBytesMax } from './contract.js';
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
@@ -56,7 +56,7 @@ function respond(stream: ServerHttp2Stream, response: Uint8Array): void {
   if (stream.closed || stream.destroyed) return;
   stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': grpcCode.ok }));
   stream.respond(head, { waitForTrailers: true });
-  stream.end(framed(response));
+  stream.end(frameMessage(response));
 }
 
 function refuse(stream: ServerHttp2Stream, { code, message }: GrpcError): void {

@@ -1,7 +1,7 @@
 import { bigVarintBytes, varintBytes, writeBigVarint, writeVarint } from '../varint.js';
 import { wireTypes } from './reader.js';
 
-const bytesFirst = 256;
+const initialBytes = 256;
 /** Up to this length, a loop copies a text faster than the two native calls that UTF-8 needs. */
 const shortTextMax = 64;
 /** Larger buffers are released by take(). */
@@ -18,8 +18,8 @@ const headroomBytes = 256;
  * value, its length, then its tag.
  */
 export class ProtobufWriter {
-  #buffer = Buffer.allocUnsafe(bytesFirst);
-  #at = bytesFirst;
+  #buffer = Buffer.allocUnsafe(initialBytes);
+  #at = initialBytes;
 
   /** Number of written bytes. */
   get size(): number {
@@ -45,7 +45,7 @@ export class ProtobufWriter {
   }
 
   text(value: string): void {
-    if (value.length <= shortTextMax && this.#ascii(value)) return;
+    if (value.length <= shortTextMax && this.#tryWriteAscii(value)) return;
     const at = this.#reserve(Buffer.byteLength(value));
     this.#buffer.write(value, at);
   }
@@ -95,13 +95,13 @@ export class ProtobufWriter {
   /** Returns a copy of the written bytes and empties the writer. */
   take(): Uint8Array {
     const taken = new Uint8Array(this.#buffer.subarray(this.#at));
-    if (this.#buffer.length > retainedBytesMax) this.#buffer = Buffer.allocUnsafe(bytesFirst);
+    if (this.#buffer.length > retainedBytesMax) this.#buffer = Buffer.allocUnsafe(initialBytes);
     this.#at = this.#buffer.length;
     return taken;
   }
 
   /** Returns false, and writes nothing, if the text has non-ASCII characters. */
-  #ascii(value: string): boolean {
+  #tryWriteAscii(value: string): boolean {
     const start = this.#reserve(value.length);
     const buffer = this.#buffer;
     let allBits = 0;

@@ -106,25 +106,25 @@ class Inbox implements AsyncIterable<Uint8Array> {
   readonly #unread: Uint8Array[] = [];
   #bytes = 0;
   #closed = false;
-  #changed: () => void = () => {};
-  #taken: () => void = () => {};
+  #wakeReader: () => void = () => {};
+  #wakeWriter: () => void = () => {};
 
   /** Resolves when there is room for more. */
   add(payload: Uint8Array): Promise<void> | undefined {
     if (this.#closed) return undefined;
     this.#unread.push(payload);
     this.#bytes += payload.length;
-    this.#changed();
+    this.#wakeReader();
     if (this.#bytes <= unreadBytesMax) return undefined;
     return new Promise((resolve) => {
-      this.#taken = resolve;
+      this.#wakeWriter = resolve;
     });
   }
 
   end(): void {
     this.#closed = true;
-    this.#changed();
-    this.#taken();
+    this.#wakeReader();
+    this.#wakeWriter();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
@@ -133,12 +133,12 @@ class Inbox implements AsyncIterable<Uint8Array> {
         const next = this.#unread.shift();
         if (next !== undefined) {
           this.#bytes -= next.length;
-          if (this.#bytes <= unreadBytesMax) this.#taken();
+          if (this.#bytes <= unreadBytesMax) this.#wakeWriter();
           yield next;
         } else if (this.#closed) return;
         else
           await new Promise<void>((resolve) => {
-            this.#changed = resolve;
+            this.#wakeReader = resolve;
           });
       }
     } finally {

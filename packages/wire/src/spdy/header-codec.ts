@@ -1,6 +1,6 @@
 import { constants, createDeflate, createInflate, type Deflate, type Inflate } from 'node:zlib';
 import { headerDictionary } from './dictionary.js';
-import { joined, SpdyError } from './frames.js';
+import { concatBytes, SpdyError } from './frames.js';
 
 /** Maximum size of a decompressed header block. Normal blocks contain a few short headers. */
 const blockBytesMax = 64 * 1024;
@@ -21,18 +21,18 @@ export class HeaderCodec {
   }
 
   async decode(block: Uint8Array): Promise<Headers> {
-    const data = await through(this.#inflate, block);
+    const data = await processBlock(this.#inflate, block);
     const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
     const headers = new Map<string, string>();
     let at = 4;
-    const text = (): string => {
+    const readText = (): string => {
       const length = at + 4 <= data.length ? view.getUint32(at) : data.length;
       if (at + 4 + length > data.length) throw new SpdyError('a header block is truncated');
       at += 4 + length;
       return Buffer.from(data.subarray(at - length, at)).toString('utf8');
     };
     const count = data.length >= 4 ? view.getUint32(0) : 0;
-    for (let index = 0; index < count; index += 1) headers.set(text().toLowerCase(), text());
+    for (let index = 0; index < count; index += 1) headers.set(readText().toLowerCase(), readText());
     return headers;
   }
 
@@ -44,7 +44,7 @@ export class HeaderCodec {
     };
     const texts = [...headers].flat().map((text) => Buffer.from(text));
     const parts = texts.flatMap((bytes) => [number(bytes.length), bytes]);
-    return through(this.#deflate, joined([number(headers.size), ...parts]));
+    return processBlock(this.#deflate, concatBytes([number(headers.size), ...parts]));
   }
 
   close(): void {
@@ -54,29 +54,29 @@ export class HeaderCodec {
 }
 
 /** Processes one block and keeps the compressor's state for the next one. */
-function through(stream: Inflate | Deflate, block: Uint8Array): Promise<Uint8Array> {
+function processBlock(stream: Inflate | Deflate, block: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = [];
     let size = 0;
     const done = () => {
-      stream.off('data', take);
+      stream.off('data', onData);
       stream.off('error', fail);
     };
     const fail = (error: Error) => {
       done();
       reject(new SpdyError(`a header block: ${error.message}`));
     };
-    const take = (part: Buffer) => {
+    const onData = (part: Buffer) => {
       size += part.length;
       if (size > blockBytesMax) fail(new Error(`more than ${blockBytesMax} bytes`));
       else parts.push(part);
     };
-    stream.on('data', take);
+    stream.on('data', onData);
     stream.on('error', fail);
     stream.write(block);
     stream.flush(constants.Z_SYNC_FLUSH, () => {
       done();
-      resolve(joined(parts));
+      resolve(concatBytes(parts));
     });
   });
 }

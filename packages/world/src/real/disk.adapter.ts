@@ -30,7 +30,7 @@ const codes: Readonly<Record<string, DiskErrorCode>> = {
 };
 
 /** Runs a file-system call and turns its error into a DiskError that names the path. */
-async function guarded<T>(path: string, call: () => Promise<T>): Promise<T> {
+async function withDiskErrors<T>(path: string, call: () => Promise<T>): Promise<T> {
   try {
     return await call();
   } catch (error) {
@@ -115,7 +115,7 @@ function ignoreNotOwner(error: unknown): void {
   if (codeOf(error) !== 'EPERM') throw error;
 }
 
-const writeAtOnceBytesMax = 64 * 1024;
+const synchronousWriteBytesMax = 64 * 1024;
 const fdatasync = promisify(fdatasyncCallback);
 
 class RealFile implements DiskFile {
@@ -128,11 +128,11 @@ class RealFile implements DiskFile {
   }
 
   size(): Promise<number> {
-    return guarded(this.path, async () => (await this.#handle.stat()).size);
+    return withDiskErrors(this.path, async () => (await this.#handle.stat()).size);
   }
 
   read(position: number, length: number): Promise<Uint8Array> {
-    return guarded(this.path, async () => {
+    return withDiskErrors(this.path, async () => {
       const { buffer: memory } = Buffer.allocUnsafeSlow(length);
       const buffer = new Uint8Array(memory);
       let filled = 0;
@@ -150,9 +150,9 @@ class RealFile implements DiskFile {
    * thread and back would take longer than the following fdatasync on a good disk.
    */
   write(position: number, parts: readonly Uint8Array[]): Promise<void> {
-    return guarded(this.path, async () => {
+    return withDiskErrors(this.path, async () => {
       const bytes = parts.reduce((sum, part) => sum + part.byteLength, 0);
-      const small = bytes <= writeAtOnceBytesMax;
+      const small = bytes <= synchronousWriteBytesMax;
       // Large parts are not copied. The loop below writes the rest if the system took only a part of them.
       let written =
         small || parts.length === 1 ? 0 : (await this.#handle.writev(parts, position)).bytesWritten;
@@ -168,21 +168,21 @@ class RealFile implements DiskFile {
   }
 
   truncate(size: number): Promise<void> {
-    return guarded(this.path, () => this.#handle.truncate(size));
+    return withDiskErrors(this.path, () => this.#handle.truncate(size));
   }
 
   sync(): Promise<void> {
-    return guarded(this.path, () => fdatasync(this.#handle.fd));
+    return withDiskErrors(this.path, () => fdatasync(this.#handle.fd));
   }
 
   close(): Promise<void> {
-    return guarded(this.path, () => this.#handle.close());
+    return withDiskErrors(this.path, () => this.#handle.close());
   }
 }
 
 export const realDisk: Disk = {
   open: (path, options) =>
-    guarded(path, async () => {
+    withDiskErrors(path, async () => {
       const create = options?.create === true ? constants.O_CREAT : 0;
       const truncate = options?.truncate === true ? constants.O_TRUNC : 0;
       return new RealFile(
@@ -191,40 +191,40 @@ export const realDisk: Disk = {
       );
     }),
   readFile: (path, enoughBytes) =>
-    guarded(path, async () => {
+    withDiskErrors(path, async () => {
       const { buffer, byteOffset, byteLength } = await (enoughBytes === undefined
         ? readFile(path)
         : readStart(path, enoughBytes));
       return new Uint8Array(buffer, byteOffset, byteLength);
     }),
   fileSize: (path) =>
-    guarded(path, async () => {
+    withDiskErrors(path, async () => {
       const found = await stat(path);
       return found.isFile() ? found.size : undefined;
     }),
   writeFileAtomic: (path, data, options) =>
-    guarded(path, () => writeFileAtomic(path, data, options?.mode ?? 0o600)),
-  list: (path) => guarded(path, async () => (await readdir(path)).sort()),
+    withDiskErrors(path, () => writeFileAtomic(path, data, options?.mode ?? 0o600)),
+  list: (path) => withDiskErrors(path, async () => (await readdir(path)).sort()),
   exists: (path) =>
     stat(path).then(
       () => true,
       () => false,
     ),
   makeDirectory: (path, options) =>
-    guarded(path, async () => {
+    withDiskErrors(path, async () => {
       await makeDirectories(path);
       if (options?.private === true) await chmod(path, 0o700).catch(ignoreNotOwner);
     }),
-  rename: (from, to) => guarded(from, () => rename(from, to)),
+  rename: (from, to) => withDiskErrors(from, () => rename(from, to)),
   // A process that is just ending may still write to the folder, which is then not
   // empty. Node.js retries in that case.
   remove: (path) =>
-    guarded(path, () => rm(path, { recursive: true, force: true, maxRetries: removeRetriesMax })),
-  syncDirectory: (path) => guarded(path, () => syncDirectory(path)),
+    withDiskErrors(path, () => rm(path, { recursive: true, force: true, maxRetries: removeRetriesMax })),
+  syncDirectory: (path) => withDiskErrors(path, () => syncDirectory(path)),
   freeBytes: (path) =>
-    guarded(path, async () => {
+    withDiskErrors(path, async () => {
       const { bavail, bsize } = await statfs(join(path, '.'));
       return bavail * bsize;
     }),
-  lock: (path, options) => guarded(path, () => lockFolder(path, options)),
+  lock: (path, options) => withDiskErrors(path, () => lockFolder(path, options)),
 };

@@ -17,7 +17,7 @@ import { surviveAcceptErrors } from './socket.adapter.js';
  * slower process that links an older number sees the higher one afterwards, and starts over. This needs the
  * highest number to remain, so release() replaces the socket by a plain file and does not delete it.
  */
-const form = /^lock\.(\d+)$/;
+const lockNamePattern = /^lock\.(\d+)$/;
 /**
  * How long to wait for the holder's name. The kernel accepts connections for a stopped (SIGSTOP) holder,
  * which then never responds.
@@ -51,7 +51,7 @@ export async function lockFolder(
       throw Object.assign(new Error(`${path} is too long for a socket`), { code: 'ENAMETOOLONG' });
     await listen(server, path);
     server.unref();
-    const name = await take({ directory, folder, own, untilMs: performance.now() + waitMs });
+    const name = await acquire({ directory, folder, own, untilMs: performance.now() + waitMs });
     const { ino } = await lstat(`${directory}/${own}`);
     return { unsupported: undefined, release: () => release(server, `${directory}/${name}`, ino) };
   } catch (error) {
@@ -82,7 +82,7 @@ function listen(server: Server, path: string): Promise<void> {
 }
 
 /** `own` is the temporary name of this process's socket. */
-interface Taking {
+interface AcquireOptions {
   readonly directory: string;
   readonly folder: FileHandle;
   readonly own: string;
@@ -90,10 +90,11 @@ interface Taking {
 }
 
 /** Takes the lock. Returns the name of its file. */
-async function take({ directory, folder, own, untilMs }: Taking): Promise<string> {
+async function acquire({ directory, folder, own, untilMs }: AcquireOptions): Promise<string> {
   for (;;) {
-    const latest = Math.max(0, ...(await numbers(directory)));
-    const holder = latest === 0 ? undefined : await request(`${shortPath(directory, folder)}/lock.${latest}`);
+    const latest = Math.max(0, ...(await lockNumbers(directory)));
+    const holder =
+      latest === 0 ? undefined : await queryHolder(`${shortPath(directory, folder)}/lock.${latest}`);
     if (holder !== undefined) {
       if (performance.now() >= untilMs)
         throw new DiskError('inUse', directory, `${directory} is in use by ${holder}`);
@@ -107,7 +108,7 @@ async function take({ directory, folder, own, untilMs }: Taking): Promise<string
       if (codeOf(error) === 'EEXIST') continue;
       throw error;
     }
-    const present = await numbers(directory);
+    const present = await lockNumbers(directory);
     if (Math.max(...present) > latest + 1) {
       await rm(`${directory}/${name}`, { force: true });
       continue;
@@ -117,15 +118,15 @@ async function take({ directory, folder, own, untilMs }: Taking): Promise<string
   }
 }
 
-async function numbers(directory: string): Promise<number[]> {
+async function lockNumbers(directory: string): Promise<number[]> {
   return (await readdir(directory)).flatMap((name) => {
-    const [, number] = form.exec(name) ?? [];
+    const [, number] = lockNamePattern.exec(name) ?? [];
     return number === undefined ? [] : [Number(number)];
   });
 }
 
 /** Returns the name that the listening holder sends; undefined if nothing listens. */
-function request(path: string): Promise<string | undefined> {
+function queryHolder(path: string): Promise<string | undefined> {
   return new Promise((resolve, reject) => {
     let response = '';
     const socket = connect({ path });

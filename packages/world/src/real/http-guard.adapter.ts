@@ -19,9 +19,9 @@ export interface HttpHandlers {
  * header) would stop a component.
  */
 export function serveHttpSafely(server: Server, { request, upgrade, failed }: HttpHandlers): void {
-  server.on('request', (outgoing, response) => {
+  server.on('request', (incoming, response) => {
     guarded(
-      () => request(outgoing, response),
+      () => request(incoming, response),
       (error) => {
         failed(error);
         refuseRequest(response);
@@ -32,12 +32,12 @@ export function serveHttpSafely(server: Server, { request, upgrade, failed }: Ht
   // A failed accept (no free file descriptor, for example) affects only that connection.
   server.on('error', failed);
   if (upgrade === undefined) return;
-  server.on('upgrade', (outgoing: IncomingMessage, socket: Duplex, head: Buffer) => {
+  server.on('upgrade', (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
     // An upgraded socket no longer belongs to the server, so nobody else would listen to its errors.
     socket.on('error', () => socket.destroy());
     const writtenBefore = bytesWritten(socket);
     guarded(
-      () => upgrade(outgoing, socket, head),
+      () => upgrade(incoming, socket, head),
       (error) => {
         failed(error);
         if (bytesWritten(socket) === writtenBefore) refuseUpgrade(socket, 400);

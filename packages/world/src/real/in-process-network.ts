@@ -18,7 +18,7 @@ const portMax = 65_535;
 interface OpenListener {
   readonly options: ListenOptions;
   readonly address: Address;
-  readonly ends: Set<End>;
+  readonly ends: Set<ConnectionEnd>;
 }
 
 /**
@@ -65,12 +65,24 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       if (options.tls.caPem !== tls.caPem)
         throw new NetworkError('tls', `${keyOf(address)} trusts another CA than ${tls.identity.commonName}`);
       connections += 1;
-      const over = (end: End) => {
+      const onClosed = (end: ConnectionEnd) => {
         connections -= 1;
         listener.ends.delete(end);
       };
-      const server: End = new End(timers, tls.identity, 'in-process:0', options.messageBytesMax, over);
-      const client = new End(timers, options.tls.identity, keyOf(address), messageBytesMax, () => {});
+      const server: ConnectionEnd = new ConnectionEnd(
+        timers,
+        tls.identity,
+        'in-process:0',
+        options.messageBytesMax,
+        onClosed,
+      );
+      const client = new ConnectionEnd(
+        timers,
+        options.tls.identity,
+        keyOf(address),
+        messageBytesMax,
+        () => {},
+      );
       server.other = client;
       client.other = server;
       listener.ends.add(server);
@@ -89,33 +101,33 @@ type Delivery =
   | { readonly is: 'close'; readonly code: number; readonly reason: string };
 
 /** One end of a connection. `#inbox` holds messages from the other end that are not delivered yet. */
-class End implements Connection {
+class ConnectionEnd implements Connection {
   readonly peer: Identity;
   readonly remote: string;
-  other: End | undefined;
+  other: ConnectionEnd | undefined;
   readonly #timers: Pick<Timers, 'setImmediate'>;
   readonly #messageBytesMax: number;
-  readonly #over: (end: End) => void;
+  readonly #onClosed: (end: ConnectionEnd) => void;
   #handlers: ConnectionHandlers | undefined;
   #inbox: Delivery[] = [];
   #inboxBytes = 0;
   #isDelivering = false;
   /** Either side closed the connection: nothing more is sent. */
   #isClosed = false;
-  #wasToldClosed = false;
+  #closeReported = false;
 
   constructor(
     timers: Pick<Timers, 'setImmediate'>,
     peer: Identity,
     remote: string,
     messageBytesMax: number,
-    over: (end: End) => void,
+    onClosed: (end: ConnectionEnd) => void,
   ) {
     this.#timers = timers;
     this.peer = peer;
     this.remote = remote;
     this.#messageBytesMax = messageBytesMax;
-    this.#over = over;
+    this.#onClosed = onClosed;
   }
 
   get bufferedBytes(): number {
@@ -141,12 +153,12 @@ class End implements Connection {
     this.#isClosed = true;
     this.other?.take({ is: 'close', code, reason });
     // Drop messages that are still on their way to this end.
-    this.#drop();
+    this.#clearInbox();
     this.take({ is: 'close', code, reason });
   }
 
   take(delivery: Delivery): void {
-    if (this.#wasToldClosed) return;
+    if (this.#closeReported) return;
     if (delivery.is === 'message') {
       if (this.#isClosed) return;
       if (delivery.data.byteLength > this.#messageBytesMax) {
@@ -161,10 +173,10 @@ class End implements Connection {
 
   /** The other end's inbox is empty again. */
   drained(): void {
-    if (!this.#wasToldClosed) this.#handlers?.drain();
+    if (!this.#closeReported) this.#handlers?.drain();
   }
 
-  #drop(): void {
+  #clearInbox(): void {
     this.#inbox = [];
     this.#inboxBytes = 0;
   }
@@ -184,10 +196,10 @@ class End implements Connection {
         if (this.#isClosed) continue;
         this.#inboxBytes -= delivery.data.byteLength;
         this.#handlers?.message(delivery.data);
-      } else if (!this.#wasToldClosed) {
+      } else if (!this.#closeReported) {
         this.#isClosed = true;
-        this.#wasToldClosed = true;
-        this.#over(this);
+        this.#closeReported = true;
+        this.#onClosed(this);
         this.#handlers?.close(delivery.code, delivery.reason);
       }
     }

@@ -33,8 +33,8 @@ export const startInteractive: Processes['interactive'] = async (options) => {
     const exited = new Promise<ExitStatus>((resolve) => {
       child.once('exit', (exitCode, signal) => resolve({ exitCode, signal }));
     });
-    const pid = await started(child);
-    const report = terminal ? reported(child, exited) : Promise.resolve(undefined);
+    const pid = await waitForSpawn(child);
+    const report = terminal ? readTerminalReport(child, exited) : Promise.resolve(undefined);
     return interactive(pipes, pid, exited, report);
   } catch (error) {
     for (const stream of [pipes.stdin, pipes.stdout, pipes.stderr]) stream.destroy();
@@ -51,9 +51,9 @@ function interactive(
   report: Promise<ReturnType<typeof terminalReport>>,
 ): InteractiveProcess {
   stdin.on('error', () => undefined); // EPIPE: a child need not read its input.
-  let inner: number | undefined;
+  let commandPid: number | undefined;
   void report.then((found) => {
-    inner = found?.pid;
+    commandPid = found?.pid;
   });
   const resize = async (size: TerminalSize) => {
     const found = await report;
@@ -75,13 +75,13 @@ function interactive(
       for (const stream of [stdin, stdout, stderr]) stream.destroy();
     },
     kill: (signal) => {
-      if (inner !== undefined) signalGroup(inner, signal);
+      if (commandPid !== undefined) signalGroup(commandPid, signal);
       signalGroup(pid, signal);
     },
   };
 }
 
-function started(child: NodeChild): Promise<number> {
+function waitForSpawn(child: NodeChild): Promise<number> {
   return new Promise((resolve, reject) => {
     child.once('spawn', () => (child.pid === undefined ? reject(new Error('no pid')) : resolve(child.pid)));
     child.once('error', reject);
@@ -98,11 +98,11 @@ async function* output(stream: Readable): AsyncGenerator<Uint8Array> {
 }
 
 /** Returns the command's pid and terminal; undefined if it exited before it reported them. */
-async function reported(child: NodeChild, exited: Promise<ExitStatus>) {
+async function readTerminalReport(child: NodeChild, exited: Promise<ExitStatus>) {
   const stream = child.stdio[reportDescriptor];
   if (!(stream instanceof Readable)) return undefined;
   let text = '';
-  const whole = new Promise<void>((resolve) => {
+  const lineRead = new Promise<void>((resolve) => {
     stream.on('error', () => resolve());
     stream.on('end', () => resolve());
     stream.on('data', (chunk: Buffer) => {
@@ -110,7 +110,7 @@ async function reported(child: NodeChild, exited: Promise<ExitStatus>) {
       if (text.includes('\n') || text.length > reportBytesMax) resolve();
     });
   });
-  await Promise.race([whole, exited]);
+  await Promise.race([lineRead, exited]);
   stream.destroy();
   if (stream instanceof Writable) stream.destroy();
   return terminalReport(text);

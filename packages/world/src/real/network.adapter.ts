@@ -68,7 +68,7 @@ function credentialsOf(tls: TlsMaterial): Credentials {
 }
 
 /** A server that was verified. */
-interface Server {
+interface VerifiedServer {
   readonly identity: Identity;
   /** The earlier of the expiry times of the client's and the server's certificate. */
   readonly expiresAtMs: number;
@@ -79,21 +79,21 @@ interface Server {
  * which saves both sides the exchange of certificates, half of a handshake's cost. Such a connection has no
  * certificate of the server, so the server's identity is kept with the session.
  */
-const sessions = new WeakMap<TlsMaterial, Map<string, Server & { readonly session: Buffer }>>();
+const sessions = new WeakMap<TlsMaterial, Map<string, VerifiedServer & { readonly session: Buffer }>>();
 const sessionsMax = 256;
 
-function sessionsOf(tls: TlsMaterial): Map<string, Server & { readonly session: Buffer }> {
-  const known = sessions.get(tls) ?? new Map<string, Server & { readonly session: Buffer }>();
+function sessionsOf(tls: TlsMaterial): Map<string, VerifiedServer & { readonly session: Buffer }> {
+  const known = sessions.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
   if (known.size > sessionsMax) known.clear();
   sessions.set(tls, known);
   return known;
 }
 
 /** Reads the server's certificate only once, because a second read returns nothing (seen with Node.js 20). */
-function serverOf(socket: TLSSocket, tls: TlsMaterial): Server {
+function serverOf(socket: TLSSocket, tls: TlsMaterial): VerifiedServer {
   const certificate = socket.getPeerX509Certificate();
-  const ends = [Date.parse(certificate?.validTo ?? ''), credentialsOf(tls).expiresAtMs];
-  return { identity: subjectOf(certificate), expiresAtMs: Math.min(...ends) };
+  const expiryTimes = [Date.parse(certificate?.validTo ?? ''), credentialsOf(tls).expiresAtMs];
+  return { identity: subjectOf(certificate), expiresAtMs: Math.min(...expiryTimes) };
 }
 
 /**
@@ -165,7 +165,7 @@ class RealConnection implements Connection {
   start(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
     this.#ws.on('message', (data: Buffer, isBinary) => {
-      if (isBinary) handlers.message(ownBytes(data));
+      if (isBinary) handlers.message(unpooledBytes(data));
       else this.close(1003, 'only binary messages are understood');
     });
     this.#socket.on('drain', () => handlers.drain());
@@ -190,9 +190,9 @@ class RealConnection implements Connection {
     if (this.#handlers === undefined) this.#ws.on('error', () => undefined);
     this.#ws.close(code, closeReason(reason));
     // ws waits 30 s for the peer's reply to the close handshake; one second is enough here.
-    const cut = setTimeout(() => this.#ws.terminate(), 1_000);
-    cut.unref();
-    this.#ws.once('close', () => clearTimeout(cut));
+    const terminateTimer = setTimeout(() => this.#ws.terminate(), 1_000);
+    terminateTimer.unref();
+    this.#ws.once('close', () => clearTimeout(terminateTimer));
   }
 
   /** Sends all messages of one event-loop turn in a single write. */
@@ -211,7 +211,7 @@ class RealConnection implements Connection {
  * ws may return a slice of a large pooled buffer, and keeping the slice would keep all of that
  * memory. Small slices are copied.
  */
-function ownBytes(data: Buffer): Uint8Array {
+function unpooledBytes(data: Buffer): Uint8Array {
   if (data.byteLength < data.buffer.byteLength / 2) return Uint8Array.prototype.slice.call(data);
   return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
 }
@@ -242,7 +242,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
         response.end(text);
       };
       return pageOf(options, request).then(
-        (page) => respond(page ?? { status: 426, contentType: 'text/plain', text: noPage }),
+        (page) => respond(page ?? { status: 426, contentType: 'text/plain', text: wrongPortText }),
         (error: unknown) => respond({ status: 500, contentType: 'text/plain', text: `${String(error)}\n` }),
       );
     },
@@ -274,7 +274,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
   };
 }
 
-const noPage = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl's port is another\n`;
+const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl's port is another\n`;
 
 async function pageOf(options: ListenOptions, request: IncomingMessage): Promise<Page | undefined> {
   if (request.method !== 'GET') return undefined;
@@ -303,7 +303,7 @@ async function connect(options: ConnectOptions): Promise<Connection> {
   return upgrade(options, await openSocket(options));
 }
 
-function gaveUp({ address: { host, port } }: ConnectOptions): NetworkError {
+function abortedError({ address: { host, port } }: ConnectOptions): NetworkError {
   return new NetworkError('aborted', `connecting to ${host}:${port} was given up`);
 }
 
@@ -311,14 +311,14 @@ function openSocket(options: ConnectOptions): Promise<Socket> {
   const { address, signal, timeoutMs } = options;
   const { host, port } = address;
   return new Promise((resolve, reject) => {
-    if (signal?.aborted) return reject(gaveUp(options));
+    if (signal?.aborted) return reject(abortedError(options));
     const socket = connectTcp({ host, port, noDelay: true, timeout: timeoutMs });
     const fail = (error: NetworkError) => {
       signal?.removeEventListener('abort', abort);
       socket.destroy();
       reject(error);
     };
-    const abort = () => fail(gaveUp(options));
+    const abort = () => fail(abortedError(options));
     const onTimeout = () => fail(new NetworkError('timeout', `cannot connect to ${host}:${port}: timed out`));
     signal?.addEventListener('abort', abort, { once: true });
     socket.once('timeout', onTimeout);
@@ -336,7 +336,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
   return new Promise((resolve, reject) => {
     if (options.signal?.aborted) {
       plain.destroy();
-      return reject(gaveUp(options));
+      return reject(abortedError(options));
     }
     const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     const known = sessionsOf(options.tls);
@@ -371,7 +371,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
     const ws = new WebSocket(`wss://${authority}/`, subprotocol, settings);
     const abort = () => {
       ws.terminate();
-      reject(gaveUp(options));
+      reject(abortedError(options));
     };
     options.signal?.addEventListener('abort', abort, { once: true });
     const settled = () => options.signal?.removeEventListener('abort', abort);

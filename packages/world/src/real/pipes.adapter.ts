@@ -55,7 +55,7 @@ export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
   try {
     if (paths().length < 3)
       throw new Error(`${shellPath} cannot create pipes: ${errors.trim() || 'it ended'}`);
-    return connected(paths());
+    return openPipeEnds(paths());
   } finally {
     // Wait for the shell to end: until then it also holds the pipes.
     shell.stdin.destroy();
@@ -76,14 +76,14 @@ async function namedPipes(): Promise<ChildPipes> {
     // Opening a FIFO for both reading and writing never blocks, and while it is open,
     // other opens do not block either.
     for (const path of paths) open.push(openSync(path, O_RDWR | O_NONBLOCK));
-    return connected(paths);
+    return openPipeEnds(paths);
   } finally {
     for (const descriptor of open) closeSync(descriptor);
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-function connected([input = '', output = '', errors = '']: readonly string[]): ChildPipes {
+function openPipeEnds([input = '', output = '', errors = '']: readonly string[]): ChildPipes {
   const opened: number[] = [];
   const open = (path: string, flags: number): number => {
     const descriptor = openSync(path, flags);

@@ -13,7 +13,7 @@ import type {
 import { startInteractive } from './interactive.adapter.js';
 
 /** Signals a process, or with `group` the process group that it leads; false if it does not exist. */
-function send(pid: number, signal: Signal, group: boolean): boolean {
+function sendSignal(pid: number, signal: Signal, group: boolean): boolean {
   try {
     return process.kill(group ? -pid : pid, signal);
   } catch {
@@ -21,14 +21,14 @@ function send(pid: number, signal: Signal, group: boolean): boolean {
   }
 }
 
-function started(child: NodeChild): Promise<number> {
+function waitForSpawn(child: NodeChild): Promise<number> {
   return new Promise((resolve, reject) => {
     child.once('spawn', () => (child.pid === undefined ? reject(new Error('no pid')) : resolve(child.pid)));
     child.once('error', reject);
   });
 }
 
-function exitOf(child: NodeChild): Promise<ExitStatus> {
+function waitForExit(child: NodeChild): Promise<ExitStatus> {
   return new Promise((resolve) => {
     child.once('exit', (exitCode, signal) => resolve({ exitCode, signal }));
   });
@@ -47,18 +47,18 @@ async function spawnChild(options: SpawnOptions): Promise<ChildProcess> {
         ...(options.notice === undefined ? [] : (['pipe'] as const)),
       ],
     });
-    // Without free file descriptors there is no stdio. started() then rejects.
-    if (options.notice !== undefined) listen(child.stdio?.[3], options.notice);
+    // Without free file descriptors there is no stdio. waitForSpawn() then rejects.
+    if (options.notice !== undefined) readNotices(child.stdio?.[3], options.notice);
     child.stdin?.on('error', () => undefined); // The child closed its end.
-    const exited = exitOf(child);
-    const pid = await started(child);
-    return { pid, exited, kill: (signal) => void send(pid, signal, options.detached === true) };
+    const exited = waitForExit(child);
+    const pid = await waitForSpawn(child);
+    return { pid, exited, kill: (signal) => void sendSignal(pid, signal, options.detached === true) };
   } finally {
     if (output !== undefined) closeSync(output);
   }
 }
 
-function listen(pipe: NodeChild['stdio'][3], notice: (text: string) => boolean): void {
+function readNotices(pipe: NodeChild['stdio'][3], notice: (text: string) => boolean): void {
   if (!(pipe instanceof Socket)) return;
   // Waiting for a notice does not keep this process running.
   pipe.unref();
@@ -69,7 +69,7 @@ function listen(pipe: NodeChild['stdio'][3], notice: (text: string) => boolean):
 }
 
 /** Collects the first `bytesMax` bytes and discards the rest. */
-function gather(stream: NodeJS.ReadableStream | null, bytesMax: number): () => Uint8Array {
+function collectOutput(stream: NodeJS.ReadableStream | null, bytesMax: number): () => Uint8Array {
   const chunks: Buffer[] = [];
   let size = 0;
   stream?.on('data', (chunk: Buffer) => {
@@ -87,24 +87,24 @@ const runToEnd: Processes['run'] = async (options) => {
     detached: true,
     stdio: ['pipe', 'pipe', 'pipe'],
   });
-  const stdout = gather(child.stdout, options.outputBytesMax);
-  const stderr = gather(child.stderr, options.outputBytesMax);
+  const stdout = collectOutput(child.stdout, options.outputBytesMax);
+  const stderr = collectOutput(child.stderr, options.outputBytesMax);
   const closed = new Promise<ExitStatus>((resolve) => {
     child.once('close', (exitCode, signal) => resolve({ exitCode, signal }));
   });
-  const pid = await started(child);
+  const pid = await waitForSpawn(child);
   child.stdin.on('error', () => undefined); // EPIPE: a child need not read its input.
   child.stdin.end(options.stdin ?? '');
   let timedOut = false;
-  const end = () => void send(pid, 'SIGKILL', true);
+  const killGroup = () => void sendSignal(pid, 'SIGKILL', true);
   const timer = setTimeout(() => {
     timedOut = true;
-    end();
+    killGroup();
   }, options.timeoutMs);
-  options.signal?.addEventListener('abort', end, { once: true });
+  options.signal?.addEventListener('abort', killGroup, { once: true });
   const exit = await closed;
   clearTimeout(timer);
-  options.signal?.removeEventListener('abort', end);
+  options.signal?.removeEventListener('abort', killGroup);
   return { ...exit, stdout: stdout(), stderr: stderr(), timedOut };
 };
 
@@ -172,6 +172,6 @@ export const realProcesses: Processes = {
     if (stat !== undefined && stat.startToken !== reference.startToken) return false;
     // After a reboot the same id may belong to another group.
     if (stat === undefined && !(await isOfThisBoot(reference))) return false;
-    return send(reference.pid, signal, group);
+    return sendSignal(reference.pid, signal, group);
   },
 };

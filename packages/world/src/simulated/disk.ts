@@ -120,7 +120,7 @@ export class SimulatedDisk {
           this.#requireWritable(path);
           const content = typeof data === 'string' ? new TextEncoder().encode(data) : new Uint8Array(data);
           const file = { content, synced: content.slice(), dirty: [] };
-          this.#settle(path);
+          this.#dropPendingChanges(path);
           this.#names.set(path, file);
           this.#durableNames.set(path, file);
         }),
@@ -207,7 +207,7 @@ export class SimulatedDisk {
   }
 
   /** Drops earlier pending changes of a name that has just become durable. */
-  #settle(path: string): void {
+  #dropPendingChanges(path: string): void {
     this.#nameChanges = this.#nameChanges
       .map((change) => change.filter((entry) => entry.path !== path))
       .filter((change) => change.length > 0);

@@ -173,19 +173,19 @@ interface Party {
 
 /** The two ends of one connection. */
 class Pipe {
-  readonly client: End;
-  readonly server: End;
+  readonly client: ConnectionEnd;
+  readonly server: ConnectionEnd;
   readonly listenerId: symbol;
 
   constructor(kernel: Kernel, network: SimulatedNetwork, client: Party, listener: HostListener) {
     const { tls, messageBytesMax } = listener.options;
     const server = { host: listener.host, identity: tls.identity, messageBytesMax };
     this.listenerId = listener.id;
-    this.client = new End(kernel, network, this, client, server);
-    this.server = new End(kernel, network, this, server, client);
+    this.client = new ConnectionEnd(kernel, network, this, client, server);
+    this.server = new ConnectionEnd(kernel, network, this, server, client);
   }
 
-  other(end: End): End {
+  other(end: ConnectionEnd): ConnectionEnd {
     return end === this.client ? this.server : this.client;
   }
 
@@ -198,7 +198,7 @@ class Pipe {
   }
 }
 
-class End implements Connection {
+class ConnectionEnd implements Connection {
   readonly peer: Identity;
   readonly remote: string;
   readonly host: string;
@@ -209,7 +209,7 @@ class End implements Connection {
   readonly #otherHost: string;
   readonly #random: Random;
   #handlers: ConnectionHandlers | undefined;
-  #early: Uint8Array[] = [];
+  #receivedBeforeStart: Uint8Array[] = [];
   #closed: { readonly code: number; readonly reason: string } | undefined;
   #closeReported = false;
   /** Arrival time of the last ordered message; later ones arrive no earlier. */
@@ -236,7 +236,7 @@ class End implements Connection {
 
   start(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
-    for (const data of this.#early.splice(0)) handlers.message(data);
+    for (const data of this.#receivedBeforeStart.splice(0)) handlers.message(data);
     if (this.#closed !== undefined) this.#reportClose();
   }
 
@@ -321,7 +321,7 @@ class End implements Connection {
   receive(data: Uint8Array): void {
     if (this.#closed !== undefined) return;
     if (data.byteLength > this.#messageBytesMax) this.close(1009, 'message too big');
-    else if (this.#handlers === undefined) this.#early.push(data);
+    else if (this.#handlers === undefined) this.#receivedBeforeStart.push(data);
     else this.#handlers.message(data);
   }
 

@@ -75,12 +75,12 @@ export class Simulation {
     const host = this.#host(name);
     host.up = true;
     const { incarnation } = host;
-    const on = (delayMs: number, run: () => void): SimEvent =>
+    const schedule = (delayMs: number, run: () => void): SimEvent =>
       this.#scheduleOn(host, incarnation, delayMs, run);
     return {
       host: name,
       clock: { nowMs: () => this.startMs + this.#nowMs + host.wallOffsetMs, monotonicMs: () => this.#nowMs },
-      timers: timersOver(on),
+      timers: createTimers(schedule),
       random: host.random,
       network: this.network.view(name),
       disk: host.disk.view(),
@@ -158,7 +158,7 @@ export class Simulation {
    * reached or no event is left (false).
    */
   async run(options: { readonly untilMs: number; readonly until?: () => boolean }): Promise<boolean> {
-    await drained();
+    await drainMicrotasks();
     for (;;) {
       if (options.until?.() === true) return true;
       const event = this.#queue.peek();
@@ -172,9 +172,9 @@ export class Simulation {
       if (event.run === undefined) continue;
       this.#nowMs = Math.max(this.#nowMs, event.atMs);
       this.#events += 1;
-      this.#fold(Math.round(this.#nowMs * 1000));
+      this.#hashNumber(Math.round(this.#nowMs * 1000));
       event.run();
-      await drained();
+      await drainMicrotasks();
     }
   }
 
@@ -208,11 +208,11 @@ export class Simulation {
     return event;
   }
 
-  #kernelFor(owner: string | undefined, random: Random): Kernel {
+  #kernelFor(hostName: string | undefined, random: Random): Kernel {
     const scheduleOn = (name: string, delayMs: number, run: () => void, data?: Uint8Array) => {
       const host = this.#host(name);
       this.#scheduleOn(host, host.incarnation, delayMs, () => {
-        if (data !== undefined) this.#foldBytes(name, data);
+        if (data !== undefined) this.#hashBytes(name, data);
         run();
       });
     };
@@ -227,19 +227,19 @@ export class Simulation {
       isUp: (name) => this.#host(name).up,
       schedule: (delayMs, run) => void this.#queue.push(this.#nowMs + delayMs, run),
       scheduleOn,
-      delay: (delayMs) => (owner === undefined ? Promise.resolve() : delayOn(owner, delayMs)),
+      delay: (delayMs) => (hostName === undefined ? Promise.resolve() : delayOn(hostName, delayMs)),
       delayOn,
     };
   }
 
-  #fold(value: number): void {
+  #hashNumber(value: number): void {
     this.#hash = Math.imul(this.#hash ^ (value & 0xffff_ffff), 0x01000193) >>> 0;
   }
 
-  #foldBytes(host: string, data: Uint8Array): void {
-    for (let at = 0; at < host.length; at += 1) this.#fold(host.charCodeAt(at));
-    this.#fold(data.byteLength);
-    for (let at = 0; at < data.byteLength; at += 1) this.#fold(data[at] ?? 0);
+  #hashBytes(host: string, data: Uint8Array): void {
+    for (let at = 0; at < host.length; at += 1) this.#hashNumber(host.charCodeAt(at));
+    this.#hashNumber(data.byteLength);
+    for (let at = 0; at < data.byteLength; at += 1) this.#hashNumber(data[at] ?? 0);
   }
 }
 
@@ -261,13 +261,13 @@ export function createSimulation(options: SimulationOptions): Simulation {
  * Resolves when all pending promise callbacks have run: Node.js runs them before
  * the next turn of its event loop.
  */
-function drained(): Promise<void> {
+function drainMicrotasks(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-function timersOver(on: (delayMs: number, run: () => void) => SimEvent): Timers {
+function createTimers(schedule: (delayMs: number, run: () => void) => SimEvent): Timers {
   const once = (delayMs: number, callback: () => void): Timer => {
-    const event = on(delayMs, callback);
+    const event = schedule(delayMs, callback);
     return {
       cancel: () => {
         event.run = undefined;
@@ -282,10 +282,10 @@ function timersOver(on: (delayMs: number, run: () => void) => SimEvent): Timers 
       let cancelled = false;
       const tick = () => {
         if (cancelled) return;
-        event = on(periodMs, tick);
+        event = schedule(periodMs, tick);
         callback();
       };
-      event = on(periodMs, tick);
+      event = schedule(periodMs, tick);
       return {
         cancel: () => {
           cancelled = true;

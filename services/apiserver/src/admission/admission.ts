@@ -5,7 +5,7 @@ import type {
   AdmissionObserver,
   AdmissionOptions,
   AdmissionPlugin,
-  Admitted,
+  AdmitResult,
   Attributes,
   ConnectAttributes,
   ReviewedAttributes,
@@ -23,7 +23,7 @@ export class Admission {
   readonly #phases: Readonly<Record<Method, (attributes: ReviewedAttributes) => Phase>>;
   /** The plugins that add to a write's transaction. */
   readonly #reserving: readonly AdmissionPlugin[];
-  readonly #turns = new Turns();
+  readonly #mutex = new KeyedMutex();
 
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
     this.#storage = storage;
@@ -37,7 +37,7 @@ export class Admission {
     this.#reserving = plugins.filter(({ turn, reserve }) => turn !== undefined || reserve !== undefined);
   }
 
-  #isIdle(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
+  #isUnconfigured(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
     // The plugins for webhooks and policies also validate their configurations, so they must run even for the
     // first configuration, when the cache is still empty.
     if (configuredBy === undefined || kind.group === mutatingWebhookKind.group) return false;
@@ -80,7 +80,7 @@ export class Admission {
   async #run(
     method: Method,
     attributes: ReviewedAttributes,
-    call: (plugin: AdmissionPlugin) => Admitted | undefined | Promise<Admitted>,
+    call: (plugin: AdmissionPlugin) => AdmitResult | undefined | Promise<AdmitResult>,
   ): Promise<boolean> {
     const { clock } = this.#observer;
     const phase = this.#phases[method](attributes);
@@ -93,7 +93,7 @@ export class Admission {
     let sinceMs = startedMs;
     for (const step of phase.steps) {
       if (!runsAll && step.seesRequests !== isRequest) continue;
-      if (this.#isIdle(step.configuredBy, kind)) {
+      if (this.#isUnconfigured(step.configuredBy, kind)) {
         step.accepted(0);
         continue;
       }
@@ -120,9 +120,9 @@ export class Admission {
    */
   async reserved<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
     for (const plugin of this.#reserving) {
-      if (plugin.turn === undefined || this.#isIdle(plugin.configuredBy, attributes.kind)) continue;
+      if (plugin.turn === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind)) continue;
       const key = await plugin.turn(attributes);
-      if (key !== undefined) return this.#turns.take(key, async () => write(await this.#reserve(attributes)));
+      if (key !== undefined) return this.#mutex.take(key, async () => write(await this.#reserve(attributes)));
     }
     return write(await this.#reserve(attributes));
   }
@@ -130,15 +130,16 @@ export class Admission {
   async #reserve(attributes: Attributes): Promise<Companions> {
     let all = noCompanions;
     for (const plugin of this.#reserving) {
-      if (plugin.reserve === undefined || this.#isIdle(plugin.configuredBy, attributes.kind)) continue;
+      if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
+        continue;
       const more = await plugin.reserve(attributes);
-      if (more !== undefined) all = together(all, more);
+      if (more !== undefined) all = mergeCompanions(all, more);
     }
     return all;
   }
 }
 
-export function together(first: Companions, second: Companions): Companions {
+export function mergeCompanions(first: Companions, second: Companions): Companions {
   if (second === noCompanions) return first;
   return {
     compare: [...first.compare, ...second.compare],
@@ -150,17 +151,17 @@ export function together(first: Companions, second: Companions): Companions {
  * Runs work with the same key one after the other. The number of waiting entries is limited by
  * the number of admitted requests.
  */
-class Turns {
+class KeyedMutex {
   readonly #last = new Map<string, Promise<unknown>>();
 
   async take<T>(key: string, work: () => Promise<T>): Promise<T> {
     const before = this.#last.get(key) ?? Promise.resolve();
-    const mine = before.then(work, work);
-    this.#last.set(key, mine);
+    const result = before.then(work, work);
+    this.#last.set(key, result);
     try {
-      return await mine;
+      return await result;
     } finally {
-      if (this.#last.get(key) === mine) this.#last.delete(key);
+      if (this.#last.get(key) === result) this.#last.delete(key);
     }
   }
 }

@@ -68,7 +68,7 @@ export interface AdmissionPlugin {
   /**
    * May change the object, in place. Not called for deletions. Returning 'again' runs all plugins once more.
    */
-  admit?(attributes: Attributes): Admitted | Promise<Admitted>;
+  admit?(attributes: Attributes): AdmitResult | Promise<AdmitResult>;
   /** Must not change the object. */
   validate?(attributes: Attributes): void | Promise<void>;
   /** Called before a connection is made, instead of all other steps. */
@@ -86,7 +86,7 @@ export interface AdmissionPlugin {
 }
 
 // biome-ignore lint/suspicious/noConfusingVoidType: most plugins have nothing to say.
-export type Admitted = void | 'again';
+export type AdmitResult = void | 'again';
 
 export interface AdmissionOptions {
   readonly authorizer: Authorizer;

@@ -29,7 +29,7 @@ export async function assertCertificateForOwnPod(
     throw refuse('can only request a certificate with the service account of the pod');
   const sources = (pod.spec.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
   if (sources.some(({ podCertificate }) => podCertificate?.signerName === spec.signerName)) return;
-  const right = { verb: 'request-podcertificate-signer', group: kind.group, resource: spec.signerName };
-  if (!authorizer.allows(user, { ...right, subresource: '', namespace, name: spec.serviceAccountName }))
+  const permission = { verb: 'request-podcertificate-signer', group: kind.group, resource: spec.signerName };
+  if (!authorizer.allows(user, { ...permission, subresource: '', namespace, name: spec.serviceAccountName }))
     throw refuse(`cannot use the signer "${spec.signerName}", which no volume of the pod names`);
 }

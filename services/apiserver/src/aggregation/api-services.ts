@@ -4,7 +4,7 @@ import {
   apiError,
   type ConfigMap,
   configMapKind,
-  definitionKind,
+  crdKind,
   type EndpointSlice,
   endpointSliceKind,
   type KindInfo,
@@ -31,11 +31,11 @@ import { followCache } from '../storage/follow-cache.js';
 import { objectKeyText } from '../storage/keys.js';
 import {
   type Availability,
+  checkService,
   defaultPort,
   isAvailable,
   local,
   passed,
-  serviceFault,
   withAvailability,
 } from './availability.js';
 import { Extension } from './extension.js';
@@ -114,7 +114,7 @@ export class ApiServices {
         const { namespace, labels } = object?.metadata ?? {};
         this.#serviceChanged(namespace, labels?.['kubernetes.io/service-name']);
       }),
-      follow(definitionKind, () => this.#queue.addAfter(registerKey, registerDelayMs)),
+      follow(crdKind, () => this.#queue.addAfter(registerKey, registerDelayMs)),
     ];
     void runWorkers(this.#queue, (key) => this.#reconcile(key), { workers, log, name: 'apiservices' });
   }
@@ -193,7 +193,7 @@ export class ApiServices {
     const all = this.#dependencies.apiObjects.storage.cache(apiServiceKind).all();
     const found = new Map(all.map(({ object }) => [object.metadata.name, object as APIService]));
     for (const [name, { server, apiService }] of this.#extensions)
-      if (specOf(found.get(name)) !== specOf(apiService)) {
+      if (connectionKey(found.get(name)) !== connectionKey(apiService)) {
         server.close();
         this.#extensions.delete(name);
         this.#documents = undefined;
@@ -257,14 +257,14 @@ export class ApiServices {
 
   async #reconcile(key: string): Promise<ReconcileResult | undefined> {
     if (key === trustKey) {
-      await this.#publishTrust();
+      await this.#publishAuthConfigMap();
       return { requeueAfterMs: trustCheckMs };
     }
     if (key === registerKey) return this.#mayPublish ? this.#register() : undefined;
     const extension = this.#extensions.get(key);
     if (extension !== undefined) return this.#check(key, extension);
     const known = this.#cached<APIService>(apiServiceKind, '', key);
-    if (known !== undefined) await this.#report(known, local);
+    if (known !== undefined) await this.#updateAvailability(known, local);
     return undefined;
   }
 
@@ -280,15 +280,16 @@ export class ApiServices {
       .map(({ object }) => object as EndpointSlice)
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === serviceName);
     const found = this.#cached<Service>(serviceKind, namespace, serviceName);
-    const fault = serviceFault(extension.apiService, found, slices) ?? (await this.#request(extension));
+    const fault =
+      checkService(extension.apiService, found, slices) ?? (await this.#checkDiscovery(extension));
     // The APIService was deleted or changed meanwhile.
     if (this.#extensions.get(name) !== extension) return {};
-    await this.#report(extension.apiService, fault ?? passed);
+    await this.#updateAvailability(extension.apiService, fault ?? passed);
     if (fault?.reason === 'FailedDiscoveryCheck') throw apiError('ServiceUnavailable', fault.message);
     return { requeueAfterMs: recheckMs };
   }
 
-  async #request(extension: Extension): Promise<Availability | undefined> {
+  async #checkDiscovery(extension: Extension): Promise<Availability | undefined> {
     try {
       await extension.readResources();
     } catch (error) {
@@ -301,7 +302,7 @@ export class ApiServices {
   }
 
   /** Writes the condition if it differs from the known one. */
-  async #report(known: APIService, state: Availability): Promise<void> {
+  async #updateAvailability(known: APIService, state: Availability): Promise<void> {
     const { world } = this.#dependencies.context;
     const condition = (known.status?.conditions ?? []).find(({ type }) => type === 'Available');
     const isSame = (['status', 'reason', 'message'] as const).every((key) => condition?.[key] === state[key]);
@@ -313,7 +314,7 @@ export class ApiServices {
     });
   }
 
-  async #publishTrust(): Promise<void> {
+  async #publishAuthConfigMap(): Promise<void> {
     const { apiObjects, clientCaPem, frontProxy, context } = this.#dependencies;
     const { world } = context;
     const { kind, namespace, name } = trustRef;
@@ -344,16 +345,16 @@ export class ApiServices {
     const creations = missing.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
     for (const outcome of await Promise.allSettled(creations))
       if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
-    const isOurs = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';
-    const leftOver = () => {
+    const isAutoManaged = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';
+    const obsolete = () => {
       const names = new Set(custom.groupVersions().map(nameOf));
-      return cache.all().filter(({ object }) => isOurs(object) && !names.has(object.metadata.name));
+      return cache.all().filter(({ object }) => isAutoManaged(object) && !names.has(object.metadata.name));
     };
-    if (leftOver().length === 0) return undefined;
+    if (obsolete().length === 0) return undefined;
     // Catches up before deleting: another apiserver may have registered a CRD that this one has not
     // seen yet.
-    await apiObjects.storage.fresh(definitionKind);
-    for (const { object } of leftOver()) {
+    await apiObjects.storage.fresh(crdKind);
+    for (const { object } of obsolete()) {
       const ref = { kind: apiServiceKind, namespace: '', name: object.metadata.name };
       await apiObjects.delete(scope, ref, {}).catch((error: unknown) => {
         if (!isReason(error, 'NotFound')) throw error;
@@ -368,6 +369,6 @@ function isReason(error: unknown, reason: string): boolean {
 }
 
 /** Everything on which the connection to a server depends. */
-function specOf(apiService: APIService | undefined): string {
+function connectionKey(apiService: APIService | undefined): string {
   return apiService === undefined ? '' : JSON.stringify([apiService.metadata.uid, apiService.spec]);
 }

@@ -26,22 +26,27 @@ export const passed: Availability = { status: 'True', reason: 'Passed', message:
 export const defaultPort = 443;
 
 /** Returns why the Service cannot be reached, or undefined if it has a usable endpoint. */
-export function serviceFault(
+export function checkService(
   { spec }: APIService,
   service: Service | undefined,
   slices: readonly EndpointSlice[],
 ): Availability | undefined {
   const { name = '', namespace = '', port = defaultPort } = spec?.service ?? {};
   const where = `service/${name} in "${namespace}"`;
-  const fault = (reason: string, message: string): Availability => ({ status: 'False', reason, message });
-  if (service === undefined) return fault('ServiceNotFound', `${where} is not present`);
+  const unavailable = (reason: string, message: string): Availability => ({
+    status: 'False',
+    reason,
+    message,
+  });
+  if (service === undefined) return unavailable('ServiceNotFound', `${where} is not present`);
   if ((service.spec?.type ?? 'ClusterIP') !== 'ClusterIP') return undefined;
   const wanted = (service.spec?.ports ?? []).find((servicePort) => servicePort.port === port);
-  if (wanted === undefined) return fault('ServicePortError', `${where} is not listening on port ${port}`);
-  if (slices.length === 0) return fault('EndpointsNotFound', `cannot find endpointslices for ${where}`);
+  if (wanted === undefined)
+    return unavailable('ServicePortError', `${where} is not listening on port ${port}`);
+  if (slices.length === 0) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${where}`);
   const portName = wanted.name ?? '';
   if (slices.some((slice) => hasEndpoint(slice, portName))) return undefined;
-  return fault(
+  return unavailable(
     'MissingEndpoints',
     `endpointslices for ${where} have no addresses with port name "${portName}"`,
   );

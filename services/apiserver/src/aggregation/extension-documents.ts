@@ -1,7 +1,7 @@
 import { hasType, isObject } from '@kubelab/api';
 import type { Document, SwaggerPart } from '../openapi/contract.js';
 import { type CustomDocuments, makeDocument } from '../openapi/documents.js';
-import { collect, type Schemas } from '../openapi/schemas.js';
+import { collectSchemas, type Schemas } from '../openapi/schemas.js';
 
 /** The OpenAPI documents of one group and version that an extension server serves. */
 export interface ExtensionDocuments {
@@ -18,32 +18,32 @@ const definitionPrefix = '#/definitions/';
  */
 export function extensionDocuments(apiPath: string, v2: unknown, v3: unknown): ExtensionDocuments {
   const isV3 = isObject(v3) && isObject(v3.paths);
-  return { v3: isV3 ? makeDocument(v3) : undefined, v2: partOf(apiPath, v2) };
+  return { v3: isV3 ? makeDocument(v3) : undefined, v2: swaggerPartOf(apiPath, v2) };
 }
 
 /**
  * The paths below `apiPath`, and the definitions to which they refer. For Kubernetes' own types, this
  * server's definitions are used.
  */
-function partOf(apiPath: string, document: unknown): SwaggerPart {
+function swaggerPartOf(apiPath: string, document: unknown): SwaggerPart {
   const { paths, definitions } = isObject(document) ? document : {};
-  const own = Object.fromEntries(
+  const apiPaths = Object.fromEntries(
     Object.entries(isObject(paths) ? paths : {}).flatMap(([path, item]) =>
       isObject(item) && `${path}/`.startsWith(`${apiPath}/`) ? [[path, item]] : [],
     ),
   );
   const found: Schemas = {};
-  const waiting = referencesIn(own);
+  const waiting = referencesIn(apiPaths);
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     if (name in found) continue;
     if (hasType(name)) {
-      collect({}, 'v2', name, found);
+      collectSchemas({}, 'v2', name, found);
       continue;
     }
     found[name] = isObject(definitions) ? (definitions[name] ?? {}) : {};
     waiting.push(...referencesIn(found[name]));
   }
-  return { paths: own, definitions: found };
+  return { paths: apiPaths, definitions: found };
 }
 
 function referencesIn(value: unknown): string[] {

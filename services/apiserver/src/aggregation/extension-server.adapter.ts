@@ -6,10 +6,10 @@ import type { TlsMaterial, World } from '@kubelab/world';
 import type { Upgrade } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
 import { headOf } from '../streaming/http-proxy.adapter.js';
-import { pour } from '../streaming/pour.js';
+import { pipeBody } from '../streaming/pour.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { DialingAgent } from '../webhook/dialing-agent.adapter.js';
-import { certificateFault, networkFault } from '../webhook/go-errors.adapter.js';
+import { certificateErrorText, networkErrorText } from '../webhook/go-errors.adapter.js';
 
 const connectTimeoutMs = 10_000;
 
@@ -86,7 +86,7 @@ export class ExtensionServer {
         const { reusedSocket } = attempt.request;
         const isRepeatable = request.method === 'GET' || request.method === 'HEAD';
         if (!reusedSocket || !isRepeatable || request.signal.aborted)
-          throw new Error(networkFault(error), { cause: error });
+          throw new Error(networkErrorText(error), { cause: error });
       }
     }
   }
@@ -100,12 +100,12 @@ export class ExtensionServer {
       ),
     );
     const request: ClientRequest = httpRequest({ method, path, headers: sent, agent: this.#agent });
-    const gone = () =>
+    const onAbort = () =>
       request.destroy(signal.reason instanceof Error ? signal.reason : new Error('the client has gone'));
     const answer = new Promise<ExtensionResponse>((resolve, reject) => {
-      if (signal.aborted) gone();
-      else signal.addEventListener('abort', gone, { once: true });
-      request.on('close', () => signal.removeEventListener('abort', gone));
+      if (signal.aborted) onAbort();
+      else signal.addEventListener('abort', onAbort, { once: true });
+      request.on('close', () => signal.removeEventListener('abort', onAbort));
       request.on('error', reject);
       request.on('response', (message) => resolve(responseOf(message)));
       request.on('upgrade', (message, socket, received) => {
@@ -115,7 +115,7 @@ export class ExtensionServer {
       });
     });
     if (body instanceof Uint8Array) request.end(body);
-    else void pour(body, request);
+    else void pipeBody(body, request);
     return { request, answer };
   }
 
@@ -139,9 +139,9 @@ export class ExtensionServer {
         secure.destroy();
         reject(error);
       };
-      const late = () =>
+      const onTimeout = () =>
         failed(new Error(`no TLS connection to ${host}:${port} within ${connectTimeoutMs} ms`));
-      const timer = world.timers.setTimeout(late, connectTimeoutMs);
+      const timer = world.timers.setTimeout(onTimeout, connectTimeoutMs);
       plain.on('error', failed);
       secure.on('error', failed);
       secure.once('close', () => {
@@ -152,7 +152,7 @@ export class ExtensionServer {
         timer.cancel();
         const fault = insecureSkipTlsVerify
           ? undefined
-          : certificateFault(secure, { name: serverName, caPem });
+          : certificateErrorText(secure, { name: serverName, caPem });
         if (fault === undefined) resolve(secure);
         else failed(new Error(fault));
       });

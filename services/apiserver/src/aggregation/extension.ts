@@ -53,7 +53,7 @@ export class Extension {
         const { group = '', version = '' } = this.apiService.spec ?? {};
         if (text !== this.#resourcesText) this.#documentsAtMs = undefined;
         this.#resourcesText = text;
-        this.resources = resourcesOf(parsed(text), { group, version });
+        this.resources = resourcesOf(tryParseJson(text), { group, version });
         return;
       } catch (error) {
         const why = messageOf(error);
@@ -71,7 +71,7 @@ export class Extension {
       const text = v2.text + v3.text;
       if (text === this.#documentsText) return false;
       this.#documentsText = text;
-      this.documents = extensionDocuments(this.path, parsed(v2.text), parsed(v3.text));
+      this.documents = extensionDocuments(this.path, tryParseJson(v2.text), tryParseJson(v3.text));
       return true;
     } catch {
       return false; // The next check reads the documents again.
@@ -83,11 +83,11 @@ export class Extension {
     const signal = this.server.timeout(responseTimeoutMs);
     const body = new Uint8Array(0);
     const response = await this.server.send({ method: 'GET', path, headers, body, signal });
-    return { code: response.code, text: await textOf(response) };
+    return { code: response.code, text: await readText(response) };
   }
 }
 
-async function textOf({ body }: ExtensionResponse): Promise<string> {
+async function readText({ body }: ExtensionResponse): Promise<string> {
   const bytes = await gather(body, documentBytesMax);
   if (bytes.byteLength > documentBytesMax)
     throw new Error(`a document of more than ${documentBytesMax} bytes`);
@@ -95,7 +95,7 @@ async function textOf({ body }: ExtensionResponse): Promise<string> {
 }
 
 /** Returns undefined for text that is not JSON, such as a page that says "not found". */
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

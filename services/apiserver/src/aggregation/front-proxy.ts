@@ -35,7 +35,7 @@ const extraPrefix = 'X-Remote-Extra-';
  * Whether the user's names survive the transfer in headers unchanged. Otherwise an extension server could
  * mistake the user for another user.
  */
-export function hasPlainNames({ name, uid = '', groups, extra = {} }: UserInfo): boolean {
+export function hasHeaderSafeNames({ name, uid = '', groups, extra = {} }: UserInfo): boolean {
   const optional = [uid, ...Object.values(extra).flat()].filter((text) => text !== '');
   return [name, ...groups, ...optional].every(survivesHeader);
 }
@@ -51,7 +51,7 @@ export function identityHeaders({ name, uid, groups, extra = {} }: UserInfo): Re
     ...(groups.length === 0 ? {} : { [groupHeader]: groups.map(headerValue) }),
     ...Object.fromEntries(
       Object.entries(extra).map(([key, values]) => [
-        `${extraPrefix}${escaped(key)}`,
+        `${extraPrefix}${escapeHeaderName(key)}`,
         values.map(headerValue),
       ]),
     ),
@@ -61,7 +61,7 @@ export function identityHeaders({ name, uid, groups, extra = {} }: UserInfo): Re
 /**
  * Percent-encodes all characters that a header's name cannot contain (RFC 9110, 5.6.2), and the percent sign.
  */
-function escaped(key: string): string {
+function escapeHeaderName(key: string): string {
   const code = (byte: number) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
   return key.replace(/[^\w!#$&'*+.^`|~-]/gu, (text) => [...Buffer.from(text)].map(code).join(''));
 }
@@ -80,9 +80,9 @@ export function authenticationData(
 ): Data {
   const { frontProxy, clientCaPem } = local;
   const list = (key: string, value: string) =>
-    JSON.stringify([...new Set([...listIn(existing[key]), value])]);
+    JSON.stringify([...new Set([...parseJsonList(existing[key]), value])]);
   const certificates = (key: string, pem: string) => {
-    const all = [...blocksIn(existing[key] ?? ''), ...blocksIn(pem)];
+    const all = [...pemCertificates(existing[key] ?? ''), ...pemCertificates(pem)];
     return [...new Set(all)].filter((certificate) => isValidAt(certificate, nowMs)).join('');
   };
   return {
@@ -97,7 +97,7 @@ export function authenticationData(
 }
 
 /** Returns nothing for text that is not a JSON list, so that a damaged entry is replaced. */
-function listIn(text: string | undefined): string[] {
+function parseJsonList(text: string | undefined): string[] {
   try {
     const value: unknown = JSON.parse(text ?? '[]');
     return Array.isArray(value) ? value.map(String) : [];
@@ -106,7 +106,7 @@ function listIn(text: string | undefined): string[] {
   }
 }
 
-function blocksIn(pem: string): string[] {
+function pemCertificates(pem: string): string[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => `${block.replaceAll('\r', '')}\n`);
 }

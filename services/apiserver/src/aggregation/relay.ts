@@ -4,10 +4,10 @@ import { discard, gather } from '../request/gather.js';
 import { hopByHop, isIdentityHeader } from '../request/headers.js';
 import { searchOf } from '../request/request-info.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
-import { hasPlainNames, identityHeaders } from './front-proxy.js';
+import { hasHeaderSafeNames, identityHeaders } from './front-proxy.js';
 
 /** Responses up to this length are passed on as a whole, so that no client needs to read a stream. */
-const wholeBytesMax = 128 * 1024;
+const bufferedBytesMax = 128 * 1024;
 
 /** Headers that concern one connection, or contain credentials. */
 const withheldHeaders = new Set([
@@ -19,7 +19,7 @@ const withheldHeaders = new Set([
   'host',
 ]);
 
-const isPassedOn = (name: string) =>
+const isForwarded = (name: string) =>
   !withheldHeaders.has(name) && !isIdentityHeader(name) && !name.startsWith('impersonate-');
 
 /**
@@ -41,15 +41,15 @@ export function unavailable(why = 'service unavailable'): ApiReply {
 export async function relay(server: ExtensionServer, call: ApiCall, long: boolean): Promise<ApiReply> {
   if (isAmbiguous(call.path))
     return textReply(400, 'the path contains an encoded slash, an empty part, a dot as a part, or a query\n');
-  if (!hasPlainNames(call.user))
+  if (!hasHeaderSafeNames(call.user))
     return textReply(403, 'a name or group of the user has control characters, or spaces at its ends\n');
-  const passedOn = Object.entries(call.headers).filter(([name]) => isPassedOn(name));
+  const forwarded = Object.entries(call.headers).filter(([name]) => isForwarded(name));
   let response: ExtensionResponse;
   try {
     response = await server.send({
       method: call.method,
       path: `${call.path}${call.search ?? searchOf(call.query)}`,
-      headers: { ...Object.fromEntries(passedOn), ...identityHeaders(call.user) },
+      headers: { ...Object.fromEntries(forwarded), ...identityHeaders(call.user) },
       body: call.bodyStream ?? call.body,
       signal: call.signal,
       upgrade: call.upgrade === undefined ? undefined : call.headers.upgrade,
@@ -70,6 +70,7 @@ export async function relay(server: ExtensionServer, call: ApiCall, long: boolea
   );
   if (long) return { code, headers, body };
   const length = Number(response.headers['content-length'] ?? Number.POSITIVE_INFINITY);
-  if (length <= wholeBytesMax || call.method === 'HEAD') return { code, headers, body: await gather(body) };
+  if (length <= bufferedBytesMax || call.method === 'HEAD')
+    return { code, headers, body: await gather(body) };
   return { code, headers, body, finite: true };
 }

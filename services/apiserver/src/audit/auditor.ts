@@ -3,7 +3,7 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Attributes } from '../auth/attributes.js';
 import { attributesOf } from '../auth/authorize-request.js';
-import { held, heldUpgrade } from '../endpoints/held-streams.js';
+import { held, releaseOnClose } from '../endpoints/held-streams.js';
 import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
 import { type RequestInfo, requestInfo, searchOf } from '../request/request-info.js';
 import type { Annotate, UserInfo } from '../request/scope.js';
@@ -110,7 +110,7 @@ export class RequestAudit {
       isOpen = false;
     };
     if (long) await this.write('ResponseStarted', outcome);
-    if (upgrade !== undefined) return { ...reply, upgrade: heldUpgrade(upgrade, complete) };
+    if (upgrade !== undefined) return { ...reply, upgrade: releaseOnClose(upgrade, complete) };
     if (long && !(body instanceof Uint8Array) && !call.signal.aborted) {
       // Also complete on abort, because a client that disconnects may never read the body.
       call.signal.addEventListener('abort', complete, { once: true });

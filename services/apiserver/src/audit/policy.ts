@@ -9,15 +9,15 @@ const selectors = ['users', 'userGroups', 'verbs', 'resources', 'namespaces', 'n
 
 /** Rejects with DiskError or UserFileError. */
 export async function readAuditPolicy(disk: Disk, path: string): Promise<AuditRule[]> {
-  return parseUserFile(path, await readUserBytes(disk, path), rulesIn);
+  return parseUserFile(path, await readUserBytes(disk, path), parseRules);
 }
 
 /** `source` is the flag or variable that the text came from, for error messages. */
 export function parseAuditPolicy(source: string, text: string): AuditRule[] {
-  return parseUserFile(source, new TextEncoder().encode(text), rulesIn);
+  return parseUserFile(source, new TextEncoder().encode(text), parseRules);
 }
 
-function rulesIn(text: string): AuditRule[] {
+function parseRules(text: string): AuditRule[] {
   const [root] = yamlNodes(text, { firstOnly: true });
   if (root === undefined) throw new UserFileError({}, 'there is no audit Policy');
   const policy = new Fields(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
@@ -25,19 +25,19 @@ function rulesIn(text: string): AuditRule[] {
   policy.oneOf('kind', ['Policy']);
   const rules = policy.list('rules');
   if (rules.length === 0 || rules.length > rulesMax)
-    throw mistake(root, `a Policy has 1 to ${rulesMax} rules, not ${rules.length}`);
-  return rules.map((rule) => ruleOf(rule, policy));
+    throw policyError(root, `a Policy has 1 to ${rulesMax} rules, not ${rules.length}`);
+  return rules.map((rule) => parseRule(rule, policy));
 }
 
-function ruleOf(node: YamlNode, policy: Fields): AuditRule {
+function parseRule(node: YamlNode, policy: Fields): AuditRule {
   const rule = new Fields(node, 'a rule', ['level', ...selectors, ...shared]);
-  const resources = rule.list('resources').map(resourcesOf);
+  const resources = rule.list('resources').map(parseResources);
   const namespaces = rule.texts('namespaces');
   const nonResourceURLs = rule.texts('nonResourceURLs');
   if (nonResourceURLs.length > 0 && resources.length + namespaces.length > 0)
-    throw mistake(node, 'a rule with nonResourceURLs cannot have resources or namespaces');
+    throw policyError(node, 'a rule with nonResourceURLs cannot have resources or namespaces');
   if (!nonResourceURLs.every((url) => /^(\*|\/[^*]*\*?)$/.test(url)))
-    throw mistake(node, 'nonResourceURLs begin with /, and may have a * only at their end');
+    throw policyError(node, 'nonResourceURLs begin with /, and may have a * only at their end');
   return {
     level: rule.oneOf('level', levels),
     users: rule.texts('users'),
@@ -53,14 +53,15 @@ function ruleOf(node: YamlNode, policy: Fields): AuditRule {
   };
 }
 
-function resourcesOf(node: YamlNode): GroupResources {
+function parseResources(node: YamlNode): GroupResources {
   const fields = new Fields(node, 'an item of resources', ['group', 'resources', 'resourceNames']);
   const group = fields.text('group');
   const resources = fields.texts('resources');
   const resourceNames = fields.texts('resourceNames');
   if (!/^([a-z\d.-]*|\*)$/.test(group))
-    throw mistake(node, 'group must be * or the name of an API group, without a version');
-  if (resourceNames.length > 0 && resources.length === 0) throw mistake(node, 'resourceNames need resources');
+    throw policyError(node, 'group must be * or the name of an API group, without a version');
+  if (resourceNames.length > 0 && resources.length === 0)
+    throw policyError(node, 'resourceNames need resources');
   return { group, resources, resourceNames };
 }
 
@@ -70,11 +71,11 @@ class Fields {
   readonly #values = new Map<string, YamlNode>();
 
   constructor(node: YamlNode, what: string, known: readonly string[]) {
-    if (node.is !== 'map') throw mistake(node, `${what} must be a map of YAML`);
+    if (node.is !== 'map') throw policyError(node, `${what} must be a map of YAML`);
     this.#node = node;
     for (const [name, field] of node.fields) {
       if (!known.includes(name))
-        throw mistake(field, `${what} has no field ${JSON.stringify(name)}; it has ${known.join(', ')}`);
+        throw policyError(field, `${what} has no field ${JSON.stringify(name)}; it has ${known.join(', ')}`);
       if (field.node.is !== 'scalar' || field.node.value !== null) this.#values.set(name, field.node);
     }
   }
@@ -89,7 +90,7 @@ class Fields {
 
   list(name: string): readonly YamlNode[] {
     const node = this.#values.get(name);
-    if (node !== undefined && node.is !== 'list') throw mistake(node, `${name} must be a list`);
+    if (node !== undefined && node.is !== 'list') throw policyError(node, `${name} must be a list`);
     return node?.items ?? [];
   }
 
@@ -105,15 +106,15 @@ class Fields {
 
 function textOf(node: YamlNode, what: string): string {
   if (node.is === 'scalar' && typeof node.value === 'string') return node.value;
-  throw mistake(node, `${what} must be a text`);
+  throw policyError(node, `${what} must be a text`);
 }
 
 function oneOf<T>(node: YamlNode, what: string, allowed: readonly T[]): T {
   const found = allowed.find((value) => node.is === 'scalar' && node.value === value);
-  if (found === undefined) throw mistake(node, `${what} must be ${allowed.join(' or ')}`);
+  if (found === undefined) throw policyError(node, `${what} must be ${allowed.join(' or ')}`);
   return found;
 }
 
-function mistake({ line }: { readonly line: number }, reason: string): UserFileError {
+function policyError({ line }: { readonly line: number }, reason: string): UserFileError {
   return new UserFileError({ line }, reason);
 }

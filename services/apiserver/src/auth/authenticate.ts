@@ -1,6 +1,6 @@
 import type { Identity } from '@kubelab/world';
 import type { UserInfo } from '../request/scope.js';
-import type { Verdict } from './tokens/verdict.js';
+import type { TokenResult } from './tokens/verdict.js';
 
 export const anonymous: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 
@@ -29,7 +29,7 @@ export interface Credentials {
 
 export interface TokenAuthenticator {
   /** The token must be intended for one of the `audiences`. The default is the audiences of this API. */
-  authenticate(token: string, audiences?: readonly string[]): Promise<Verdict>;
+  authenticate(token: string, audiences?: readonly string[]): Promise<TokenResult>;
 }
 
 const webSocketPrefix = 'base64url.bearer.authorization.k8s.io.';

@@ -27,16 +27,16 @@ export class Authorizer {
   /** Objects to which the pods of each node refer. NodeRestriction uses them too. */
   readonly graph: NodeGraph;
 
-  readonly #allowed: (by: 'Node' | 'RBAC') => void;
+  readonly #onAllowed: (by: 'Node' | 'RBAC') => void;
 
   /** `allowed` is called for each allowed request. */
   constructor(
     storage: Storage,
-    allowed: (by: 'Node' | 'RBAC') => void,
+    onAllowed: (by: 'Node' | 'RBAC') => void,
     modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],
   ) {
     this.#modes = modes;
-    this.#allowed = allowed;
+    this.#onAllowed = onAllowed;
     this.graph = new NodeGraph(storage);
     this.#node = new NodeAuthorizer(this.graph);
     this.#rbac = new Rbac(storage);
@@ -53,7 +53,7 @@ export class Authorizer {
       }
       const decision = (mode === 'Node' ? this.#node : this.#rbac).authorize(user, attributes);
       if (decision.allowed) {
-        this.#allowed(mode);
+        this.#onAllowed(mode);
         return decision;
       }
       abstentions.push(decision);
@@ -86,9 +86,9 @@ export class Authorizer {
    * yet.
    */
   gathers(role: ClusterRole): boolean {
-    const gathered = this.#rbac.aggregated(role);
-    if (gathered === undefined) return false;
-    return (role.rules ?? []).every((rule) => gathered.some((known) => deepEqual(known, rule)));
+    const aggregated = this.#rbac.aggregated(role);
+    if (aggregated === undefined) return false;
+    return (role.rules ?? []).every((rule) => aggregated.some((known) => deepEqual(known, rule)));
   }
 
   /** Returns the rules of a role, or undefined if it does not exist. `namespace` is that of a Role. */

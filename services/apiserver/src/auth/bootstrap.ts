@@ -10,11 +10,11 @@ import {
   type Versioned,
 } from '@kubelab/api';
 import { temporaryGrantName } from '@kubelab/chaos';
-import { aggregatedRoles, clusterRoles, leads } from './roles/cluster-roles.js';
+import { aggregatedRoles, clusterRoles, leaderElectionRules } from './roles/cluster-roles.js';
 import { controllerRoles } from './roles/controller-roles.js';
 import { featureRoles } from './roles/feature-roles.js';
 import { namespaceRoleBindings, namespaceRoles } from './roles/namespace-roles.js';
-import { type RoleTable, ruleOf, writesEvents } from './roles/rules.js';
+import { parseRule, type RoleTable, writesEvents } from './roles/rules.js';
 
 /*
  * The roles and bindings of a new cluster, built from the tables in `roles`. They are reconciled when an
@@ -53,15 +53,15 @@ const partLabels: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 const listedRoles: readonly ClusterRole[] = [
-  ...Object.entries(clusterRoles).map(([name, lines]) => clusterRole(name, lines.map(ruleOf))),
+  ...Object.entries(clusterRoles).map(([name, lines]) => clusterRole(name, lines.map(parseRule))),
   ...Object.entries(aggregatedRoles).map(([name, lines]) =>
-    clusterRole(name, lines.map(ruleOf), partLabels[name]),
+    clusterRole(name, lines.map(parseRule), partLabels[name]),
   ),
   ...Object.entries(controllerRoles).map(([name, lines]) =>
-    clusterRole(`system:controller:${name}`, lines.map(ruleOf)),
+    clusterRole(`system:controller:${name}`, lines.map(parseRule)),
   ),
   // Everybody who can view objects can view their usage. In Kubernetes, metrics-server brings such a role.
-  clusterRole('kubelab:metrics-reader', [ruleOf('read | metrics.k8s.io | nodes pods')], {
+  clusterRole('kubelab:metrics-reader', [parseRule('read | metrics.k8s.io | nodes pods')], {
     ...aggregateTo('admin'),
     ...aggregateTo('edit'),
     ...aggregateTo('view'),
@@ -74,7 +74,7 @@ const listedRoles: readonly ClusterRole[] = [
  * and finalizers instead of updating objects, and filling in an aggregated role does not count as
  * an escalation (escalation.ts).
  */
-const narrowed: RoleTable = {
+const narrowedRoles: RoleTable = {
   'clusterrole-aggregation-controller': ['read update | rbac.authorization.k8s.io | clusterroles'],
   'generic-garbage-collector': ['delete patch read | * | *'],
 };
@@ -99,23 +99,25 @@ const narrowed: RoleTable = {
  */
 const kubelabRoles: readonly ClusterRole[] = [
   clusterRole('kubelab:controllers', [
-    ...withoutRepeats(
-      Object.entries(controllerRoles).flatMap(([name, lines]) => (narrowed[name] ?? lines).map(ruleOf)),
+    ...uniqueRules(
+      Object.entries(controllerRoles).flatMap(([name, lines]) =>
+        (narrowedRoles[name] ?? lines).map(parseRule),
+      ),
     ),
-    ruleOf('delete read | - | secrets'),
+    parseRule('delete read | - | secrets'),
   ]),
   clusterRole(
     'kubelab:cloud-controller-manager',
     [
       writesEvents,
-      ...leads('cloud-controller-manager'),
+      ...leaderElectionRules('cloud-controller-manager'),
       'read | - | services',
       'patch | - | services/status',
       'delete patch read | - | nodes',
       'patch | - | nodes/status',
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
-  clusterRole('kubelab:dashboard', [ruleOf('impersonate | - | groups serviceaccounts users')]),
+  clusterRole('kubelab:dashboard', [parseRule('impersonate | - | groups serviceaccounts users')]),
   clusterRole(
     'kubelab:history',
     [
@@ -127,12 +129,12 @@ const kubelabRoles: readonly ClusterRole[] = [
       'list | discovery.k8s.io | endpointslices',
       'list | networking.k8s.io | ingressclasses ingresses networkpolicies',
       'list | storage.k8s.io | storageclasses volumeattachments',
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
-  clusterRole('kubelab:node-routes', [ruleOf('read | - | nodes')]),
+  clusterRole('kubelab:node-routes', [parseRule('read | - | nodes')]),
   clusterRole('kubelab:network-policies', [
-    ruleOf('read | - | namespaces pods'),
-    ruleOf('read | networking.k8s.io | networkpolicies'),
+    parseRule('read | - | namespaces pods'),
+    parseRule('read | networking.k8s.io | networkpolicies'),
   ]),
   clusterRole(
     'kubelab:ingress',
@@ -142,7 +144,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'create patch | networking.k8s.io | ingressclasses',
       'read | discovery.k8s.io | endpointslices',
       'list watch | - | secrets',
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
   clusterRole(
     'kubelab:disks',
@@ -154,7 +156,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'create delete list patch watch | - | persistentvolumes',
       'list watch | - | persistentvolumeclaims',
       'patch | - | persistentvolumeclaims/status',
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
   clusterRole(
     'kubelab:hollow-nodes',
@@ -165,12 +167,12 @@ const kubelabRoles: readonly ClusterRole[] = [
       'read | - | configmaps | pod-rules',
       'create get patch | coordination.k8s.io | leases',
       writesEvents,
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
   // Like `system:coredns` of kubeadm, which a chart of CoreDNS may install.
   clusterRole(
     'kubelab:dns',
-    ['list watch | - | namespaces services', 'list watch | discovery.k8s.io | endpointslices'].map(ruleOf),
+    ['list watch | - | namespaces services', 'list watch | discovery.k8s.io | endpointslices'].map(parseRule),
   ),
   clusterRole(
     'kubelab:load-balancer',
@@ -179,7 +181,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'list watch | discovery.k8s.io | endpointslices',
       'patch | - | services/status',
       writesEvents,
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
   // chaos-0 needs its own kind, and deletes pods. It injects all other faults through the debug services.
   clusterRole(
@@ -190,7 +192,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'read patch update | chaos.kubelab.dev | faults faults/status',
       'delete read | - | pods',
       writesEvents,
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
   // Scenarios and the live verdict apply workloads in any namespace, but cannot access Secrets or
   // change accounts and permissions.
@@ -208,7 +210,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       // chaos-0 checks the permissions of a scenario's user, and revokes the temporary grants from that user.
       'create | authorization.k8s.io | subjectaccessreviews',
       `delete | rbac.authorization.k8s.io | clusterrolebindings clusterroles rolebindings roles | ${temporaryGrantName}`,
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
   // The live verdict, which chaos-0 runs too, creates its own namespace and reads the
   // objects that controllers manage.
@@ -219,7 +221,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'read | - | endpoints nodes pods services',
       'read | apps | daemonsets deployments replicasets statefulsets',
       'read | discovery.k8s.io | endpointslices',
-    ].map(ruleOf),
+    ].map(parseRule),
   ),
 ];
 
@@ -229,12 +231,12 @@ const kubelabRoles: readonly ClusterRole[] = [
  * their tokens and read Secrets. Each of these makes it an administrator if any account is one.
  */
 export const withdrawnRules: Readonly<Record<string, readonly PolicyRule[]>> = {
-  'kubelab:chaos': [ruleOf('create get update | apiextensions.k8s.io | customresourcedefinitions')],
+  'kubelab:chaos': [parseRule('create get update | apiextensions.k8s.io | customresourcedefinitions')],
   'system:controller:persistent-volume-binder': [
     'read | - | nodes',
     'create delete get | - | endpoints services',
     'get list | - | secrets',
-  ].map(ruleOf),
+  ].map(parseRule),
 };
 export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
   admin: [subjectOf('User:kubelab:chaos-0')],
@@ -244,7 +246,7 @@ export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
  * The roles admin ⊃ edit ⊃ view. They contain their rules from the start; later the
  * aggregation controller updates them.
  */
-function aggregated(): ClusterRole[] {
+function userFacingRoles(): ClusterRole[] {
   const roles = [...listedRoles];
   const [view, edit, admin] = ['view', 'edit', 'admin'].map((name) => {
     const labels = { view: aggregateTo('edit'), edit: aggregateTo('admin') };
@@ -259,18 +261,18 @@ function aggregated(): ClusterRole[] {
   return [view, edit, admin].filter((role) => role !== undefined);
 }
 
-function withoutRepeats(rules: readonly PolicyRule[]): PolicyRule[] {
+function uniqueRules(rules: readonly PolicyRule[]): PolicyRule[] {
   return [...new Map(rules.map((rule) => [JSON.stringify(rule), rule])).values()];
 }
 
-const commonRoles: readonly ClusterRole[] = [...listedRoles, ...kubelabRoles, ...aggregated()];
+const commonRoles: readonly ClusterRole[] = [...listedRoles, ...kubelabRoles, ...userFacingRoles()];
 const controllerPrefix = 'system:controller:';
 
 export function bootstrapRoles(cluster: Versioned): ClusterRole[] {
   const roles = new Map(commonRoles.map((role) => [role.metadata.name, role]));
   const extend = (name: string, lines: readonly string[]) => {
     const role = roles.get(name) ?? clusterRole(name, []);
-    roles.set(name, { ...role, rules: withoutRepeats([...(role.rules ?? []), ...lines.map(ruleOf)]) });
+    roles.set(name, { ...role, rules: uniqueRules([...(role.rules ?? []), ...lines.map(parseRule)]) });
   };
   for (const [feature, table] of featureRoles)
     for (const [name, lines] of hasFeature(cluster, feature) ? Object.entries(table) : []) {
@@ -343,7 +345,7 @@ export const bootstrapNamespaceRoles: readonly Role[] = Object.entries(namespace
       apiVersion: `${rbac}/v1`,
       kind: 'Role',
       metadata: { ...metadataOf(name), namespace },
-      rules: lines.map(ruleOf),
+      rules: lines.map(parseRule),
     })),
 );
 

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api';
 import type { UserInfo } from '../request/scope.js';
 import { type Authorizer, masters } from './authorize.js';
-import { grants } from './rbac.js';
+import { grantsPermissions } from './rbac.js';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 const everything: readonly PolicyRule[] = [
@@ -30,7 +30,7 @@ export function checkEscalation(
   object: KubeObject,
   old: KubeObject | undefined,
 ): void {
-  if (!grants(kind) || user.groups.includes(masters)) return;
+  if (!grantsPermissions(kind) || user.groups.includes(masters)) return;
   if (old !== undefined && deepEqual(grantingFields(object), grantingFields(old))) return;
   if (kind.kind.endsWith('Binding')) checkBinding(authorizer, user, kind, object as ClusterRoleBinding);
   else checkRole(authorizer, user, kind, object as ClusterRole, old as ClusterRole | undefined);

@@ -36,10 +36,10 @@ export function asImpersonated(
   }
   const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name);
   const [, namespace = '', accountName = ''] = account ?? [];
-  const subject: Wanted = account
+  const subject: IdentityPart = account
     ? { resource: 'serviceaccounts', namespace, name: accountName }
     : { resource: 'users', name };
-  const details: Wanted[] = [
+  const details: IdentityPart[] = [
     ...groups.map((group) => ({ resource: 'groups', name: group })),
     ...(uid === '' ? [] : [{ group: authentication, resource: 'uids', name: uid }]),
     ...Object.entries(extra).flatMap(([subresource, values]) =>
@@ -52,21 +52,21 @@ export function asImpersonated(
     modesFor(user, subject, details).some((mode) =>
       isGranted(authorizer, user, mode, attributesOf(call.query, info)),
     );
-  if (!isConstrained) for (const part of [subject, ...details]) assertMay(authorizer, user, part);
+  if (!isConstrained) for (const part of [subject, ...details]) assertMayImpersonate(authorizer, user, part);
   const implied = [...groups];
   if (account && groups.length === 0)
     implied.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
   if (isConstrained && name.startsWith(nodePrefix)) implied.push('system:nodes');
-  const as: UserInfo = {
+  const impersonated: UserInfo = {
     name,
     groups: withAuthentication(name, implied),
     ...(uid === '' ? {} : { uid }),
     ...(Object.keys(extra).length === 0 ? {} : { extra }),
   };
-  return { ...call, user: as };
+  return { ...call, user: impersonated };
 }
 
-interface Wanted {
+interface IdentityPart {
   readonly group?: string;
   readonly resource: string;
   readonly subresource?: string;
@@ -75,9 +75,9 @@ interface Wanted {
 }
 
 /** A mode of constrained impersonation (KEP-5284), with the parts of the identity that it must allow. */
-type Mode = readonly [name: string, parts: readonly Wanted[]];
+type Mode = readonly [name: string, parts: readonly IdentityPart[]];
 
-function modesFor(user: UserInfo, subject: Wanted, details: readonly Wanted[]): Mode[] {
+function modesFor(user: UserInfo, subject: IdentityPart, details: readonly IdentityPart[]): Mode[] {
   const isNode = subject.name.startsWith(nodePrefix);
   if (subject.resource === 'users' && !isNode) return [['user-info', [subject, ...details]]];
   // Nodes and service accounts have fixed groups.
@@ -105,7 +105,7 @@ function isGranted(
   );
 }
 
-function assertMay(authorizer: Authorizer, user: UserInfo, wanted: Wanted): void {
+function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, wanted: IdentityPart): void {
   const { group = '', resource, subresource = '', namespace = '', name } = wanted;
   const attributes = { verb: 'impersonate', group, resource, subresource, namespace, name };
   const { allowed, reason } = authorizer.authorize(user, attributes);

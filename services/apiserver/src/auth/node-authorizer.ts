@@ -4,10 +4,10 @@ import type { NodeGraph, Vertex } from './node-graph.js';
 import { ruleAllows } from './rbac.js';
 import { nodeRules } from './roles/cluster-roles.js';
 import { readsTrustBundles } from './roles/feature-roles.js';
-import { ruleOf } from './roles/rules.js';
+import { parseRule } from './roles/rules.js';
 
 const userPrefix = 'system:node:';
-const rules = [...nodeRules, readsTrustBundles].map(ruleOf);
+const rules = [...nodeRules, readsTrustBundles].map(parseRule);
 const allowed: Decision = { allowed: true, reason: '' };
 const abstain = (reason: string): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
@@ -38,8 +38,8 @@ export class NodeAuthorizer {
     const node = nodeNameOf(user);
     if (node === undefined) return noOpinion;
     if (node === '') return abstain(`unknown node for user "${user.name}"`);
-    const judged = 'path' in attributes ? undefined : this.#decidePerNode(node, attributes);
-    return judged ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowed : noOpinion);
+    const decision = 'path' in attributes ? undefined : this.#decidePerNode(node, attributes);
+    return decision ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowed : noOpinion);
   }
 
   /** Decides about resources for which permissions differ between nodes. Returns undefined for others. */
@@ -64,11 +64,11 @@ export class NodeAuthorizer {
           ? this.#get(node, 'serviceaccounts', attributes)
           : this.#createToken(node, attributes);
       case 'coordination.k8s.io/leases':
-        return lease(node, attributes);
+        return authorizeLease(node, attributes);
       case 'storage.k8s.io/csinodes':
-        return csiNode(node, attributes);
+        return authorizeCsiNode(node, attributes);
       case '/nodes':
-        return ownNode(node, attributes);
+        return authorizeNode(node, attributes);
       case '/pods':
         return this.#pods(node, attributes);
       case 'certificates.k8s.io/podcertificaterequests':
@@ -83,19 +83,19 @@ export class NodeAuthorizer {
       return abstain('can only read resources of this type');
     if (attributes.subresource !== '') return abstain('cannot read subresource');
     if (attributes.namespace === '') return abstain('can only read namespaced object of this type');
-    return this.#related(node, vertex, attributes);
+    return this.#authorizeRelated(node, vertex, attributes);
   }
 
   #get(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'get') return abstain('can only get individual resources of this type');
     if (attributes.subresource !== '') return abstain('cannot get subresource');
-    return this.#related(node, vertex, attributes);
+    return this.#authorizeRelated(node, vertex, attributes);
   }
 
   #updateStatus(node: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'update' && attributes.verb !== 'patch')
       return abstain('can only get/update/patch this type');
-    return this.#related(node, vertex, attributes);
+    return this.#authorizeRelated(node, vertex, attributes);
   }
 
   #createToken(node: string, attributes: ResourceAttributes): Decision {
@@ -103,7 +103,7 @@ export class NodeAuthorizer {
       return abstain('can only create tokens for individual service accounts');
     if (attributes.subresource !== 'token')
       return abstain('can only create token subresource of serviceaccount');
-    return this.#related(node, 'serviceaccounts', attributes);
+    return this.#authorizeRelated(node, 'serviceaccounts', attributes);
   }
 
   #pods(node: string, attributes: ResourceAttributes): Decision {
@@ -127,11 +127,11 @@ export class NodeAuthorizer {
       )
     )
       return allowed;
-    if (name !== '') return this.#related(node, vertex, attributes);
+    if (name !== '') return this.#authorizeRelated(node, vertex, attributes);
     return abstain(`can only list/watch ${vertex} with spec.nodeName field selector`);
   }
 
-  #related(node: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
+  #authorizeRelated(node: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
     if (name === '') return abstain('No Object name found');
     if (this.#graph.leads(node, { vertex, namespace, name })) return allowed;
     return abstain(`no relationship found between node '${node}' and this object`);
@@ -140,7 +140,7 @@ export class NodeAuthorizer {
 
 const ownVerbs = ['get', 'create', 'update', 'patch', 'delete'];
 
-function lease(node: string, { verb, namespace, name }: ResourceAttributes): Decision {
+function authorizeLease(node: string, { verb, namespace, name }: ResourceAttributes): Decision {
   if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a node lease');
   if (namespace !== leaseNamespace)
     return abstain(`can only access leases in the "${leaseNamespace}" system namespace`);
@@ -150,7 +150,7 @@ function lease(node: string, { verb, namespace, name }: ResourceAttributes): Dec
   return allowed;
 }
 
-function csiNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
+function authorizeCsiNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
   if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a CSINode');
   if (subresource !== '') return abstain('cannot authorize CSINode subresources');
   if (verb !== 'create' && name !== node)
@@ -158,7 +158,7 @@ function csiNode(node: string, { verb, subresource, name }: ResourceAttributes):
   return allowed;
 }
 
-function ownNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
+function authorizeNode(node: string, { verb, subresource, name }: ResourceAttributes): Decision {
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
   if (subresource !== '') return noOpinion;
   if (verb === 'create' || verb === 'update' || verb === 'patch') return allowed;

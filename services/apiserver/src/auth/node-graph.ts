@@ -2,12 +2,12 @@ import {
   type CSIDriver,
   findKind,
   type KubeObject,
-  namedBy,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
   type PodCertificateRequest,
   podKind,
+  referencedObjects,
   type VolumeAttachment,
 } from '@kubelab/api';
 import { objectKeyText } from '../storage/keys.js';
@@ -38,7 +38,7 @@ const mirrorAnnotation = 'kubernetes.io/config.mirror';
  */
 export class NodeGraph {
   readonly #storage: Storage;
-  readonly #named = new WeakMap<StoredObject, ReadonlySet<string>>();
+  readonly #referencesByPod = new WeakMap<StoredObject, ReadonlySet<string>>();
 
   constructor(storage: Storage) {
     this.#storage = storage;
@@ -58,11 +58,11 @@ export class NodeGraph {
       const pod = stored.object as Pod;
       if (pod.spec?.nodeName !== node) continue;
       // Pods of all namespaces count: volumes are cluster-scoped, and their secrets may be in any namespace.
-      const named = this.#namedBy(stored, pod);
-      if (named.has(wanted)) return true;
+      const references = this.#referencesOf(stored, pod);
+      if (references.has(wanted)) return true;
       if (vertex === 'persistentvolumes' || vertex === 'secrets')
-        for (const claim of named)
-          if (claim.startsWith('persistentvolumeclaims/') && this.#volumeLeads(claim, to)) return true;
+        for (const claim of references)
+          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReferences(claim, to)) return true;
     }
     return false;
   }
@@ -92,17 +92,17 @@ export class NodeGraph {
     return false;
   }
 
-  #namedBy(stored: StoredObject, pod: Pod): ReadonlySet<string> {
-    const known = this.#named.get(stored);
+  #referencesOf(stored: StoredObject, pod: Pod): ReadonlySet<string> {
+    const known = this.#referencesByPod.get(stored);
     if (known !== undefined) return known;
     const isMirror = pod.metadata.annotations?.[mirrorAnnotation] !== undefined;
-    const named = new Set(isMirror ? [] : namedBy(pod));
-    this.#named.set(stored, named);
-    return named;
+    const references = new Set(isMirror ? [] : referencedObjects(pod));
+    this.#referencesByPod.set(stored, references);
+    return references;
   }
 
   /** Whether a claim (`persistentvolumeclaims/ns/name`) leads to a volume, or to a secret of that volume. */
-  #volumeLeads(claim: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
+  #claimReferences(claim: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const [, namespace = '', name = ''] = claim.split('/');
     const volume = this.#volumeOf(namespace, name);
     if (volume === undefined) return false;

@@ -16,13 +16,13 @@ import type { Storage } from '../storage/storage.js';
 import type { Attributes, Decision } from './attributes.js';
 
 /** A binding, and the subject in it that matches a user. */
-interface Bound {
+interface BoundSubject {
   readonly binding: ClusterRoleBinding;
   readonly subject: Subject;
 }
 
 /** Bindings of one scope, indexed by subject: `User/ann`, `Group/devs`. */
-type Index = ReadonlyMap<string, readonly Bound[]>;
+type Index = ReadonlyMap<string, readonly BoundSubject[]>;
 
 /**
  * RBAC allows the rules of bound roles, and has no opinion on other requests
@@ -90,7 +90,7 @@ export class Rbac {
   }
 
   /** Cluster-wide bindings first, like in Kubernetes. */
-  #boundTo(user: UserInfo, namespace: string): Bound[] {
+  #boundTo(user: UserInfo, namespace: string): BoundSubject[] {
     const indexes = [this.#clusterIndex(), ...(namespace === '' ? [] : [this.#localIndex(namespace)])];
     const names = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
     return indexes.flatMap((index) => {
@@ -102,7 +102,7 @@ export class Rbac {
 
   #clusterIndex(): Index {
     const all = this.#storage.cache(clusterRoleBindingKind).all();
-    if (this.#cluster?.from !== all) this.#cluster = { from: all, index: indexed(bindingsOf(all)) };
+    if (this.#cluster?.from !== all) this.#cluster = { from: all, index: indexBySubject(bindingsOf(all)) };
     return this.#cluster.index;
   }
 
@@ -111,10 +111,10 @@ export class Rbac {
     if (this.#local?.from !== all) {
       const groups = new Map<string, ClusterRoleBinding[]>();
       for (const binding of bindingsOf(all)) {
-        const inside = binding.metadata.namespace ?? '';
-        groups.set(inside, [...(groups.get(inside) ?? []), binding]);
+        const bindingNamespace = binding.metadata.namespace ?? '';
+        groups.set(bindingNamespace, [...(groups.get(bindingNamespace) ?? []), binding]);
       }
-      const byNamespace = new Map([...groups].map(([name, bindings]) => [name, indexed(bindings)]));
+      const byNamespace = new Map([...groups].map(([name, bindings]) => [name, indexBySubject(bindings)]));
       this.#local = { from: all, byNamespace };
     }
     return this.#local.byNamespace.get(namespace);
@@ -125,8 +125,8 @@ function bindingsOf(stored: readonly { readonly object: unknown }[]): ClusterRol
   return stored.map(({ object }) => object as ClusterRoleBinding);
 }
 
-function indexed(bindings: readonly ClusterRoleBinding[]): Index {
-  const index = new Map<string, Bound[]>();
+function indexBySubject(bindings: readonly ClusterRoleBinding[]): Index {
+  const index = new Map<string, BoundSubject[]>();
   for (const binding of bindings)
     for (const subject of binding.subjects ?? []) {
       const key = subjectKey(subject, binding.metadata.namespace ?? '');
@@ -137,20 +137,22 @@ function indexed(bindings: readonly ClusterRoleBinding[]): Index {
 
 function subjectKey(subject: Subject, namespace: string): string | undefined {
   if (subject.kind === 'User' || subject.kind === 'Group') return `${subject.kind}/${subject.name}`;
-  const inside = subject.namespace ?? namespace;
+  const subjectNamespace = subject.namespace ?? namespace;
   // A service account without a namespace in a ClusterRoleBinding matches nobody.
-  return inside === '' ? undefined : `User/system:serviceaccount:${inside}:${subject.name}`;
+  return subjectNamespace === ''
+    ? undefined
+    : `User/system:serviceaccount:${subjectNamespace}:${subject.name}`;
 }
 
-function describe({ binding, subject }: Bound): string {
+function describe({ binding, subject }: BoundSubject): string {
   const { name, namespace } = binding.metadata;
   const { kind, name: role } = binding.roleRef;
   const which =
     namespace === undefined ? `ClusterRoleBinding "${name}"` : `RoleBinding "${name}/${namespace}"`;
-  const inside = subject.namespace ?? namespace ?? '';
+  const subjectNamespace = subject.namespace ?? namespace ?? '';
   const whom =
     subject.kind === 'ServiceAccount'
-      ? `ServiceAccount "${subject.name}/${inside}"`
+      ? `ServiceAccount "${subject.name}/${subjectNamespace}"`
       : `${subject.kind} "${subject.name}"`;
   return `${which} of ${kind} "${role}" to ${whom}`;
 }
@@ -175,6 +177,6 @@ function has(list: readonly string[] | undefined, value: string): boolean {
 }
 
 /** Whether objects of this kind grant permissions. Writing them is checked for escalation. */
-export function grants(kind: KindInfo): boolean {
+export function grantsPermissions(kind: KindInfo): boolean {
   return [roleKind, clusterRoleKind, roleBindingKind, clusterRoleBindingKind].includes(kind);
 }

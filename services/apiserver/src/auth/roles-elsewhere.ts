@@ -1,19 +1,19 @@
 import type { KubeObject } from '@kubelab/api';
 import { bootstrapBindings, bootstrapRoles } from './bootstrap.js';
-import { ruleOf } from './roles/rules.js';
+import { parseRule } from './roles/rules.js';
 
 const users = ['system:kube-scheduler', 'system:kube-controller-manager'];
 /** Kubernetes counts it as an escalation when a controller fills in an aggregated role. */
-const escalates = ruleOf('escalate | rbac.authorization.k8s.io | clusterroles');
+const escalateRule = parseRule('escalate | rbac.authorization.k8s.io | clusterroles');
 
 /** Returns the roles and bindings that kubelab's scheduler and controllers need beyond Kubernetes' own. */
-export function rolesElsewhere(): KubeObject[] {
+export function rolesForExternalCluster(): KubeObject[] {
   return bootstrapBindings({}).flatMap((binding): KubeObject[] => {
     const { name } = binding.metadata;
     const subjects = (binding.subjects ?? []).filter((subject) => users.includes(subject.name));
     const role = bootstrapRoles({}).find(({ metadata }) => metadata.name === name);
     if (role === undefined || !name.startsWith('kubelab:') || subjects.length === 0) return [];
-    const rules = [...(role.rules ?? []), ...(name === 'kubelab:controllers' ? [escalates] : [])];
+    const rules = [...(role.rules ?? []), ...(name === 'kubelab:controllers' ? [escalateRule] : [])];
     return [
       { ...role, metadata: { name }, rules },
       { ...binding, metadata: { name }, subjects },

@@ -40,19 +40,19 @@ export class AvailabilityMeter {
   readonly #reads: Stall;
   readonly #writes: Stall;
   #timer: Timer | undefined;
-  #lookAtMs = Number.POSITIVE_INFINITY;
+  #nextCheckAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
   #isClosed = false;
-  readonly #wrote: (tookMs: number) => void;
+  readonly #recordWriteDuration: (tookMs: number) => void;
 
   constructor(world: Pick<World, 'timers'>, telemetry: Telemetry, store: Store) {
     this.#world = world;
     this.#telemetry = telemetry;
     this.#store = store;
-    this.#wrote = slowRequests(telemetry, 'writes');
+    this.#recordWriteDuration = slowRequests(telemetry, 'writes');
     this.#reads = new Stall(telemetry.tracer, telemetry.instance, 'reads');
     this.#writes = new Stall(telemetry.tracer, telemetry.instance, 'writes');
-    this.#lookWithin(probeEveryMs, telemetry.tracer.nowMs());
+    this.#checkWithin(probeEveryMs, telemetry.tracer.nowMs());
   }
 
   /** Returns the store whose requests are measured. Closing it ends the probes. */
@@ -88,17 +88,17 @@ export class AvailabilityMeter {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#reads.suspect(nowMs);
     this.#writes.suspect(nowMs);
-    this.#lookWithin(0, nowMs);
+    this.#checkWithin(0, nowMs);
   }
 
   #observe<Result>(stall: Stall, response: Promise<Result>): Promise<Result> {
     const { tracer } = this.#telemetry;
     const startMs = tracer.nowMs();
     stall.begin(startMs);
-    this.#lookWithin(probeEveryMs, startMs);
+    this.#checkWithin(probeEveryMs, startMs);
     const finish = (hasResponse: boolean) => {
       const nowMs = tracer.nowMs();
-      if (stall === this.#writes) this.#wrote(nowMs - startMs);
+      if (stall === this.#writes) this.#recordWriteDuration(nowMs - startMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
       this.#reads.succeed(nowMs);
@@ -117,14 +117,14 @@ export class AvailabilityMeter {
     this.#writes.look(nowMs);
   }
 
-  #lookWithin(delayMs: number, nowMs: number): void {
-    if (this.#isClosed || this.#lookAtMs <= nowMs + delayMs) return;
+  #checkWithin(delayMs: number, nowMs: number): void {
+    if (this.#isClosed || this.#nextCheckAtMs <= nowMs + delayMs) return;
     this.#timer?.cancel();
-    this.#lookAtMs = nowMs + delayMs;
-    this.#timer = this.#world.timers.setTimeout(() => this.#look(), delayMs);
+    this.#nextCheckAtMs = nowMs + delayMs;
+    this.#timer = this.#world.timers.setTimeout(() => this.#check(), delayMs);
   }
 
-  #look(): void {
+  #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
     const sinceMs = this.#writes.sinceMs ?? this.#reads.sinceMs;
@@ -132,8 +132,8 @@ export class AvailabilityMeter {
     const isDue = this.#writes.isSuspected || dueMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
-    this.#lookAtMs = Number.POSITIVE_INFINITY;
-    this.#lookWithin(isDue ? pauseMs : dueMs - nowMs, nowMs);
+    this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
+    this.#checkWithin(isDue ? pauseMs : dueMs - nowMs, nowMs);
   }
 
   async #probe(): Promise<void> {

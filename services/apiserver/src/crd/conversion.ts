@@ -62,15 +62,15 @@ export function webhookConverter(
       return copy;
     });
     const converted: KubeObject[] = [];
-    for (const part of inParts(sent)) {
-      const about = `conversion webhook for ${part[0]?.apiVersion}, Kind=${part[0]?.kind}`;
+    for (const part of splitIntoBatches(sent)) {
+      const errorPrefix = `conversion webhook for ${part[0]?.apiVersion}, Kind=${part[0]?.kind}`;
       const received = await convert(part, apiVersion).catch((error: unknown) => {
-        throw failure(`${about} failed: ${messageOf(error)}`);
+        throw failure(`${errorPrefix} failed: ${messageOf(error)}`);
       });
       if (received.length !== part.length)
-        throw failure(`${about} returned ${received.length} objects, expected ${part.length}`);
+        throw failure(`${errorPrefix} returned ${received.length} objects, expected ${part.length}`);
       for (const [at, object] of part.entries())
-        converted.push(checked(object, received[at], { apiVersion, about, at }));
+        converted.push(validateConverted(object, received[at], { apiVersion, about: errorPrefix, at }));
     }
     for (const object of converted) prune(schemas.get(apiVersion) ?? {}, object, true);
     return converted;
@@ -83,7 +83,7 @@ function failure(message: string) {
 }
 
 /** Splits objects into reviews of limited size. */
-function inParts(objects: readonly KubeObject[]): KubeObject[][] {
+function splitIntoBatches(objects: readonly KubeObject[]): KubeObject[][] {
   const parts: KubeObject[][] = [];
   let left = 0;
   for (const object of objects) {
@@ -121,20 +121,20 @@ function convertedObjects(text: string, { uid, version }: { uid: string; version
  * Returns the converted object with the metadata of the original one. Throws if the webhook
  * changed what it must not change.
  */
-function checked(
+function validateConverted(
   original: KubeObject,
   received: unknown,
   { apiVersion, about, at }: { readonly apiVersion: string; readonly about: string; readonly at: number },
 ): KubeObject {
-  const wrong = (what: string, why: string) => failure(`${about} returned invalid ${what}: ${why}`);
+  const invalidError = (what: string, why: string) => failure(`${about} returned invalid ${what}: ${why}`);
   const object = isObject(received) ? received : {};
   if (object.apiVersion !== apiVersion)
-    throw wrong(
+    throw invalidError(
       `object at index ${at}`,
       `invalid groupVersion (expected ${apiVersion}, received ${String(object.apiVersion ?? '')})`,
     );
   if (object.kind !== original.kind)
-    throw wrong(
+    throw invalidError(
       `object at index ${at}`,
       `invalid kind (expected ${original.kind}, received ${String(object.kind ?? '')})`,
     );
@@ -145,7 +145,7 @@ function checked(
     ['uid', 'UID'],
   ] as const) {
     const [was, is] = [original.metadata[key] ?? '', metadata[key] ?? ''];
-    if (was !== is) throw wrong('object', `must have the same ${shown}: ${was} != ${String(is)}`);
+    if (was !== is) throw invalidError('object', `must have the same ${shown}: ${was} != ${String(is)}`);
   }
   const { labels: _labels, annotations: _annotations, ...retained } = original.metadata;
   const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...retained } };
@@ -153,10 +153,10 @@ function checked(
     const given = metadata[field];
     if (given === undefined || given === null) continue;
     const why = metadataProblem(field, given, original);
-    if (why !== undefined) throw wrong('metadata', why);
+    if (why !== undefined) throw invalidError('metadata', why);
     restored.metadata[field] = given as Record<string, string>;
   }
-  if (!isKubeObject(restored)) throw wrong('object', 'it has no apiVersion, kind or metadata');
+  if (!isKubeObject(restored)) throw invalidError('object', 'it has no apiVersion, kind or metadata');
   return restored;
 }
 

@@ -44,7 +44,7 @@ const allVerbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create'
  * After these errors, validation rules are not evaluated, because they would only
  * report the same problems again.
  */
-const blocking = [
+const blockingReasons = [
   'FieldValueNotSupported',
   'FieldValueRequired',
   'FieldValueTooLong',
@@ -126,13 +126,13 @@ function customKind(
 ): CustomKind {
   const scale = scaleOf(version);
   const statusSchema = { properties: { status: schema.properties?.status ?? {} } };
-  const embeds = allSchemas(schema).some(isEmbedded);
+  const hasEmbeddedResources = allSchemas(schema).some(isEmbedded);
   let rules: CompiledRules | undefined;
   return {
     storedApiVersion,
     selectableFields: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
     prune: (object) => prune(schema, object, true),
-    undecodable: (object) => (embeds ? mistypedEmbedded(schema, object, '') : []),
+    undecodable: (object) => (hasEmbeddedResources ? mistypedEmbedded(schema, object, '') : []),
     applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
     validate: (object, old, { subresource, warn }) => {
       const isStatus = subresource === 'status';
@@ -140,7 +140,7 @@ function customKind(
       const errors = [
         ...schemaValueErrors(isStatus ? statusSchema : schema, object, old),
         ...(scale === undefined ? [] : scaleErrors(scale, object, isStatus)),
-        ...(isStatus || !embeds ? [] : embeddedErrors(schema, object, '')),
+        ...(isStatus || !hasEmbeddedResources ? [] : embeddedErrors(schema, object, '')),
         // One repeated item in the old object turns this check off for all lists.
         ...(repeated.length > 0 && listTypeErrors(schema, old, '').length > 0 ? [] : repeated),
       ];
@@ -148,7 +148,8 @@ function customKind(
       rules ??= timeRules('compilation', () => compileRules(schema, ''));
       const { isEmpty, validate } = rules;
       if (isEmpty) return errors;
-      if (errors.some(({ reason }) => blocking.includes(reason))) return [...errors, rulesSkippedError];
+      if (errors.some(({ reason }) => blockingReasons.includes(reason)))
+        return [...errors, rulesSkippedError];
       return [...errors, ...timeRules('evaluation', () => validate(object, old, warn))];
     },
   };

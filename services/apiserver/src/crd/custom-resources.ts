@@ -1,8 +1,8 @@
 import {
   ApiError,
   type CustomResourceDefinition,
+  crdKind,
   deepEqual,
-  definitionKind,
   equalityText,
   groupVersionOf,
   groupVersions,
@@ -25,7 +25,7 @@ import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
 import { type ServedVersion, serveVersion, type TimeRules } from './custom-kind.js';
-import { MadeDocuments } from './made-documents.js';
+import { OpenApiDocumentCache } from './made-documents.js';
 import { decideNames, isTrue } from './names.js';
 import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
@@ -34,7 +34,7 @@ export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 /** Discovery lists only these while a CRD is being deleted, although updates still work. */
 const terminatingVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch'];
 const retryMs = 500;
-const deleting = {
+const terminatingCondition = {
   type: 'Terminating',
   status: 'True',
   reason: 'InstanceDeletionInProgress',
@@ -64,13 +64,13 @@ export class CustomResources {
   #byResource = new Map<string, ServedVersion>();
   #groupVersions: readonly GroupVersion[];
   #documents: CustomDocuments | undefined;
-  readonly #madeDocuments = new MadeDocuments();
+  readonly #documentCache = new OpenApiDocumentCache();
   #stopped = false;
   #markSynced: () => void = () => {};
   /** Resolves once the definitions have been read. */
   readonly #synced: Promise<void>;
   #unfollow = () => {};
-  readonly #working = new Set<string>();
+  readonly #reconciling = new Set<string>();
   /** CRDs that have not been reconciled since the last change. */
   readonly #dirty = new Set<string>();
 
@@ -145,21 +145,21 @@ export class CustomResources {
 
   /** Like groupVersions(), with the verbs that discovery shows. */
   discovered(): readonly GroupVersion[] {
-    const isEnding = (kind: KindInfo) => kind.custom !== undefined && this.#isTerminating(kind);
-    const shown = (kind: KindInfo) => (isEnding(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
+    const isTerminating = (kind: KindInfo) => kind.custom !== undefined && this.#isTerminating(kind);
+    const shown = (kind: KindInfo) => (isTerminating(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
     return this.#groupVersions.map((served) =>
-      served.kinds.some(isEnding) ? { ...served, kinds: served.kinds.map(shown) } : served,
+      served.kinds.some(isTerminating) ? { ...served, kinds: served.kinds.map(shown) } : served,
     );
   }
 
   /** OpenAPI documents of custom resources. Those of v3 have names such as `apis/stable.example.com/v1`. */
   documents(): CustomDocuments {
-    this.#documents ??= this.#madeDocuments.of(this.#world, this.#customGroupVersions());
+    this.#documents ??= this.#documentCache.of(this.#world, this.#customGroupVersions());
     return this.#documents;
   }
 
   get #cache(): WatchCache {
-    return this.#apiObjects.storage.cache(definitionKind);
+    return this.#apiObjects.storage.cache(crdKind);
   }
 
   #served({ group, version, resource }: KindInfo): ServedVersion | undefined {
@@ -260,8 +260,8 @@ export class CustomResources {
    */
   async #reconcile(name: string): Promise<void> {
     this.#dirty.add(name);
-    if (this.#working.has(name)) return;
-    this.#working.add(name);
+    if (this.#reconciling.has(name)) return;
+    this.#reconciling.add(name);
     try {
       while (!this.#stopped && this.#dirty.delete(name)) {
         if (await this.#attempt(name)) continue;
@@ -269,7 +269,7 @@ export class CustomResources {
         await this.#world.timers.sleep(retryMs);
       }
     } finally {
-      this.#working.delete(name);
+      this.#reconciling.delete(name);
     }
   }
 
@@ -279,7 +279,7 @@ export class CustomResources {
       const definition = this.#definitions().find((candidate) => candidate.metadata.name === name);
       if (definition === undefined) return true;
       if (definition.metadata.deletionTimestamp !== undefined) return await this.#cleanUp(definition);
-      await this.#decide(definition);
+      await this.#updateStatus(definition);
       return true;
     } catch (error) {
       if (!(error instanceof ApiError) && !(error instanceof StoreError)) throw error;
@@ -292,7 +292,7 @@ export class CustomResources {
     }
   }
 
-  async #decide(definition: CustomResourceDefinition): Promise<void> {
+  async #updateStatus(definition: CustomResourceDefinition): Promise<void> {
     const { clock } = this.#world;
     const wanted = decideNames(definition, this.#definitions(), clock.nowMs());
     const isTracked = hasFeature(this.#world, 'CRDObservedGenerationTracking');
@@ -301,7 +301,7 @@ export class CustomResources {
     // The decision must take all existing definitions into account.
     await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
     const { name } = definition.metadata;
-    const ref = { kind: definitionKind, namespace: '', name };
+    const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
       const status = decideNames(object as CustomResourceDefinition, this.#definitions(), clock.nowMs());
       const observed = isTracked ? { observedGeneration: object.metadata.generation } : {};
@@ -316,12 +316,16 @@ export class CustomResources {
     if (!finalizers.includes(cleanupFinalizer)) return true;
     const storage = this.#entries.get(name)?.versions.find(({ version }) => version.storage);
     const left = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
-    const ref = { kind: definitionKind, namespace: '', name };
+    const ref = { kind: crdKind, namespace: '', name };
     if (left > 0) {
       await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
         const { status } = object as CustomResourceDefinition;
         if (status !== undefined)
-          status.conditions = withCondition(status.conditions, deleting, this.#world.clock.nowMs());
+          status.conditions = withCondition(
+            status.conditions,
+            terminatingCondition,
+            this.#world.clock.nowMs(),
+          );
       });
       return false;
     }
@@ -369,12 +373,12 @@ function isServedAlike(a: CustomResourceDefinition, b: CustomResourceDefinition)
 }
 
 function sameStatus(a: CustomResourceDefinition['status'], b: CustomResourceDefinition['status']): boolean {
-  const essence = (status: CustomResourceDefinition['status']) =>
+  const comparable = (status: CustomResourceDefinition['status']) =>
     jsonText([
       [...(status?.conditions ?? [])]
         .map(({ type, status: is, reason, message }) => [type, is, reason, message])
         .sort(),
       equalityText(status?.acceptedNames ?? {}),
     ]);
-  return essence(a) === essence(b);
+  return comparable(a) === comparable(b);
 }

@@ -14,7 +14,7 @@ interface ServedGroup {
  * The OpenAPI documents of custom resources. Large CRDs produce megabytes, so a group's document is
  * rebuilt only if one of its kinds has changed, and the v2 document only if a client requests it.
  */
-export class MadeDocuments {
+export class OpenApiDocumentCache {
   #v3 = new Map<string, { readonly served: readonly ServedVersion[]; readonly document: Document }>();
 
   of(cluster: Versioned, groups: readonly ServedGroup[]): CustomDocuments {

@@ -22,12 +22,12 @@ export function decideNames(
 ): Status {
   const wanted = definition.spec?.names ?? { kind: '', plural: '' };
   const group = definition.spec?.group;
-  const rivals = others.filter(
+  const competingCrds = others.filter(
     (rival) => rival.spec?.group === group && rival.metadata.name !== definition.metadata.name,
   );
-  const taken = takenNames(definition, rivals);
+  const taken = takenNames(definition, competingCrds);
   const conflicts: { readonly reason: string; readonly message: string }[] = [];
-  const free = (names: string | readonly string[], used: ReadonlySet<string>, reason: string) => {
+  const checkAvailable = (names: string | readonly string[], used: ReadonlySet<string>, reason: string) => {
     const texts = [names]
       .flat()
       .filter((name) => used.has(name))
@@ -37,17 +37,17 @@ export function decideNames(
     return texts.length === 0;
   };
   const accepted: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
-  if (free(wanted.plural, taken.resources, 'PluralConflict')) accepted.plural = wanted.plural;
+  if (checkAvailable(wanted.plural, taken.resources, 'PluralConflict')) accepted.plural = wanted.plural;
   const singular = wanted.singular ?? wanted.kind.toLowerCase();
-  if (free(singular, taken.resources, 'SingularConflict')) accepted.singular = singular;
-  if (free(wanted.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
+  if (checkAvailable(singular, taken.resources, 'SingularConflict')) accepted.singular = singular;
+  if (checkAvailable(wanted.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
     accepted.shortNames = wanted.shortNames;
-  if (free(wanted.kind, taken.kinds, 'KindConflict')) accepted.kind = wanted.kind;
+  if (checkAvailable(wanted.kind, taken.kinds, 'KindConflict')) accepted.kind = wanted.kind;
   const listKind = wanted.listKind ?? `${wanted.kind}List`;
-  if (free(listKind, taken.kinds, 'ListKindConflict')) accepted.listKind = listKind;
+  if (checkAvailable(listKind, taken.kinds, 'ListKindConflict')) accepted.listKind = listKind;
   accepted.categories = wanted.categories;
   const last = conflicts.at(-1);
-  const named: Condition =
+  const namesCondition: Condition =
     last === undefined
       ? { type: 'NamesAccepted', status: 'True', reason: 'NoConflicts', message: 'no conflicts found' }
       : {
@@ -56,8 +56,8 @@ export function decideNames(
           ...last,
         };
   const changes = isTrue(definition, 'Established')
-    ? [named]
-    : [named, establishedCondition(definition, last === undefined)];
+    ? [namesCondition]
+    : [namesCondition, establishedCondition(definition, last === undefined)];
   const approval = approvalCondition(definition);
   if (approval !== undefined) changes.unshift(approval);
   const conditions = changes.reduce(
@@ -73,9 +73,9 @@ export function decideNames(
 }
 
 /** A CRD whose objects cannot be converted is not served, until its caBundle is corrected. */
-function establishedCondition({ spec }: CustomResourceDefinition, isNamed: boolean): Condition {
+function establishedCondition({ spec }: CustomResourceDefinition, namesAccepted: boolean): Condition {
   const type = 'Established';
-  if (!isNamed)
+  if (!namesAccepted)
     return { type, status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' };
   const { caBundle = '' } = spec?.conversion?.webhook?.clientConfig ?? {};
   if (caBundle !== '' && !isCaBundle(caBundle)) {
@@ -87,24 +87,27 @@ function establishedCondition({ spec }: CustomResourceDefinition, isNamed: boole
 }
 
 /** CRDs with accepted names come first, then older ones. All apiservers use the same order. */
-function goesBefore(definition: CustomResourceDefinition, other: CustomResourceDefinition): boolean {
+function hasPrecedence(definition: CustomResourceDefinition, other: CustomResourceDefinition): boolean {
   if (isTrue(definition, 'NamesAccepted') !== isTrue(other, 'NamesAccepted'))
     return isTrue(definition, 'NamesAccepted');
-  const age = ({ metadata }: CustomResourceDefinition) =>
+  const sortKey = ({ metadata }: CustomResourceDefinition) =>
     `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
-  return age(definition) < age(other);
+  return sortKey(definition) < sortKey(other);
 }
 
 /**
  * Returns the names that competing CRDs hold: their accepted names or, for a CRD that has precedence and no
  * status conditions yet, its requested names.
  */
-function takenNames(definition: CustomResourceDefinition, rivals: readonly CustomResourceDefinition[]) {
+function takenNames(
+  definition: CustomResourceDefinition,
+  competingCrds: readonly CustomResourceDefinition[],
+) {
   const taken = (listed: (names: Names) => (string | undefined)[]) => {
     const acceptedNames = listed(definition.status?.acceptedNames);
-    const held = rivals.flatMap((rival) => {
+    const held = competingCrds.flatMap((rival) => {
       const accepted = listed(rival.status?.acceptedNames);
-      if (!goesBefore(rival, definition)) return accepted.filter((name) => !acceptedNames.includes(name));
+      if (!hasPrecedence(rival, definition)) return accepted.filter((name) => !acceptedNames.includes(name));
       return rival.status?.conditions?.length ? accepted : listed(rival.spec.names);
     });
     return new Set(held.flatMap((name) => name || []));

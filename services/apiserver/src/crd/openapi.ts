@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { Document, SwaggerPart } from '../openapi/contract.js';
 import { documentOf, makeDocument, swaggerPartOf } from '../openapi/documents.js';
-import { collect, gvk, reference } from '../openapi/schemas.js';
+import { collectSchemas, gvk, reference } from '../openapi/schemas.js';
 import { openApiName, type ServedVersion } from './custom-kind.js';
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
@@ -45,8 +45,8 @@ export function customDocument(
     schemas[`${name}List`] = listSchema(name, kind);
     return { ...kind, schema: name };
   });
-  collect(cluster, 'v3', objectMeta, schemas);
-  collect(cluster, 'v3', listMeta, schemas);
+  collectSchemas(cluster, 'v3', objectMeta, schemas);
+  collectSchemas(cluster, 'v3', listMeta, schemas);
   return makeDocument(documentOf(cluster, kinds, schemas));
 }
 
@@ -55,7 +55,7 @@ export function customSwagger(served: readonly ServedVersion[]): SwaggerPart {
   const definitions: Record<string, unknown> = {};
   const kinds = served.map(({ kind, schema }): KindInfo => {
     const name = openApiName(kind.group, kind.version, kind.kind);
-    const plain = plainSchema(schema);
+    const plain = toV2Schema(schema);
     const properties = isObject(plain.properties) ? plain.properties : {};
     const metadata = { ...reference('v2', objectMeta), description: metadataText };
     const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvk(kind)] };
@@ -87,7 +87,7 @@ const alternatives = ['allOf', 'anyOf', 'oneOf', 'not', 'nullable'];
  * Values that may be null, or an integer or string, get no type, so that clients do not reject what the
  * server accepts. The same applies to objects with unknown fields.
  */
-function plainSchema(schema: Schema): Record<string, unknown> {
+function toV2Schema(schema: Schema): Record<string, unknown> {
   const { description } = schema;
   const described = description === undefined ? {} : { description };
   if (schema.nullable === true) return described;
@@ -97,13 +97,13 @@ function plainSchema(schema: Schema): Record<string, unknown> {
   const [items, additional, properties] = [itemsOf(schema), additionalOf(schema), propertiesOf(schema)];
   return {
     ...rest,
-    ...(items === undefined ? {} : { items: plainSchema(items) }),
-    ...(additional === undefined ? {} : { additionalProperties: plainSchema(additional) }),
+    ...(items === undefined ? {} : { items: toV2Schema(items) }),
+    ...(additional === undefined ? {} : { additionalProperties: toV2Schema(additional) }),
     ...(schema.properties === undefined
       ? {}
       : {
           properties: Object.fromEntries(
-            [...properties].map(([name, property]) => [name, plainSchema(property)]),
+            [...properties].map(([name, property]) => [name, toV2Schema(property)]),
           ),
         }),
   };

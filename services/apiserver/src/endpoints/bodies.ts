@@ -13,7 +13,7 @@ import {
   type KubeObject,
   statusErrors,
   undeclaredText,
-  untypedIntent,
+  untypedIntentError,
   type Versioned,
 } from '@kubelab/api';
 import type { Patch } from '../objects/patches.js';
@@ -21,11 +21,11 @@ import type { ApiCall } from '../request/contract.js';
 import { readBoolean } from '../request/request-info.js';
 import type { RequestScope } from '../request/scope.js';
 import {
-  applyStrictness,
   invalidPatch,
-  patchStrictness,
-  restoringText,
-  wholeStrictness,
+  strategicPatchErrorText,
+  validateApplyFields,
+  validateObjectFields,
+  validatePatchFields,
 } from './field-validation.js';
 import {
   assertBodyType,
@@ -87,7 +87,7 @@ export function decodeBody(request: BodyRequest): KubeObject {
   // Protobuf has no unknown fields. Fields of later versions are dropped silently, like disabled ones.
   const cluster = contentType(call) === protobufType ? undefined : scope.world;
   const { object, unknownFields } = decodeObject(kind, value, cluster);
-  wholeStrictness(
+  validateObjectFields(
     call,
     kind,
     [...duplicates, ...unknownFields.map((field) => `unknown field "${field}"`)],
@@ -114,7 +114,7 @@ export function readPatch(request: BodyRequest, parent = request.kind): Patch {
   if (type === 'apply') {
     const intent = decodeDeclared(kind, value, scope.world);
     const isChanged = kind.custom === undefined && isKubeObject(value) && !deepEqual(value, intent);
-    applyStrictness(call, duplicates, scope);
+    validateApplyFields(call, duplicates, scope);
     return {
       type,
       intent,
@@ -126,11 +126,11 @@ export function readPatch(request: BodyRequest, parent = request.kind): Patch {
   const bodyFindings = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
   const unknownFields = (fields: readonly string[], outcome: unknown) => {
     const findings = [...bodyFindings, ...fields.map((field) => `unknown field "${field}"`)];
-    patchStrictness(call, findings, scope, () => (type === 'strategic' ? value : jsonText(outcome)));
+    validatePatchFields(call, findings, scope, () => (type === 'strategic' ? value : jsonText(outcome)));
   };
   const undecodable = (error: ApiError, outcome: unknown) =>
     type === 'strategic'
-      ? invalidPatch(restoringText(error.message), value)
+      ? invalidPatch(strategicPatchErrorText(error.message), value)
       : invalidPatch(error.message.replace(/^.*? cannot be handled as a \w+: /, ''), jsonText(outcome));
   return { type, patch: value, unknownFields, undecodable };
 }
@@ -148,7 +148,7 @@ function decodeDeclared(kind: KindInfo, intent: unknown, cluster: Versioned): Ku
     );
   const { object, unknownFields } = decodeIntent(kind, intent, cluster);
   const text = undeclaredText(kind, intent, unknownFields, cluster);
-  if (text !== undefined) throw untypedIntent(kind, object, text);
+  if (text !== undefined) throw untypedIntentError(kind, object, text);
   return object;
 }
 

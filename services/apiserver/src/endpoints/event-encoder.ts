@@ -51,12 +51,14 @@ export class EventEncoder {
   event(type: 'ADDED' | 'MODIFIED', stored: StoredObject): Uint8Array {
     if (this.#isPlainJson) return stored.encoded(type, () => Buffer.concat([starts[type], stored.json, end]));
     const { form } = this.#form;
-    if (form === 'object') return stored.encoded(this.#sharedAs(type), () => this.#frameOf(type, stored));
+    if (form === 'object') return stored.encoded(this.#cacheKey(type), () => this.#frameOf(type, stored));
     if (form === 'partial')
-      return stored.encoded(this.#sharedAs(type), () => this.#line(type, this.#shaped(stored.object)));
+      return stored.encoded(this.#cacheKey(type), () =>
+        this.#encode(type, this.#inRequestedForm(stored.object)),
+      );
     // Not shared: rows contain ages relative to now, and only the first row of a watch
     // contains the column definitions.
-    return this.#line(type, this.#shaped(stored.object));
+    return this.#encode(type, this.#inRequestedForm(stored.object));
   }
 
   /** Encodes a DELETED event: the last state of the object, with the revision of its deletion. */
@@ -64,9 +66,9 @@ export class EventEncoder {
     const encode = () => {
       const object = previous.peek();
       const metadata = { ...object.metadata, resourceVersion: String(revision) };
-      return this.#line('DELETED', this.#shaped({ ...object, metadata }));
+      return this.#encode('DELETED', this.#inRequestedForm({ ...object, metadata }));
     };
-    return this.#form.form === 'table' ? encode() : previous.encoded(this.#sharedAs('DELETED'), encode);
+    return this.#form.form === 'table' ? encode() : previous.encoded(this.#cacheKey('DELETED'), encode);
   }
 
   bookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
@@ -81,22 +83,22 @@ export class EventEncoder {
         metadata: { resourceVersion, ...annotated },
       };
       const rows = annotations === undefined ? [] : [{ cells: [], object }];
-      return this.#line('BOOKMARK', { ...head, metadata: { resourceVersion }, rows });
+      return this.#encode('BOOKMARK', { ...head, metadata: { resourceVersion }, rows });
     }
     const metadata = { resourceVersion, ...annotated };
     const head =
       form === 'partial'
         ? { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}` }
         : this.#typeMeta();
-    return this.#line('BOOKMARK', { ...head, metadata });
+    return this.#encode('BOOKMARK', { ...head, metadata });
   }
 
   error(error: ApiError): Uint8Array {
-    return this.#line('ERROR', error.status);
+    return this.#encode('ERROR', error.status);
   }
 
   /** The name under which an encoded event is kept for other watchers that want the same form. */
-  #sharedAs(event: string): string {
+  #cacheKey(event: string): string {
     const { form, version, type } = this.#form;
     return `${event} ${form} ${version}${type === protobufType ? ' protobuf' : ''}`;
   }
@@ -106,7 +108,7 @@ export class EventEncoder {
     return watchFrame(type, enveloped(groupVersionOf(this.#kind), this.#kind.kind, message));
   }
 
-  #line(type: string, object: object): Uint8Array {
+  #encode(type: string, object: object): Uint8Array {
     if (this.#form.type === protobufType) return watchFrame(type, encodeProtobuf(object));
     return encoder.encode(`${jsonText({ type, object })}\n`);
   }
@@ -115,7 +117,7 @@ export class EventEncoder {
     return { kind: this.#kind.kind, apiVersion: groupVersionOf(this.#kind) };
   }
 
-  #shaped(object: StoredObject['object']): object {
+  #inRequestedForm(object: StoredObject['object']): object {
     const { form, version } = this.#form;
     if (form === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
     if (form === 'partial') return partialMetadata(object, version);

@@ -8,13 +8,13 @@ import type { StreamChunk } from '../request/contract.js';
 export const queueMax = 10_000;
 export const queueBytesMax = 64 * 2 ** 20;
 
-interface Waiting extends StreamChunk {
+interface QueuedEvent extends StreamChunk {
   readonly span?: Span | undefined;
 }
 
 /** Bounded queue between the watch cache and one watcher. */
 export class EventQueue {
-  #items: Waiting[] = [];
+  #items: QueuedEvent[] = [];
   #bytes = 0;
   #wake: (() => void) | undefined;
   #finished = false;

@@ -17,7 +17,7 @@ import type { RequestScope } from '../request/scope.js';
  * rejected with 400, patches with 422, because the error is in the patched object. Findings are
  * texts such as `unknown field "spec.foo"`.
  */
-export function wholeStrictness(
+export function validateObjectFields(
   call: ApiCall,
   kind: KindInfo,
   findings: readonly string[],
@@ -43,7 +43,7 @@ export function invalidPatch(why: string, badValue: unknown): ApiError {
  * Kubernetes does not decode the outcome of a strategic merge patch from JSON, so it reports a value of a
  * wrong type in other words, such as `cannot restore slice from map`.
  */
-export function restoringText(decodingError: string): string {
+export function strategicPatchErrorText(decodingError: string): string {
   const found = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
   if (found === null) return decodingError;
   const [, type = '', name = ''] = found;
@@ -59,7 +59,7 @@ export function restoringText(decodingError: string): string {
 /**
  * `badValue` returns the value to which the findings refer: the patched object, or a strategic merge patch.
  */
-export function patchStrictness(
+export function validatePatchFields(
   call: ApiCall,
   findings: readonly string[],
   scope: RequestScope,
@@ -70,7 +70,7 @@ export function patchStrictness(
 }
 
 /** `findings` are the repeated keys in an apply. */
-export function applyStrictness(call: ApiCall, findings: readonly string[], scope: RequestScope): void {
+export function validateApplyFields(call: ApiCall, findings: readonly string[], scope: RequestScope): void {
   if (isRefused(call, findings, scope))
     throw statusErrors.badRequest(
       `error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  ${findings.join('\n  ')}`,

@@ -6,7 +6,7 @@ import type { StreamChunk, Upgrade } from '../request/contract.js';
  * Keeps the flow control seats of a request until its long response has been read, or the client has
  * disconnected, but at most for `timeoutMs`: clients that read slowly must not take the seats of others.
  */
-export function heldUntilRead(
+export function holdSeatsUntilRead(
   { timers }: Pick<World, 'timers'>,
   body: AsyncIterable<StreamChunk>,
   { release, signal, timeoutMs }: { release: Release; signal: AbortSignal; timeoutMs: number },
@@ -36,7 +36,7 @@ export async function* held(
   }
 }
 
-export function heldUpgrade(upgrade: Upgrade, release: Release): Upgrade {
+export function releaseOnClose(upgrade: Upgrade, release: Release): Upgrade {
   const close = () => {
     release();
     upgrade.close();

@@ -38,12 +38,12 @@ const valueBytesMax = 10 * 2 ** 20;
 function listValue(context: ListContext, page: readonly StoredObject[]): unknown {
   if (bytesOf(page) > valueBytesMax) return undefined;
   const form = { ...context.form, type: jsonForm.type };
-  return parseExact(whole(writerFor({ ...context, form }, page.length === 0), page).toString());
+  return parseExact(encodeWhole(writerFor({ ...context, form }, page.length === 0), page).toString());
 }
 
 const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.bytes, 0);
 
-function whole(writer: Writer, page: readonly StoredObject[]): Buffer {
+function encodeWhole(writer: Writer, page: readonly StoredObject[]): Buffer {
   const written = page.flatMap((stored, at) => writer.item(stored, at === 0));
   return Buffer.concat([encoder.encode(writer.head), ...written, encoder.encode(writer.tail)]);
 }
@@ -53,11 +53,11 @@ async function encodedList(context: ListContext, page: readonly StoredObject[]):
   const headers = { 'content-type': context.form.type };
   const writer = writerFor(context, page.length === 0);
   if (bytesOf(page) > pieceBytes)
-    return { code: 200, headers, body: pieces(writer, page, context), finite: true };
-  return { code: 200, headers, body: new Uint8Array(whole(writer, page)) };
+    return { code: 200, headers, body: encodeChunks(writer, page, context), finite: true };
+  return { code: 200, headers, body: new Uint8Array(encodeWhole(writer, page)) };
 }
 
-async function* pieces(
+async function* encodeChunks(
   writer: Writer,
   page: readonly StoredObject[],
   context: ListContext,
@@ -135,16 +135,16 @@ function jsonWriter(
   head: object,
   key: 'items' | 'rows',
   empty: boolean,
-  shaped: (stored: StoredObject) => unknown,
+  toItem: (stored: StoredObject) => unknown,
 ): Writer {
   if (!wantsPretty(call)) {
     return {
       head: `${JSON.stringify(head).slice(0, -1)},"${key}":[`,
-      item: (stored, first) => [encoder.encode(`${first ? '' : ','}${jsonText(shaped(stored))}`)],
+      item: (stored, first) => [encoder.encode(`${first ? '' : ','}${jsonText(toItem(stored))}`)],
       tail: ']}\n',
     };
   }
-  const indented = (stored: StoredObject) => jsonText(shaped(stored), 2).replaceAll('\n', '\n    ');
+  const indented = (stored: StoredObject) => jsonText(toItem(stored), 2).replaceAll('\n', '\n    ');
   return {
     head: `${JSON.stringify(head, null, 2).slice(0, -2)},\n  "${key}": [`,
     item: (stored, first) => [encoder.encode(`${first ? '' : ','}\n    ${indented(stored)}`)],

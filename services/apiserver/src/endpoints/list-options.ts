@@ -25,10 +25,10 @@ export function readListOptions(query: Query, verb: 'list' | 'watch'): ListOptio
   const timeoutSeconds = readInteger(query, 'timeoutSeconds');
   const sendInitialEvents =
     query.sendInitialEvents === undefined ? undefined : readBoolean(query, 'sendInitialEvents');
-  const findings =
-    verb === 'watch' ? watchFindings(query, sendInitialEvents !== undefined) : listFindings(query);
-  if (findings.length > 0)
-    throw statusErrors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', findings);
+  const errors =
+    verb === 'watch' ? watchOptionErrors(query, sendInitialEvents !== undefined) : listOptionErrors(query);
+  if (errors.length > 0)
+    throw statusErrors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors);
   const match = text('resourceVersionMatch');
   return {
     limit: Math.max(0, limit),
@@ -49,40 +49,40 @@ export function allowsStale(options: ListOptions, verb: 'list' | 'watch'): boole
   return match === undefined ? limit === 0 || resourceVersion === 0 : match === 'NotOlderThan';
 }
 
-function listFindings(query: Query): FieldError[] {
-  const findings: FieldError[] = [];
+function listOptionErrors(query: Query): FieldError[] {
+  const errors: FieldError[] = [];
   const field = 'resourceVersionMatch';
   const match = query[field]?.[0] ?? '';
-  const forbid = (detail: string, path = field) => findings.push(fieldErrors.forbidden(path, detail));
+  const forbid = (detail: string, path = field) => errors.push(fieldErrors.forbidden(path, detail));
   if (match !== '') {
     const version = query.resourceVersion?.[0] ?? '';
     if (version === '') forbid('resourceVersionMatch is forbidden unless resourceVersion is provided');
     if ((query.continue?.[0] ?? '') !== '')
       forbid('resourceVersionMatch is forbidden when continue is provided');
     if (match !== 'Exact' && match !== 'NotOlderThan')
-      findings.push(fieldErrors.notSupported(field, match, ['Exact', 'NotOlderThan', '']));
+      errors.push(fieldErrors.notSupported(field, match, ['Exact', 'NotOlderThan', '']));
     if (match === 'Exact' && version === '0')
       forbid('resourceVersionMatch "exact" is forbidden for resourceVersion "0"');
   }
   if (query.sendInitialEvents !== undefined)
     forbid('sendInitialEvents is forbidden for list', 'sendInitialEvents');
-  return findings;
+  return errors;
 }
 
-function watchFindings(query: Query, sendsInitial: boolean): FieldError[] {
-  const findings: FieldError[] = [];
+function watchOptionErrors(query: Query, sendsInitial: boolean): FieldError[] {
+  const errors: FieldError[] = [];
   const field = 'resourceVersionMatch';
   const match = query[field]?.[0] ?? '';
-  const forbid = (detail: string) => findings.push(fieldErrors.forbidden(field, detail));
+  const forbid = (detail: string) => errors.push(fieldErrors.forbidden(field, detail));
   if (sendsInitial && match !== 'NotOlderThan')
     forbid('sendInitialEvents requires setting resourceVersionMatch to NotOlderThan');
-  if (match === '') return findings;
+  if (match === '') return errors;
   if (!sendsInitial)
     forbid('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided');
-  if (match !== 'NotOlderThan') findings.push(fieldErrors.notSupported(field, match, ['NotOlderThan']));
+  if (match !== 'NotOlderThan') errors.push(fieldErrors.notSupported(field, match, ['NotOlderThan']));
   if ((query.continue?.[0] ?? '') !== '')
     forbid('resourceVersionMatch is forbidden when continue is provided');
-  return findings;
+  return errors;
 }
 
 /** Returns undefined if the parameter is unset. Throws 400 if it is invalid. */

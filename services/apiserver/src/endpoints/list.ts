@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { collectionPrefixText } from '../storage/keys.js';
-import { Pace, type Turns } from '../storage/pace.js';
+import { type EventLoop, Pace } from '../storage/pace.js';
 import type { Listing, Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import type { WatchCache } from '../storage/watch-cache.js';
@@ -26,7 +26,7 @@ import {
 } from './list-options.js';
 import type { AcceptedForm } from './negotiate.js';
 
-export type Selects = (stored: StoredObject) => boolean;
+export type ObjectFilter = (stored: StoredObject) => boolean;
 
 /** The selection of a list or watch by namespace, name, labels and fields. */
 export function selection(
@@ -34,7 +34,7 @@ export function selection(
   namespace: string,
   name: string,
   call: Pick<ApiCall, 'query'>,
-): { selects: Selects; filtered: boolean } {
+): { selects: ObjectFilter; filtered: boolean } {
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const fields = parseFieldSelector(call.query.fieldSelector?.[0] ?? '');
   assertSelectable(kind, fields);
@@ -46,10 +46,10 @@ export function selection(
   const filtered = labels.length + fields.length > 0;
   const prefix = namespace === '' ? '' : collectionPrefixText(kind, namespace);
   const suffix = name === '' ? '' : `/${name}`;
-  const matches: Selects = ({ object }) =>
+  const matches: ObjectFilter = ({ object }) =>
     matchesAll(labels, object.metadata.labels) && matchesFields(fields, object, kind.custom !== undefined);
   // The cache decodes an object only if a selector looks into it.
-  const selects: Selects = (stored) =>
+  const selects: ObjectFilter = (stored) =>
     stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!filtered || matches(stored));
   return { selects, filtered };
 }
@@ -78,7 +78,7 @@ export interface ListRequest {
 export async function list(request: ListRequest): Promise<ApiReply> {
   const { storage, kind, call, form } = request;
   const { objects, metadata } = await listPage(request);
-  return listReply({ call, kind, form, metadata, ...turnsOf(storage) }, objects);
+  return listReply({ call, kind, form, metadata, ...pacingContext(storage) }, objects);
 }
 
 /** Returns the objects that the query selects, and the metadata of their list. */
@@ -86,8 +86,8 @@ export async function listPage(request: ListRequest) {
   const { kind, namespace, call, warn } = request;
   const { selects, filtered } = selection(kind, namespace, '', call);
   const options = readListOptions(call.query, 'list');
-  const { objects, undecodable, revision, rest } = await source(request, options, selects);
-  if (undecodable.length > 0) warn(missingText(undecodable));
+  const { objects, undecodable, revision, rest } = await readListing(request, options, selects);
+  if (undecodable.length > 0) warn(undecodableWarning(undecodable));
   const metadata = {
     resourceVersion: String(revision),
     ...(rest === undefined
@@ -99,7 +99,7 @@ export async function listPage(request: ListRequest) {
 }
 
 /** The clock and pauses for long responses, and the time to which ages in them refer. */
-export function turnsOf(storage: Storage): Turns & Versioned & { readonly nowMs: number } {
+export function pacingContext(storage: Storage): EventLoop & Versioned & { readonly nowMs: number } {
   return {
     turn: storage.beginWork(),
     monotonicMs: () => storage.monotonicMs(),
@@ -122,7 +122,11 @@ export function turnsOf(storage: Storage): Turns & Versioned & { readonly nowMs:
  *
  * Instead of the store, the cache is used if it still knows the objects of that revision.
  */
-async function source(request: ListRequest, options: ListOptions, selects: Selects): Promise<Listing> {
+async function readListing(
+  request: ListRequest,
+  options: ListOptions,
+  selects: ObjectFilter,
+): Promise<Listing> {
   const { storage, kind, namespace, call } = request;
   const { resourceVersion, limit } = options;
   const cache = storage.cache(kind);
@@ -151,11 +155,11 @@ async function source(request: ListRequest, options: ListOptions, selects: Selec
 async function cachedPage(
   { storage, kind, namespace }: ListRequest,
   { after, limit }: { readonly after: string; readonly limit: number },
-  selects: Selects,
+  selects: ObjectFilter,
 ): Promise<Listing> {
   const cache = storage.cache(kind);
   const { undecodable, revision } = cache;
-  const pace = new Pace(turnsOf(storage));
+  const pace = new Pace(pacingContext(storage));
   const all: StoredObject[] = [];
   for (const stored of cache.page(namespace, after)) {
     if (selects(stored)) all.push(stored);
@@ -172,7 +176,7 @@ async function pageAtRevision(
   request: ListRequest,
   revision: number,
   limit: number,
-  selects: Selects,
+  selects: ObjectFilter,
 ): Promise<Listing> {
   const current = await request.storage.currentRevision();
   if (revision > current) throw statusErrors.tooLargeResourceVersion(revision, current);
@@ -183,7 +187,7 @@ async function pageAtRevision(
 async function storePage(
   { storage, kind, namespace }: ListRequest,
   options: { readonly after: string; readonly revision: number; readonly limit: number },
-  selects: Selects,
+  selects: ObjectFilter,
 ): Promise<Listing> {
   const { revision } = options;
   const limit = options.limit === 0 ? Number.POSITIVE_INFINITY : options.limit;
@@ -216,7 +220,7 @@ async function storePage(
 async function continuedPage(
   request: ListRequest,
   from: Continuation & { readonly revision: number; readonly limit: number },
-  selects: Selects,
+  selects: ObjectFilter,
 ): Promise<Listing> {
   try {
     return await storePage(request, from, selects);
@@ -235,7 +239,7 @@ const expiredText =
   'modified, or deleted between the time the first chunk was returned and now may show up in the list.';
 
 /** The text is sent as a Warning header, so it contains printable ASCII only. */
-function missingText(keys: readonly string[]): string {
+function undecodableWarning(keys: readonly string[]): string {
   const named = keys.slice(0, undecodableNamedMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
   const more = keys.length > named.length ? ` and ${keys.length - named.length} more` : '';
   return `left out, since the store holds no object there: ${named.join(', ')}${more}`;

@@ -26,7 +26,7 @@ import { objectKeyText } from '../storage/keys.js';
 import { type ReadObject, writtenLine } from '../storage/stored-json.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { decodeBody, readPatch } from './bodies.js';
-import { listPage, turnsOf } from './list.js';
+import { listPage, pacingContext } from './list.js';
 import { listReply } from './list-body.js';
 import { readInteger, readResourceVersion } from './list-options.js';
 import {
@@ -67,13 +67,13 @@ export async function getObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, namespace, name, apiObjects } = request;
   const found = await (notOlderThan === undefined
     ? apiObjects.storage.read(kind, namespace, name)
-    : cached(request, notOlderThan));
+    : readFromCache(request, notOlderThan));
   if (found === undefined) throw statusErrors.notFound(kind, name);
   return replyInForm(request, 200, found);
 }
 
 /** Reads from the cache without querying the store, because every state since `revision` is new enough. */
-async function cached(request: ObjectCall, revision: number): Promise<ReadObject | undefined> {
+async function readFromCache(request: ObjectCall, revision: number): Promise<ReadObject | undefined> {
   const { kind, namespace, name, apiObjects, call } = request;
   const cache = apiObjects.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
@@ -116,7 +116,7 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, apiObjects, call, form } = request;
   const scope = deletionScope(request);
   const { object, gone } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
-  if (!gone && olderPolicy(sentDeleteOptions(call)) === 'Background')
+  if (!gone && legacyPropagationPolicy(sentDeleteOptions(call)) === 'Background')
     return objectReply(request, 202, object);
   if (!gone || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
@@ -152,9 +152,9 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
     warn: scope.warn,
   });
   const remove = async ({ object }: StoredObject) => {
-    const { namespace: inside = '', name } = object.metadata;
+    const { namespace: objectNamespace = '', name } = object.metadata;
     try {
-      await apiObjects.delete(scope, { kind, namespace: inside, name }, options);
+      await apiObjects.delete(scope, { kind, namespace: objectNamespace, name }, options);
     } catch (error) {
       if (!isNotFound(error)) throw error; // Another client has deleted the object already.
     }
@@ -164,7 +164,7 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   // Like Kubernetes, stop at the first refusal, unless the whole namespace is being deleted.
   if (isTerminating) await removeInBatches(chosen, remove);
   else for (const stored of chosen) await remove(stored);
-  return listReply({ call, kind, form, metadata, ...turnsOf(apiObjects.storage) }, chosen);
+  return listReply({ call, kind, form, metadata, ...pacingContext(apiObjects.storage) }, chosen);
 }
 
 /** The deletions of a batch share the store's flushes. Tries all objects, then throws the first error. */
@@ -215,14 +215,14 @@ function sentDeleteOptions(call: ApiCall): Record<string, unknown> {
 }
 
 /** Translates `orphanDependents`, the predecessor of `propagationPolicy`. */
-function olderPolicy({ orphanDependents: given }: Record<string, unknown>): string | undefined {
+function legacyPropagationPolicy({ orphanDependents: given }: Record<string, unknown>): string | undefined {
   if (typeof given !== 'boolean') return undefined;
   return given ? 'Orphan' : 'Background';
 }
 
 export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
   const grace = body.gracePeriodSeconds ?? undefined;
-  const [named, older] = [body.propagationPolicy ?? undefined, olderPolicy(body)];
+  const [named, older] = [body.propagationPolicy ?? undefined, legacyPropagationPolicy(body)];
   const policy = named ?? older;
   if (grace !== undefined && !Number.isInteger(grace))
     throw statusErrors.badRequest('gracePeriodSeconds: must be an integer');

@@ -74,11 +74,11 @@ const handlers: Readonly<
   TokenReview: ({ tokens }, _call, spec) => reviewToken(tokens, spec),
   SelfSubjectAccessReview: ({ authorizer }, { user }, spec, metadata) => {
     assertValid([...attributeErrors(spec), ...metadataErrors(metadata)]);
-    return accessOf(authorizer, user, spec);
+    return reviewAccess(authorizer, user, spec);
   },
   SubjectAccessReview: ({ authorizer }, _call, spec, metadata) => {
     assertValid([...attributeErrors(spec), ...subjectErrors(spec), ...metadataErrors(metadata)]);
-    return accessOf(authorizer, subjectOf(spec), spec);
+    return reviewAccess(authorizer, subjectOf(spec), spec);
   },
   LocalSubjectAccessReview: ({ authorizer }, call, spec, metadata) => {
     assertValid([
@@ -87,7 +87,7 @@ const handlers: Readonly<
       ...metadataErrors(metadata, 'must be empty except for namespace'),
       ...localErrors(spec, namespaceOf(call)),
     ]);
-    return accessOf(authorizer, subjectOf(spec), spec);
+    return reviewAccess(authorizer, subjectOf(spec), spec);
   },
   SelfSubjectRulesReview: ({ authorizer }, { user }, spec) => {
     const { namespace } = spec;
@@ -139,7 +139,7 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   };
 }
 
-function accessOf(authorizer: Authorizer, user: UserInfo, spec: Spec): object {
+function reviewAccess(authorizer: Authorizer, user: UserInfo, spec: Spec): object {
   const { allowed, reason } = authorizer.authorize(user, attributesOf(spec));
   const { evaluationError } = reviewSelectors(
     isObject(spec.resourceAttributes) ? spec.resourceAttributes : {},
@@ -154,7 +154,7 @@ function accessOf(authorizer: Authorizer, user: UserInfo, spec: Spec): object {
 /** The user of a review. Like in Kubernetes, no groups are added to those of the request. */
 function subjectOf(spec: Spec): UserInfo {
   const groups = Array.isArray(spec.groups) ? spec.groups.map(String) : [];
-  return { name: textIn(spec, 'user'), groups };
+  return { name: stringField(spec, 'user'), groups };
 }
 
 /** Kubernetes' message names no kind. */
@@ -205,7 +205,7 @@ function metadataErrors(metadata: ObjectMeta, detail = 'must be empty'): FieldEr
 
 function subjectErrors(spec: Spec): FieldError[] {
   const groups = Array.isArray(spec.groups) ? spec.groups : [];
-  const name = textIn(spec, 'user');
+  const name = stringField(spec, 'user');
   if (name !== '' || groups.length > 0) return [];
   return [fieldErrors.invalid('spec.user', name, 'at least one of user or group must be specified')];
 }
@@ -220,7 +220,7 @@ function localErrors(spec: Spec, namespace: string): FieldError[] {
         'disallowed on this kind of request',
       ),
     ];
-  const requested = textIn(resource, 'namespace');
+  const requested = stringField(resource, 'namespace');
   const field = 'spec.resourceAttributes.namespace';
   return requested === namespace
     ? []
@@ -230,28 +230,28 @@ function localErrors(spec: Spec, namespace: string): FieldError[] {
 function attributesOf(spec: Spec): Attributes {
   const resource = isObject(spec.resourceAttributes) ? spec.resourceAttributes : undefined;
   const path = isObject(spec.nonResourceAttributes) ? spec.nonResourceAttributes : {};
-  if (resource === undefined) return { verb: textIn(path, 'verb'), path: textIn(path, 'path') };
+  if (resource === undefined) return { verb: stringField(path, 'verb'), path: stringField(path, 'path') };
   return {
-    verb: textIn(resource, 'verb'),
-    group: textIn(resource, 'group'),
-    resource: textIn(resource, 'resource'),
-    subresource: textIn(resource, 'subresource'),
-    namespace: textIn(resource, 'namespace'),
-    name: textIn(resource, 'name'),
+    verb: stringField(resource, 'verb'),
+    group: stringField(resource, 'group'),
+    resource: stringField(resource, 'resource'),
+    subresource: stringField(resource, 'subresource'),
+    namespace: stringField(resource, 'namespace'),
+    name: stringField(resource, 'name'),
     fieldSelector: reviewSelectors(resource).fieldSelector,
   };
 }
 
 /** Returns the nonResourceAttributes as Go prints them. */
 function shownPath({ nonResourceAttributes: given }: Spec): object | null {
-  return isObject(given) ? { Path: textIn(given, 'path'), Verb: textIn(given, 'verb') } : null;
+  return isObject(given) ? { Path: stringField(given, 'path'), Verb: stringField(given, 'verb') } : null;
 }
 
 function namespaceOf({ path }: ApiCall): string {
   return decodeURIComponent(/\/namespaces\/([^/]+)\//.exec(path)?.[1] ?? '');
 }
 
-function textIn(from: Spec, field: string): string {
+function stringField(from: Spec, field: string): string {
   const value = from[field];
   return typeof value === 'string' ? value : '';
 }

@@ -9,7 +9,7 @@ import type { StoredObject } from '../storage/stored-object.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import { EventEncoder, watchType } from './event-encoder.js';
 import { EventQueue, queueMax } from './event-queue.js';
-import type { Selects, StaleReads } from './list.js';
+import type { ObjectFilter, StaleReads } from './list.js';
 import { type ListOptions, readListOptions } from './list-options.js';
 import { type AcceptedForm, includeObjectOf } from './negotiate.js';
 import type { WatchChange, WatchGate, WatchOutlet } from './watch-gate.js';
@@ -65,29 +65,29 @@ export async function watch(
   const encode = new EventEncoder(kind, form, includeObjectOf(call), world);
   const headers = { 'content-type': watchType(form), 'transfer-encoding': 'chunked' };
   try {
-    const began = await begin(dependencies, kind, options, call.signal);
-    const stream = run(dependencies, call, options, { ...began, selects, encode });
+    const start = await resolveStart(dependencies, kind, options, call.signal);
+    const stream = run(dependencies, call, options, { ...start, selects, encode });
     return { code: 200, headers, messages: 'events', ...stream };
   } catch (error) {
     if (!(error instanceof ApiError) || !['Expired', 'Timeout'].includes(error.reason)) throw error;
-    const body = only({ bytes: encode.error(error), trace: undefined });
+    const body = singleChunk({ bytes: encode.error(error), trace: undefined });
     return { code: 200, headers, body, messages: 'events' };
   }
 }
 
-interface Beginning {
+interface WatchStart {
   readonly cache: WatchCache;
   /** The watch reports changes after this revision. */
   readonly from: number;
   readonly initial: readonly StoredObject[];
 }
 
-async function begin(
+async function resolveStart(
   { storage, stale }: WatchDependencies,
   kind: KindInfo,
   options: ListOptions,
   signal: AbortSignal,
-): Promise<Beginning> {
+): Promise<WatchStart> {
   const { resourceVersion, sendInitialEvents } = options;
   const cache = storage.cache(kind);
   const state = sendInitialEvents ?? (resourceVersion === undefined || resourceVersion === 0);
@@ -104,8 +104,8 @@ async function begin(
   return { cache, from, initial: [] };
 }
 
-interface Running extends Beginning {
-  readonly selects: Selects;
+interface ActiveWatch extends WatchStart {
+  readonly selects: ObjectFilter;
   readonly encode: EventEncoder;
 }
 
@@ -114,16 +114,16 @@ function run(
   dependencies: WatchDependencies,
   call: ApiCall,
   options: ListOptions,
-  running: Running,
+  running: ActiveWatch,
 ): Pick<ApiReply, 'body' | 'offerChunks'> {
   const { cache, from, initial, selects, encode } = running;
   const { allowWatchBookmarks: bookmarks, sendInitialEvents } = options;
   const { world, storage } = dependencies;
   const queue = new EventQueue();
-  const seen = () => Math.max(from, cache.revision);
-  const expired = () => encode.error(statusErrors.expired(`too old resource version: ${seen()}`));
+  const latestRevision = () => Math.max(from, cache.revision);
+  const expired = () => encode.error(statusErrors.expired(`too old resource version: ${latestRevision()}`));
   const gate = dependencies.openGate({
-    send: sender(dependencies, call, running, queue),
+    send: createSender(dependencies, call, running, queue),
     finish: (last) => queue.finish(last),
     expire: () => queue.finish(expired()),
   });
@@ -136,7 +136,7 @@ function run(
     gone: () => queue.finish(expired()),
   });
   const sendBookmark = () => {
-    const bookmark = encode.bookmark(seen());
+    const bookmark = encode.bookmark(latestRevision());
     gate.bookmark(() => queue.push(bookmark, undefined));
   };
   const seconds =
@@ -144,7 +144,10 @@ function run(
       ? timeoutSecondsDefault * (1 + world.random.next())
       : Math.max(0, options.timeoutSeconds ?? 0);
   const timers: Timer[] = [
-    world.timers.setTimeout(() => gate.end(bookmarks ? encode.bookmark(seen()) : undefined), seconds * 1000),
+    world.timers.setTimeout(
+      () => gate.end(bookmarks ? encode.bookmark(latestRevision()) : undefined),
+      seconds * 1000,
+    ),
     world.timers.setInterval(() => bookmarks && sendBookmark(), bookmarkEveryMs),
   ];
   const end = () => {
@@ -159,13 +162,13 @@ function run(
     const why = `the watcher is too slow: more than ${queueMax} events are pending; start a new watch`;
     queue.finish(encode.error(statusErrors.expired(why)));
   };
-  const mark =
+  const initialEventsBookmark =
     sendInitialEvents === true && bookmarks
       ? encode.bookmark(from, { [initialEventsEnd]: 'true' })
       : undefined;
-  const state = stateLines(initial, running, storage.beginWork());
+  const state = initialEvents(initial, running, storage.beginWork());
   return {
-    body: chunks(state, mark, queue, end),
+    body: chunks(state, initialEventsBookmark, queue, end),
     offerChunks: (take) => {
       queue.take = take;
     },
@@ -173,10 +176,10 @@ function run(
 }
 
 /** Returns the function that encodes a change and queues it for the client. */
-function sender(
+function createSender(
   { sent, tracer }: WatchDependencies,
   call: ApiCall,
-  { cache, encode }: Running,
+  { cache, encode }: ActiveWatch,
   queue: EventQueue,
 ): WatchOutlet['send'] {
   const { kind } = cache;
@@ -199,9 +202,9 @@ function sender(
  * Encodes objects only when they are read, so that a large state needs little memory and
  * does not block other requests.
  */
-async function* stateLines(
+async function* initialEvents(
   initial: readonly StoredObject[],
-  { selects, encode }: Pick<Running, 'selects' | 'encode'>,
+  { selects, encode }: Pick<ActiveWatch, 'selects' | 'encode'>,
   turn: () => Promise<void>,
 ): AsyncGenerator<StreamChunk> {
   for (const [at, stored] of initial.entries()) {
@@ -212,20 +215,20 @@ async function* stateLines(
 
 async function* chunks(
   state: AsyncIterable<StreamChunk>,
-  mark: Uint8Array | undefined,
+  initialEventsBookmark: Uint8Array | undefined,
   queue: EventQueue,
   end: () => void,
 ): AsyncGenerator<StreamChunk> {
   try {
     yield* state;
-    if (mark !== undefined) yield { bytes: mark, trace: undefined };
+    if (initialEventsBookmark !== undefined) yield { bytes: initialEventsBookmark, trace: undefined };
     yield* queue.drain();
   } finally {
     end();
   }
 }
 
-async function* only(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
+async function* singleChunk(chunk: StreamChunk): AsyncGenerator<StreamChunk> {
   yield chunk;
 }
 
@@ -254,10 +257,10 @@ function watchSpan(tracer: Tracer, call: ApiCall, kind: KindInfo, event: WatchCh
  */
 function changeOf(
   { current, previous, revision, trace }: CacheEvent,
-  selects: Selects,
+  selects: ObjectFilter,
 ): WatchChange | undefined {
-  const was = previous !== undefined && selects(previous);
-  const is = current !== undefined && selects(current);
-  if (is) return { type: was ? 'MODIFIED' : 'ADDED', stored: current, revision, trace };
-  return was ? { type: 'DELETED', stored: previous, revision, trace } : undefined;
+  const matchedBefore = previous !== undefined && selects(previous);
+  const matchesNow = current !== undefined && selects(current);
+  if (matchesNow) return { type: matchedBefore ? 'MODIFIED' : 'ADDED', stored: current, revision, trace };
+  return matchedBefore ? { type: 'DELETED', stored: previous, revision, trace } : undefined;
 }

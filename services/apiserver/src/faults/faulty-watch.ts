@@ -15,7 +15,7 @@ export interface FaultyWatchOptions {
   readonly closed: () => void;
 }
 
-interface Waiting {
+interface QueuedEvent {
   readonly arrivedMs: number;
   readonly bytes: number;
   readonly send: () => void;
@@ -35,7 +35,7 @@ export class FaultyWatch implements WatchGate {
   #lagMs = 0;
   /** The number of faults that wait for their count from the store. */
   #undecided = 0;
-  #waiting: Waiting[] = [];
+  #waiting: QueuedEvent[] = [];
   #waitingBytes = 0;
   #timer: Timer | undefined;
   readonly #cleanups = new Set<() => void>();
@@ -63,7 +63,7 @@ export class FaultyWatch implements WatchGate {
     const { outlet, request } = this.#options;
     const observers = this.#options.observers();
     if (this.#isClosed) return;
-    if (observers === undefined && this.#armed.length === 0 && this.#isClear) {
+    if (observers === undefined && this.#armed.length === 0 && this.#isUnaffected) {
       outlet.send(change);
       return;
     }
@@ -96,12 +96,12 @@ export class FaultyWatch implements WatchGate {
 
   close(): void {
     this.#isClosed = true;
-    this.#drop();
+    this.#clearQueue();
     for (const cleanup of this.#cleanups) cleanup();
     this.#options.closed();
   }
 
-  get #isClear(): boolean {
+  get #isUnaffected(): boolean {
     return this.#holds.length + this.#lagMs + this.#undecided + this.#waiting.length === 0;
   }
 
@@ -115,17 +115,17 @@ export class FaultyWatch implements WatchGate {
 
   #match(active: ActiveFault): void {
     const decision = active.match(this.#options.call, this.#options.request());
-    if (decision === true) this.#begin(active);
+    if (decision === true) this.#applyFault(active);
     if (typeof decision === 'boolean') return;
     this.#undecided += 1;
     void decision.then((isHit) => {
       this.#undecided -= 1;
-      if (isHit && !this.#isClosed) this.#begin(active);
+      if (isHit && !this.#isClosed) this.#applyFault(active);
       this.#flush();
     });
   }
 
-  #begin(active: ActiveFault): void {
+  #applyFault(active: ActiveFault): void {
     const { effect, delayMs } = active.fault;
     if (effect === 'lagWatch') {
       this.#lagMs += delayMs ?? 0;
@@ -136,7 +136,7 @@ export class FaultyWatch implements WatchGate {
       return;
     }
     this.#holds.push(active);
-    this.#drop();
+    this.#clearQueue();
     if (delayMs !== undefined) {
       const timer = this.#options.world.timers.setTimeout(() => this.#release(active), delayMs);
       this.#cleanups.add(() => timer.cancel());
@@ -174,7 +174,7 @@ export class FaultyWatch implements WatchGate {
     }
   }
 
-  #drop(): void {
+  #clearQueue(): void {
     this.#timer?.cancel();
     this.#waiting = [];
     this.#waitingBytes = 0;

@@ -8,7 +8,7 @@ import type { ObservedRequest, ObservedResponse } from './contract.js';
 /** Describes a request whose body has been read. */
 export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequest {
   const { verb, group, version, subresource, namespace } = info;
-  const created = verb === 'create' && info.name === '' ? objectIn(call)?.metadata : undefined;
+  const created = verb === 'create' && info.name === '' ? parseObject(call)?.metadata : undefined;
   const isCollectionRead = verb === 'list' || verb === 'watch';
   return {
     verb,
@@ -28,7 +28,7 @@ export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequ
 
 export function observedResponse(call: ApiCall, { code, headers, body }: ApiReply): ObservedResponse {
   const isWritten = code < 300 && call.method !== 'GET' && body instanceof Uint8Array;
-  const object = isWritten ? objectIn({ ...call, headers, body }) : undefined;
+  const object = isWritten ? parseObject({ ...call, headers, body }) : undefined;
   return { code, object: textOf(object?.metadata.name) === '' ? undefined : object };
 }
 
@@ -37,7 +37,7 @@ function selectedName({ query }: ApiCall): string {
   return fields?.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
 }
 
-function objectIn(call: ApiCall): KubeObject | undefined {
+function parseObject(call: ApiCall): KubeObject | undefined {
   const value = ifValid(() => parseBody(call).value);
   return hasMetadata(value) ? value : undefined;
 }

@@ -21,7 +21,7 @@ function selectsClient(fault: ApiFault, { user, headers }: ApiCall): boolean {
     (fault.user === undefined || fault.user === user.name) &&
     (fault.group === undefined || user.groups.includes(fault.group)) &&
     (account === undefined || user.name === `system:serviceaccount:${account}`) &&
-    isAgent(headers['user-agent'] ?? '', fault.userAgent ?? '')
+    matchesUserAgent(headers['user-agent'] ?? '', fault.userAgent ?? '')
   );
 }
 
@@ -53,6 +53,6 @@ export function selectsObject({ namespace, name }: ApiFault, object: Named): boo
 }
 
 /** Our components are also selected by their own names: `scheduler` for `kube-scheduler/kubelab`. */
-function isAgent(agent: string, beginning: string): boolean {
-  return agent.startsWith(beginning) || agent === `${programName(beginning.split('/')[0] ?? '')}/kubelab`;
+function matchesUserAgent(agent: string, prefix: string): boolean {
+  return agent.startsWith(prefix) || agent === `${programName(prefix.split('/')[0] ?? '')}/kubelab`;
 }

@@ -8,7 +8,10 @@ import { type CheckDependencies, CheckOnChange } from '../objects/check-on-chang
  * Reports in each FlowSchema whether its priority level is missing (condition `Dangling`, column MISSINGPL).
  * The result depends only on the content of the store, so all instances write the same.
  */
-export function danglingSchemas(dependencies: CheckDependencies, apiObjects: ApiObjects): CheckOnChange {
+export function flowSchemaStatusController(
+  dependencies: CheckDependencies,
+  apiObjects: ApiObjects,
+): CheckOnChange {
   const { world, storage } = dependencies;
   const report = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
     const all = withDangling(schema, levels, world.clock.nowMs());

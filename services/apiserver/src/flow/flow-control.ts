@@ -19,7 +19,7 @@ export const streamsMax = 20_000;
 /** Interval in which levels lend and borrow seats. */
 const borrowEveryMs = 10_000;
 /** After a busy time, a level's smoothed demand falls by this factor per interval. */
-const demandFalls = 0.977;
+const demandDecay = 0.977;
 
 const readingVerbs: ReadonlySet<string> = new Set(['get', 'head', 'list', 'watch']);
 
@@ -121,15 +121,15 @@ export class FlowControl {
       ? 1
       : seatsOf(info, query, {
           levelSeats: level.limit,
-          count: () => this.#count(info),
+          count: () => this.#objectCount(info),
         });
     const distinguisher = () => distinguisherOf(schema, user, info);
     const taken = level.acquire({ schema: schema.metadata.name, distinguisher, seats, signal });
-    const counted = (release: Release) => this.#counted(flow, info, seats, release);
+    const counted = (release: Release) => this.#trackExecution(flow, info, seats, release);
     return taken instanceof Promise ? taken.then(counted) : counted(taken);
   }
 
-  #counted(flow: Flow, info: RequestInfo, seats: number, release: Release): Release {
+  #trackExecution(flow: Flow, info: RequestInfo, seats: number, release: Release): Release {
     const kind = readingVerbs.has(info.verb) ? 'readOnly' : 'mutating';
     this.running[kind] += 1;
     flow.counts.executing += 1;
@@ -162,7 +162,7 @@ export class FlowControl {
       throw statusErrors.tooManyRequests('Too many requests, please try again later.', 1);
   }
 
-  #count(info: RequestInfo): number {
+  #objectCount(info: RequestInfo): number {
     return info.resource && info.kind !== undefined ? this.#storage.sizeOf(info.kind) : 0;
   }
 
@@ -214,7 +214,7 @@ export class FlowControl {
     const demands = new Map<string, Demand>();
     for (const [name, level] of this.#levels) {
       const { peak } = level;
-      level.smoothed = Math.max(peak, level.smoothed * demandFalls);
+      level.smoothed = Math.max(peak, level.smoothed * demandDecay);
       if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak, smoothed: level.smoothed });
       level.peak = level.wantedSeats;
     }

@@ -10,7 +10,7 @@ const waitMsMax = 15_000;
 /** The expected duration of a request, until it is known. */
 const expectedMs = 3;
 /** The minimum duration charged per request, so that queues take turns even with very short requests. */
-const leastMs = 1;
+const chargedMsMin = 1;
 
 export type Release = () => void;
 /** Why a request was rejected, as kube-apiserver's metrics call it. */
@@ -24,7 +24,7 @@ export interface SeatRequest {
   readonly signal: AbortSignal;
 }
 
-interface Waiting {
+interface QueuedRequest {
   readonly seats: number;
   readonly schema: string;
   readonly start: () => void;
@@ -32,7 +32,7 @@ interface Waiting {
 
 /** Requests of the flows that were dealt this queue. */
 interface Queue {
-  waiting: Waiting[];
+  waiting: QueuedRequest[];
   executing: number;
   /** Seat milliseconds that the queue has used. The queue that has used least is next. */
   used: number;
@@ -61,7 +61,7 @@ export class PriorityLevel {
   readonly #observer: LevelObserver;
   readonly #queues = new Map<number, Queue>();
   /** `used` of the queue that was served last. A queue that was idle starts there. */
-  #served = 0;
+  #virtualTime = 0;
   #executing = 0;
   #waiting = 0;
 
@@ -123,7 +123,7 @@ export class PriorityLevel {
       this.#executing -= seats;
       if (queue !== undefined) {
         queue.executing -= 1;
-        const tookMs = Math.max(leastMs, this.#world.clock.monotonicMs() - startedMs);
+        const tookMs = Math.max(chargedMsMin, this.#world.clock.monotonicMs() - startedMs);
         queue.used += seats * (tookMs - expectedMs);
       }
       if (this.#waiting > 0) this.dispatch();
@@ -151,7 +151,7 @@ export class PriorityLevel {
         settled(true);
         resolve(this.#take(seats, queue));
       };
-      const entry: Waiting = { seats, schema, start };
+      const entry: QueuedRequest = { seats, schema, start };
       const leave = (reason: Rejection) => {
         queue.waiting = queue.waiting.filter((other) => other !== entry);
         settled(false);
@@ -170,7 +170,7 @@ export class PriorityLevel {
   #shortest(hand: readonly number[]): Queue {
     let best: Queue | undefined;
     for (const index of hand) {
-      const queue = this.#queues.get(index) ?? { waiting: [], executing: 0, used: this.#served };
+      const queue = this.#queues.get(index) ?? { waiting: [], executing: 0, used: this.#virtualTime };
       this.#queues.set(index, queue);
       const load = (candidate: Queue) => candidate.waiting.length + candidate.executing;
       if (best === undefined || load(queue) < load(best)) best = queue;
@@ -198,8 +198,8 @@ export class PriorityLevel {
       const [first] = next?.waiting ?? [];
       if (next === undefined || first === undefined || !this.#fits(first.seats)) return;
       next.waiting.shift();
-      next.used = Math.max(next.used, this.#served);
-      this.#served = next.used;
+      next.used = Math.max(next.used, this.#virtualTime);
+      this.#virtualTime = next.used;
       first.start();
     }
   }

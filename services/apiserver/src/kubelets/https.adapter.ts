@@ -48,7 +48,7 @@ export class KubeletHttps {
   ): Promise<KubeletPage> {
     const { response } = await this.#send({ method: 'GET', path }, deadlineMs);
     const { statusCode: code = 502, headers } = response;
-    const body = await this.#whole(response, bytesMax);
+    const body = await this.#readBody(response, bytesMax);
     return { code, contentType: headers['content-type'] ?? 'text/plain', body };
   }
 
@@ -136,7 +136,7 @@ export class KubeletHttps {
     }
   }
 
-  async #whole(response: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
+  async #readBody(response: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = [];
     let bytes = 0;
     for await (const part of this.#chunks(response)) {
@@ -149,7 +149,7 @@ export class KubeletHttps {
 
   async #refusal(response: IncomingMessage): Promise<WireError> {
     const { statusCode = 502 } = response;
-    const text = new TextDecoder().decode(await this.#whole(response, refusalBytesMax)).trim();
+    const text = new TextDecoder().decode(await this.#readBody(response, refusalBytesMax)).trim();
     const code = errorCodes[statusCode];
     if (code !== undefined) return new WireError(code, text);
     const remedy = statusCode === 403 ? "; 'kubelab join-command' gives the apiservers this right" : '';

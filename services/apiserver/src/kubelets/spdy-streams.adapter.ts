@@ -24,10 +24,10 @@ export function commandStream(transport: Promise<ByteTransport>, wanted: Command
       if (isOpened[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
     const received = async function* (): AsyncGenerator<Message> {
       const outputs = [channels.stdout, channels.stderr].map((channel) =>
-        labelled(channel, streams.get(channel)),
+        withChannel(channel, streams.get(channel)),
       );
       yield* merged(outputs);
-      const status = await errorOf(streams.get(channels.error));
+      const status = await readErrorStream(streams.get(channels.error));
       if (status.length === 0) throw new WireError('unavailable', 'the connection ended before the command');
       yield { head: { channel: channels.error }, payload: status };
     };
@@ -56,14 +56,14 @@ export function portStream(transport: Promise<ByteTransport>, port: number): Wir
     const data = await open('data');
     const received = async function* (): AsyncGenerator<Message> {
       for await (const payload of data.data) yield { head: null, payload };
-      const why = await errorOf(error);
+      const why = await readErrorStream(error);
       if (why.length > 0) throw new WireError('unavailable', new TextDecoder().decode(why));
     };
     return { received: received(), send: ({ payload }) => data.write(payload), end: () => data.end() };
   });
 }
 
-async function* labelled(channel: number, stream: ClientStream | undefined): AsyncGenerator<Message> {
+async function* withChannel(channel: number, stream: ClientStream | undefined): AsyncGenerator<Message> {
   for await (const payload of stream?.data ?? []) yield { head: { channel }, payload };
 }
 
@@ -77,7 +77,7 @@ function merged(sources: readonly AsyncIterable<Message>[]): AsyncIterable<Messa
   return all;
 }
 
-async function errorOf(stream: ClientStream | undefined): Promise<Uint8Array> {
+async function readErrorStream(stream: ClientStream | undefined): Promise<Uint8Array> {
   let text: Uint8Array = noBytes;
   for await (const part of stream?.data ?? []) {
     text = Buffer.concat([text, part]);
@@ -88,7 +88,7 @@ async function errorOf(stream: ClientStream | undefined): Promise<Uint8Array> {
 
 /** Presents a session like a stream to one of kubelab's kubelets. Messages wait until the session is open. */
 class SessionStream implements WireStream {
-  readonly #over = new AbortController();
+  readonly #abort = new AbortController();
   readonly #session: Promise<Session>;
   readonly #received = this.#receive();
   #sent: Promise<void> = Promise.resolve();
@@ -106,7 +106,7 @@ class SessionStream implements WireStream {
   }
 
   get signal(): AbortSignal {
-    return this.#over.signal;
+    return this.#abort.signal;
   }
 
   [Symbol.asyncIterator](): AsyncIterator<StreamMessage> {
@@ -128,7 +128,7 @@ class SessionStream implements WireStream {
   }
 
   fail(error: WireError): void {
-    this.#over.abort(error);
+    this.#abort.abort(error);
   }
 
   #queue(bytes: number, step: (session: Session) => Promise<void>): void {
@@ -150,7 +150,7 @@ class SessionStream implements WireStream {
     } catch (error) {
       throw asWireError(error);
     } finally {
-      this.#over.abort();
+      this.#abort.abort();
     }
   }
 }

@@ -11,14 +11,14 @@ import {
   type SubresourceInfo,
   statusErrors,
 } from '@kubelab/api';
-import { type Admission, together } from '../admission/admission.js';
+import { type Admission, mergeCompanions } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
 import { asIfStored, isReadAsStored } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
-import { isAlreadyEnding, isGone, planDeletion } from './deletion.js';
+import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dropRepeatedOwners } from './identity.js';
 import { withVersions } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
@@ -98,11 +98,11 @@ export class ApiObjects {
         // The name is free, so the conflict concerned a reservation, such as an address.
         // The next attempt makes a new one.
         if (taken === undefined && attempt < raceTries) {
-          await pause(scope, attempt);
+          await backOff(scope, attempt);
           continue;
         }
         if (taken === undefined) throw statusErrors.tooManyRequests(busyText, 1);
-        if (!generated || attempt >= generateNameTries) throw nameTaken(kind, object, taken);
+        if (!generated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, taken);
       }
     }
   }
@@ -114,10 +114,12 @@ export class ApiObjects {
         const { namespace = '', name } = object.metadata;
         const taken = await this.storage.get(kind, namespace, name);
         if (taken === undefined) return asIfStored(kind, object);
-        throw nameTaken(kind, object, taken);
+        throw alreadyExistsError(kind, object, taken);
       }
-      const all = together(companions ?? noCompanions, reserved);
-      return fitting(scope, object, (fit) => this.storage.create(kind, fit, { scope, companions: all }));
+      const all = mergeCompanions(companions ?? noCompanions, reserved);
+      return writeWithSizeFallback(scope, object, (toStore) =>
+        this.storage.create(kind, toStore, { scope, companions: all }),
+      );
     });
   }
 
@@ -264,18 +266,18 @@ export class ApiObjects {
       try {
         return await this.#admission.reserved(attributes, async (reserved) => {
           if (scope.dryRun) return asIfStored(kind, next);
-          const all = together(companions ?? noCompanions, reserved);
+          const all = mergeCompanions(companions ?? noCompanions, reserved);
           const write: WriteOptions = { scope, companions: all };
-          if (isGone(next)) return this.#finishDelete(kind, old, next, write);
-          return fitting(scope, annotateTrace(scope, next), (fit) =>
-            this.storage.replace(kind, old, fit, write),
+          if (canBeRemoved(next)) return this.#finishDelete(kind, old, next, write);
+          return writeWithSizeFallback(scope, annotateTrace(scope, next), (toStore) =>
+            this.storage.replace(kind, old, toStore, write),
           );
         });
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
         if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
-        if (attempt > 2) await pause(scope, attempt);
-        requireClient(scope);
+        if (attempt > 2) await backOff(scope, attempt);
+        throwIfCanceled(scope);
       }
     }
   }
@@ -307,7 +309,7 @@ export class ApiObjects {
     for (let attempt = 1; ; attempt += 1) {
       const old = await this.get(ref);
       checkDeletePreconditions(ref, old, options);
-      if (isAlreadyEnding(old, options)) return { object: old, gone: false };
+      if (isAlreadyTerminating(old, options)) return { object: old, gone: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
       const { next, stays } = planDeletion(scope, strategy, old, options);
@@ -324,8 +326,8 @@ export class ApiObjects {
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
         if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
-        if (attempt > 2) await pause(scope, attempt);
-        requireClient(scope);
+        if (attempt > 2) await backOff(scope, attempt);
+        throwIfCanceled(scope);
       }
     }
   }
@@ -387,16 +389,16 @@ export class ApiObjects {
  * Ends the retries of a write whose client has given up. Such writes pile up during an etcd outage.
  * Afterwards they would compete with those of waiting clients, and overwrite newer values.
  */
-function requireClient({ signal }: RequestScope): void {
+function throwIfCanceled({ signal }: RequestScope): void {
   if (signal?.aborted === true) throw statusErrors.timeout('the client has canceled the request', 0);
 }
 
-function pause({ world }: RequestScope, attempt: number): Promise<void> {
+function backOff({ world }: RequestScope, attempt: number): Promise<void> {
   return world.timers.sleep(world.random.int(Math.min(attempt, raceWaitMsMax)));
 }
 
 /** An object that is too large for the store is written without its managedFields, except by an apply. */
-async function fitting(
+async function writeWithSizeFallback(
   { fieldManager }: RequestScope,
   object: KubeObject,
   write: (object: KubeObject) => Promise<KubeObject>,
@@ -412,7 +414,7 @@ async function fitting(
   }
 }
 
-function nameTaken(kind: KindInfo, sent: KubeObject, { metadata }: KubeObject): ApiError {
+function alreadyExistsError(kind: KindInfo, sent: KubeObject, { metadata }: KubeObject): ApiError {
   const { status } = statusErrors.alreadyExists(kind, metadata.name);
   const message = `${metadata.deletionTimestamp === undefined ? '' : 'object is being deleted: '}${status.message}`;
   if (sent.metadata.generateName === undefined) return new ApiError({ ...status, message });

@@ -18,7 +18,7 @@ import { systemNamespaces } from '../admission/plugins/namespace-lifecycle.js';
 /**
  * Objects that a new cluster contains. They are created if they are missing. Later changes by users are kept.
  */
-export type Wanted = readonly (readonly [KindInfo, KubeObject])[];
+export type DesiredObjects = readonly (readonly [KindInfo, KubeObject])[];
 
 function priorityClass(name: string, value: number, description: string): readonly [KindInfo, KubeObject] {
   const metadata = { name };
@@ -35,13 +35,13 @@ function runtimeClass(name: string): readonly [KindInfo, KubeObject] {
 }
 
 /** Objects that admission needs before the server is ready. */
-export const admissionObjects: Wanted = [
+export const admissionObjects: DesiredObjects = [
   priorityClass('system-cluster-critical', 2_000_000_000, 'For what the cluster needs, on any of its nodes.'),
   priorityClass('system-node-critical', 2_000_001_000, 'For what each node needs, and cannot be moved.'),
 ];
 
 /** kube-apiserver does not create these. The service account controller would create the accounts later. */
-export const objectsForPods: Wanted = [
+export const objectsForPods: DesiredObjects = [
   runtimeClass('process'),
   runtimeClass('namespace'),
   ...systemNamespaces.map((namespace): readonly [KindInfo, KubeObject] => [
@@ -51,7 +51,7 @@ export const objectsForPods: Wanted = [
 ];
 
 /** Describes `--service-cluster-ip-range` to clients. Allocation uses the flag, not this object. */
-export function defaultServiceCidr(cidrs: readonly string[]): Wanted {
+export function defaultServiceCidr(cidrs: readonly string[]): DesiredObjects {
   const metadata = { name: 'kubernetes' };
   return [
     [serviceCidrKind, { apiVersion: 'networking.k8s.io/v1', kind: 'ServiceCIDR', metadata, spec: { cidrs } }],
@@ -75,7 +75,7 @@ export function readyStatus(
  * Created only once, in a new cluster, so that users can delete it or make another class the default. Charts
  * with claims need a default class, and kind, k3s and minikube also have one of this name.
  */
-export const defaultStorageClass: Wanted = [
+export const defaultStorageClass: DesiredObjects = [
   [
     storageClassKind,
     {
@@ -136,7 +136,7 @@ const leases = {
     },
   ],
 };
-const nodesOwn = {
+const nodeHeartbeats = {
   resourceRules: [
     {
       verbs: all,
@@ -187,21 +187,21 @@ function flow({
   ];
 }
 
-const many: Queues = { queues: 128, handSize: 6 };
+const manyQueues: Queues = { queues: 128, handSize: 6 };
 const controllerManager = user('system:kube-controller-manager');
 const scheduler = user('system:kube-scheduler');
 const health = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };
 
 /** Kubernetes' mandatory and suggested objects of API priority and fairness, and one for hollow nodes. */
-export const flowControlObjects: Wanted = [
+export const flowControlObjects: DesiredObjects = [
   level('exempt', { type: 'Exempt', exempt: { nominalConcurrencyShares: 0, lendablePercent: 0 } }),
   limited('catch-all', 5, 0),
   limited('system', 30, 33, { queues: 64, handSize: 6 }),
   limited('node-high', 40, 25, { queues: 64, handSize: 6 }),
   limited('leader-election', 10, 0, { queues: 16, handSize: 4 }),
-  limited('workload-high', 40, 50, many),
-  limited('workload-low', 100, 90, many),
-  limited('global-default', 20, 50, many),
+  limited('workload-high', 40, 50, manyQueues),
+  limited('workload-low', 100, 90, manyQueues),
+  limited('global-default', 20, 50, manyQueues),
   flow({
     name: 'exempt',
     level: 'exempt',
@@ -240,7 +240,7 @@ export const flowControlObjects: Wanted = [
     precedence: 400,
     by: 'ByUser',
     subjects: [group('system:nodes')],
-    rules: nodesOwn,
+    rules: nodeHeartbeats,
   }),
   // One hollow kubelet serves many nodes, and has its own group.
   flow({

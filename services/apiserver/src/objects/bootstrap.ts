@@ -30,24 +30,24 @@ import type { ApiObjects } from './api-objects.js';
 import { applyStatus } from './apply-status.js';
 import {
   admissionObjects,
+  type DesiredObjects,
   defaultServiceCidr,
   defaultStorageClass,
   flowControlObjects,
   objectsForPods,
   readyStatus,
-  type Wanted,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
 import { Instances } from './instances.js';
 import { SystemObjects } from './system-objects.js';
 
-const namespaces: Wanted = systemNamespaces.map((name) => [
+const namespaces: DesiredObjects = systemNamespaces.map((name) => [
   namespaceKind,
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
 ]);
 /** How long to wait for the instance that initialized the store. That instance may have exited. */
-const founderWaitMs = 2_000;
-const founderPollMs = 20;
+const initializerWaitMs = 2_000;
+const initializerPollMs = 20;
 /** For this time after the start, requests of components may wait for the roles. */
 const rolesWaitMs = 5_000;
 const heartbeatMs = 5_000;
@@ -90,7 +90,7 @@ export class Bootstrap {
   #stopped = false;
   #done = false;
   #storeResponds = false;
-  #isFounder = false;
+  #initializedStore = false;
   #pending: Promise<void> | undefined;
   #endPending: () => void = () => undefined;
   #refuse: (error: Error) => void = () => undefined;
@@ -146,7 +146,7 @@ export class Bootstrap {
     for (const timer of this.#timers) timer.cancel();
     this.#endPending();
     // Announce the exit, so that other instances remove this one's endpoint now instead of after its timeout.
-    await this.#quietly('leave', () => this.#instances.leave());
+    await this.#runLoggingErrors('leave', () => this.#instances.leave());
   }
 
   #every(periodMs: number, work: () => Promise<void>): void {
@@ -154,7 +154,7 @@ export class Bootstrap {
     const tick = () => {
       if (running || !this.#done) return;
       running = true;
-      void this.#quietly('upkeep', work).finally(() => {
+      void this.#runLoggingErrors('upkeep', work).finally(() => {
         running = false;
       });
     };
@@ -162,7 +162,7 @@ export class Bootstrap {
   }
 
   /** Errors of the store are logged, not thrown. Returns whether the work succeeded. */
-  async #quietly(what: string, work: () => Promise<void>): Promise<boolean> {
+  async #runLoggingErrors(what: string, work: () => Promise<void>): Promise<boolean> {
     try {
       await work();
       this.#storeResponds = true;
@@ -188,23 +188,26 @@ export class Bootstrap {
 
   async #initialize(): Promise<void> {
     const { timers } = this.#dependencies.world;
-    while (!this.#stopped && !(await this.#quietly('format', () => this.#claimStore())))
+    while (!this.#stopped && !(await this.#runLoggingErrors('format', () => this.#claimStore())))
       await timers.sleep(200);
-    if (!this.#isFounder) await this.#waitForFounder();
+    if (!this.#initializedStore) await this.#waitForInitializer();
     if (this.#stopped) return;
-    while (!this.#stopped && !(await this.#quietly('bootstrap', () => this.#create())))
+    while (!this.#stopped && !(await this.#runLoggingErrors('bootstrap', () => this.#create())))
       await timers.sleep(200);
     this.#done = true;
     this.#endPending();
-    await this.#quietly('instances', () => this.#instances.heartbeat());
+    await this.#runLoggingErrors('instances', () => this.#instances.heartbeat());
     this.#dependencies.created();
-    while (!this.#stopped && !(await this.#quietly('bootstrap', () => this.#createRest())))
+    while (
+      !this.#stopped &&
+      !(await this.#runLoggingErrors('bootstrap', () => this.#createDeferredObjects()))
+    )
       await timers.sleep(200);
   }
 
   async #claimStore(): Promise<void> {
     try {
-      this.#isFounder = await claimStoreFormat(
+      this.#initializedStore = await claimStoreFormat(
         this.#dependencies.apiObjects.storage.store,
         minorOf(this.#dependencies.world),
       );
@@ -216,12 +219,12 @@ export class Bootstrap {
   }
 
   /** Instances that create the same objects only slow each other down. The Service is the last of them. */
-  async #waitForFounder(): Promise<void> {
+  async #waitForInitializer(): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
     const services = this.#dependencies.apiObjects.storage.cache(serviceKind);
-    const untilMs = clock.monotonicMs() + founderWaitMs;
+    const untilMs = clock.monotonicMs() + initializerWaitMs;
     while (!this.#stopped && services.size === 0 && clock.monotonicMs() < untilMs)
-      await timers.sleep(founderPollMs);
+      await timers.sleep(initializerPollMs);
   }
 
   async #create(): Promise<void> {
@@ -279,18 +282,18 @@ export class Bootstrap {
       {
         metadata: { namespace = '', name },
       },
-    ]: Wanted[number]) => {
+    ]: DesiredObjects[number]) => {
       const cache = apiObjects.storage.cache(kind);
       return cache.loaded && cache.get(objectKeyText(kind, namespace, name)) === undefined;
     };
     if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
-      await this.#createRest();
-    const wanted: Wanted = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
+      await this.#createDeferredObjects();
+    const wanted: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
     await this.#objects.createMissing(wanted.filter(isMissing));
   }
 
   /** Creates objects for which a new cluster does not wait. */
-  async #createRest(): Promise<void> {
+  async #createDeferredObjects(): Promise<void> {
     const { apiObjects, world, serviceCidrs: cidrs } = this.#dependencies;
     await this.#objects.createMissing([...flowControlObjects, ...defaultServiceCidr(cidrs)]);
     const ref = { kind: serviceCidrKind, namespace: '', name: 'kubernetes' };

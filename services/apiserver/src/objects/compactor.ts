@@ -22,7 +22,7 @@ const compactionKey = bytesOf(`${internalPrefix}/compaction`);
 
 type History = Pick<Storage, 'store' | 'writtenBytes' | 'forgetHistory'>;
 
-interface Mark {
+interface Checkpoint {
   readonly atMs: number;
   readonly revision: number;
   /** Value of Storage.writtenBytes at that time. */
@@ -39,7 +39,7 @@ export class Compactor {
   readonly #storage: History;
   readonly #intervalMs: number;
   /** The previous round. The next round compacts to its revision. */
-  #last: Mark;
+  #last: Checkpoint;
   /** The part of `writtenBytes` that is compacted. */
   #compactedBytes = 0;
 
@@ -64,10 +64,10 @@ export class Compactor {
     const historyBytes = this.#storage.writtenBytes - this.#compactedBytes;
     // Timers may fire slightly early.
     const isTime = passedMs >= this.#intervalMs - this.checkEveryMs / 2;
-    if (isTime || historyBytes > historyBytesMax) await this.#turn();
+    if (isTime || historyBytes > historyBytesMax) await this.#runRound();
   }
 
-  async #turn(): Promise<void> {
+  async #runRound(): Promise<void> {
     const { store, writtenBytes } = this.#storage;
     const { header, kvs } = await store.range({ key: compactionKey });
     const known = kvs[0]?.modRevision ?? 0;

@@ -12,7 +12,10 @@ const ignoresPolicy = new Set([
 ]);
 
 /** During a grace period, a deletion that does not shorten it has no effect, and skips admission. */
-export function isAlreadyEnding({ metadata }: KubeObject, { gracePeriodSeconds }: DeleteOptions): boolean {
+export function isAlreadyTerminating(
+  { metadata }: KubeObject,
+  { gracePeriodSeconds }: DeleteOptions,
+): boolean {
   const { deletionGracePeriodSeconds: running = 0 } = metadata;
   return running > 0 && (gracePeriodSeconds ?? running) >= running;
 }
@@ -77,7 +80,7 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
  * Whether a deleted object can be removed from the store. Pods remain until their kubelet sets the grace
  * period to 0, and namespaces until their content is deleted.
  */
-export function isGone(object: KubeObject): boolean {
+export function canBeRemoved(object: KubeObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = object.metadata;
   if (deletionTimestamp === undefined || (finalizers ?? []).length > 0) return false;
   const spec = isObject(object.spec) ? object.spec : {};

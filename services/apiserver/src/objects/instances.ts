@@ -51,19 +51,19 @@ export class Instances {
   async heartbeat(): Promise<void> {
     const { world, advertise } = this.#dependencies;
     const nowMs = world.clock.nowMs();
-    const mine = JSON.stringify({ address: advertise, aliveMs: nowMs });
+    const heartbeatJson = JSON.stringify({ address: advertise, aliveMs: nowMs });
     const prefix = bytesOf(instancePrefix);
     const { responses } = await this.#store.txn({
       compare: [],
       success: [
-        { type: 'put', key: this.#instanceKey, value: bytesOf(mine) },
+        { type: 'put', key: this.#instanceKey, value: bytesOf(heartbeatJson) },
         { type: 'range', key: prefix, rangeEnd: prefixEnd(prefix) },
       ],
       failure: [],
     });
     const alive = responses
       .flatMap((response) => (response.type === 'range' ? response.kvs : []))
-      .flatMap((kv) => instanceOf(textOf(kv.value)))
+      .flatMap((kv) => parseHeartbeat(textOf(kv.value)))
       .filter((instance) => nowMs - instance.aliveMs < instanceTimeoutMs);
     const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' };
     const metadata = { name: 'kubernetes', namespace: 'default', labels };
@@ -117,7 +117,7 @@ export class Instances {
  * Returns nothing for damaged values. The instance to which the key belongs replaces the
  * value with its next heartbeat.
  */
-function instanceOf(text: string): { address: Address; aliveMs: number }[] {
+function parseHeartbeat(text: string): { address: Address; aliveMs: number }[] {
   try {
     const value: unknown = JSON.parse(text);
     if (!isObject(value) || !isObject(value.address)) return [];

@@ -30,7 +30,7 @@ export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVer
   for (;;) {
     try {
       return work((given, to) => {
-        const objects = given.map(withoutOwners);
+        const objects = given.map(withoutManagedFields);
         const found = known.get(keyOf(objects, to));
         if (found === undefined) throw new ConversionNeeded(objects, to);
         return found;
@@ -59,7 +59,7 @@ export async function withVersionsIfPossible<T>(
   }
 }
 
-function withoutOwners(object: KubeObject): KubeObject {
+function withoutManagedFields(object: KubeObject): KubeObject {
   const { managedFields: _owners, ...metadata } = object.metadata;
   return { ...object, metadata };
 }

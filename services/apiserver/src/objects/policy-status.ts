@@ -10,7 +10,7 @@ import { type CheckDependencies, CheckOnChange } from './check-on-change.js';
  * Checks the types in the expressions of each new version of a ValidatingAdmissionPolicy, and writes the
  * result to its status. The result depends only on the content of the store, so all instances write the same.
  */
-export function checkedPolicies(
+export function policyStatusController(
   dependencies: CheckDependencies,
   apiObjects: ApiObjects,
   served: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,

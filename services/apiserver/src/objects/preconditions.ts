@@ -1,7 +1,7 @@
 import {
   apiError,
   builtInOf,
-  definitionKind,
+  crdKind,
   type KindInfo,
   type KubeObject,
   namespaceKind,
@@ -89,8 +89,8 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
 export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, options: DeleteOptions): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { uid: ownUid = '', resourceVersion: actual = '' } = old.metadata;
-  const because = (what: string, wanted: string, record: string, may: string) =>
-    ref.kind === namespaceKind || ref.kind === definitionKind
+  const conflictError = (what: string, wanted: string, record: string, likelyCause: string) =>
+    ref.kind === namespaceKind || ref.kind === crdKind
       ? statusErrors.conflict(
           ref.kind,
           ref.name,
@@ -99,11 +99,12 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
       : statusErrors.conflict(
           { group: ref.kind.group, resource: ref.kind.kind },
           ref.name,
-          `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${record}). The object might have been ${may}`,
+          `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${record}). The object might have been ${likelyCause}`,
         );
-  if (uid !== undefined && uid !== ownUid) throw because('UID', uid, ownUid, 'deleted and then recreated');
+  if (uid !== undefined && uid !== ownUid)
+    throw conflictError('UID', uid, ownUid, 'deleted and then recreated');
   if (resourceVersion !== undefined && resourceVersion !== actual)
-    throw because('ResourceVersion', resourceVersion, actual, 'modified');
+    throw conflictError('ResourceVersion', resourceVersion, actual, 'modified');
 }
 
 /** Rejects the creation of an object that has a revision. Kubernetes' storage does that, with code 500. */

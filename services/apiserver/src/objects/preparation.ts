@@ -3,7 +3,7 @@ import {
   applyLateRules,
   type KindInfo,
   type KubeObject,
-  managedFieldsFault,
+  managedFieldsError,
   normalizeObject,
   roundResources,
   statusErrors,
@@ -73,7 +73,7 @@ export class Preparation {
     for (const text of applyLateRules(kind, object, undefined, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
-    throwInvalid(kind, object, await this.#findings(attributes));
+    throwInvalid(kind, object, await this.#validationErrors(attributes));
     this.#warn(attributes);
     await this.#admission.validate(attributes);
     return annotateTrace(scope, object);
@@ -98,7 +98,7 @@ export class Preparation {
   ): Promise<Attributes> {
     const sent = await options.change(old);
     if (kind.custom !== undefined) applyDefaults(kind, sent, { keepsNulls: options.tracked });
-    const isRespelled = aspect.subresource === '' && differsByEmptiness(kind, sent);
+    const hasEmptyCollection = aspect.subresource === '' && differsByEmptiness(kind, sent);
     let next = aspect.merge(kind, old, sent);
     let metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
@@ -125,13 +125,14 @@ export class Preparation {
     normalizeObject(kind, next);
     const isTrusted = aspect.byServer === true && kind.custom === undefined;
     // A status that the server itself writes is valid, and the rest of the object was validated before.
-    const findings = isTrusted && subresource === 'status' ? [] : await this.#findings(attributes);
+    const validationErrors =
+      isTrusted && subresource === 'status' ? [] : await this.#validationErrors(attributes);
     metadataErrors.unshift(...finalizerErrors(next, old));
     // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
-    throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...findings]);
+    throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...validationErrors]);
     if (options.attempt === 1) this.#warn(attributes);
     shareEqual(next, old);
-    if (isRespelled || isNewGeneration(kind, subresource, { next, old }))
+    if (hasEmptyCollection || isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
     if (isUnchanged(next, old)) next.metadata = { ...old.metadata };
     await this.#admission.validate(attributes);
@@ -143,7 +144,7 @@ export class Preparation {
     const { scope, object } = attributes;
     const { managedFields } = object.metadata;
     await this.#admission.admit(attributes);
-    const fault = managedFieldsFault(object.metadata.managedFields ?? []);
+    const fault = managedFieldsError(object.metadata.managedFields ?? []);
     if (fault !== undefined) {
       object.metadata.managedFields = managedFields;
       scope.warn(
@@ -155,7 +156,7 @@ export class Preparation {
   }
 
   /** Returns the errors of an object that is not valid. */
-  #findings({ scope, kind, object, old, subresource }: Attributes) {
+  #validationErrors({ scope, kind, object, old, subresource }: Attributes) {
     const errors = validate(kind, object, old, subresource, scope.warn, scope.world);
     // Further checks may be expensive, so they run only on objects that are valid so far.
     return errors.length > 0 ? errors : (this.#strategyOf(kind).validate?.(object, old) ?? []);

@@ -13,12 +13,12 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { flowSchemaKind } from '../admission/kinds.js';
 import { withdrawnRules, withdrawnSubjects } from '../auth/bootstrap.js';
-import { grants } from '../auth/rbac.js';
+import { grantsPermissions } from '../auth/rbac.js';
 import { type RequestScope, serverScope } from '../request/scope.js';
 import { objectKeyText } from '../storage/keys.js';
 import { UndecodableError } from '../storage/stored-object.js';
 import type { ApiObjects } from './api-objects.js';
-import type { Wanted } from './bootstrap-objects.js';
+import type { DesiredObjects } from './bootstrap-objects.js';
 import { reconciledBinding, reconciledRole, withoutSubjects } from './reconcile-rbac.js';
 
 const flowManager = 'api-priority-and-fairness-config-producer-v1';
@@ -38,7 +38,7 @@ export class SystemObjects {
   }
 
   /** Creates missing objects in parallel. */
-  async createMissing(wanted: Wanted): Promise<void> {
+  async createMissing(wanted: DesiredObjects): Promise<void> {
     await Promise.all(
       wanted.map(async ([kind, object]) => {
         const { namespace = '', name } = object.metadata;
@@ -107,8 +107,8 @@ export class SystemObjects {
 
   async #update(kind: KindInfo, found: KubeObject, wanted: KubeObject): Promise<void> {
     if (kind === namespaceKind || kind === serviceKind) return;
-    if (grants(kind)) return this.#reconcilePermissions(kind, found, wanted);
-    if (holds(found, wanted)) return;
+    if (grantsPermissions(kind)) return this.#reconcilePermissions(kind, found, wanted);
+    if (hasDesiredContent(found, wanted)) return;
     const { namespace = '', name } = wanted.metadata;
     await this.#dependencies.apiObjects.mutate(
       this.#scope(),
@@ -126,7 +126,7 @@ export class SystemObjects {
     const { namespace = '', name } = wanted.metadata;
     const key = objectKeyText(kind, namespace, name);
     const found = this.#dependencies.apiObjects.storage.cache(kind).get(key)?.object;
-    if (found === undefined || !holds(found, wanted)) await this.ensure(kind, wanted);
+    if (found === undefined || !hasDesiredContent(found, wanted)) await this.ensure(kind, wanted);
   }
 
   /** Adds missing rules or subjects. A binding to another role is deleted and created again. */
@@ -179,6 +179,6 @@ function contents(object: KubeObject): [string, unknown][] {
   return Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'metadata'].includes(field));
 }
 
-function holds(found: KubeObject, wanted: KubeObject): boolean {
+function hasDesiredContent(found: KubeObject, wanted: KubeObject): boolean {
   return contents(wanted).every(([field, value]) => deepEqual(found[field], value));
 }

@@ -10,9 +10,9 @@ import {
   type Versioned,
 } from '@kubelab/api';
 import type { Document, Swagger, SwaggerPart, Turn } from './contract.js';
-import { encodeMore, encodeSwagger } from './gnostic.js';
+import { encodeSwagger, encodeSwaggerPart } from './gnostic.js';
 import { commonTypes, listSchema, patchSchema, pathsFor, subresourceBody } from './paths.js';
-import { collect, type Dialect, gvk, type Schemas } from './schemas.js';
+import { collectSchemas, type Dialect, gvk, type Schemas } from './schemas.js';
 
 export interface Documents {
   /** Names such as `apis/apps/v1`. */
@@ -23,20 +23,20 @@ export interface Documents {
 
 const infoOf = (cluster: Versioned) => ({ title: 'Kubernetes', version: releaseOf(cluster) });
 
-const tablesByMinor = new Map<number, Tables>();
+const builtInByMinor = new Map<number, BuiltInDocuments>();
 
 /** The documents of built-in kinds. All apiservers of a process that have the same version share them. */
-function tableDocuments(cluster: Versioned): Tables {
-  const tables = tablesByMinor.get(minorOf(cluster)) ?? new Tables(cluster);
-  tablesByMinor.set(minorOf(cluster), tables);
-  return tables;
+function builtInDocuments(cluster: Versioned): BuiltInDocuments {
+  const builtIn = builtInByMinor.get(minorOf(cluster)) ?? new BuiltInDocuments(cluster);
+  builtInByMinor.set(minorOf(cluster), builtIn);
+  return builtIn;
 }
 
-class Tables implements Documents {
+class BuiltInDocuments implements Documents {
   readonly names: readonly string[];
   readonly kubernetesVersion: Versioned['kubernetesVersion'];
   readonly #groups: ReturnType<typeof groupVersions>;
-  readonly #made = new Map<string, Promise<Document>>();
+  readonly #cache = new Map<string, Promise<Document>>();
   #swagger: Promise<Swagger> | undefined;
 
   constructor(cluster: Versioned) {
@@ -70,8 +70,8 @@ class Tables implements Documents {
   }
 
   #once(name: string, make: () => Promise<Document>): Promise<Document> {
-    const known = this.#made.get(name) ?? make();
-    this.#made.set(name, known);
+    const known = this.#cache.get(name) ?? make();
+    this.#cache.set(name, known);
     return known;
   }
 }
@@ -86,34 +86,34 @@ export interface CustomDocuments {
 const mergedDocuments = new WeakMap<SwaggerPart, Map<string, Promise<Document>>>();
 
 export function documentsWith(cluster: Versioned, custom: CustomDocuments): Documents {
-  const tables = tableDocuments(cluster);
-  if (custom.v3.size === 0 && Object.keys(custom.v2.paths).length === 0) return tables;
+  const builtIn = builtInDocuments(cluster);
+  if (custom.v3.size === 0 && Object.keys(custom.v2.paths).length === 0) return builtIn;
   return {
-    names: [...tables.names, ...custom.v3.keys()],
-    v3: async (name, turn) => custom.v3.get(name) ?? tables.v3(name, turn),
+    names: [...builtIn.names, ...custom.v3.keys()],
+    v3: async (name, turn) => custom.v3.get(name) ?? builtIn.v3(name, turn),
     v2: (form, turn) => {
-      const made = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
-      mergedDocuments.set(custom.v2, made);
-      const known = made.get(form) ?? swaggerWith(tables, custom.v2, form, turn);
-      made.set(form, known);
+      const cache = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
+      mergedDocuments.set(custom.v2, cache);
+      const known = cache.get(form) ?? swaggerWith(builtIn, custom.v2, form, turn);
+      cache.set(form, known);
       return known;
     },
   };
 }
 
 async function swaggerWith(
-  tables: Tables,
+  builtIn: BuiltInDocuments,
   more: SwaggerPart,
   form: 'json' | 'protobuf',
   turn: Turn,
 ): Promise<Document> {
-  const all = await tables.swagger(turn);
+  const all = await builtIn.swagger(turn);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
   const added = Object.entries(more.definitions).filter(([name]) => all.definitions[name] === undefined);
   const definitions = Object.fromEntries(added);
   if (form === 'protobuf') {
-    const { body } = await tables.v2(form, turn);
-    return document(Buffer.concat([body, await encodeMore({ paths: more.paths, definitions }, turn)]));
+    const { body } = await builtIn.v2(form, turn);
+    return document(Buffer.concat([body, await encodeSwaggerPart({ paths: more.paths, definitions }, turn)]));
   }
   const paths = { ...all.paths, ...more.paths };
   return makeDocument({ ...all, paths, definitions: { ...all.definitions, ...definitions } });
@@ -179,16 +179,17 @@ async function allSchemas(
 ): Promise<Schemas> {
   const schemas: Schemas = {};
   for (const kind of kinds) {
-    collect(cluster, dialect, kind.schema, schemas, [gvk(kind)]);
+    collectSchemas(cluster, dialect, kind.schema, schemas, [gvk(kind)]);
     await turn();
   }
   for (const kind of kinds) {
     const list = listSchema(kind);
-    if (hasType(list)) collect(cluster, dialect, list, schemas, [{ ...gvk(kind), kind: kind.listKind }]);
+    if (hasType(list))
+      collectSchemas(cluster, dialect, list, schemas, [{ ...gvk(kind), kind: kind.listKind }]);
     for (const { name, of } of kind.subresources.flatMap((sub) => subresourceBody(kind, sub)))
-      collect(cluster, dialect, name, schemas, [of]);
+      collectSchemas(cluster, dialect, name, schemas, [of]);
   }
-  for (const name of commonTypes) collect(cluster, dialect, name, schemas);
+  for (const name of commonTypes) collectSchemas(cluster, dialect, name, schemas);
   schemas[patchSchema[0]] = patchSchema[1];
   return schemas;
 }

@@ -1,5 +1,5 @@
 import { isObject, jsonText } from '@kubelab/api';
-import { boolField, messageField, type Piece, textField } from '../protobuf/pieces.js';
+import { boolField, type EncodedField, messageField, textField } from '../protobuf/pieces.js';
 import type { Swagger, SwaggerPart, Turn } from './contract.js';
 
 /** Number of paths or definitions that are encoded before other requests get a turn. */
@@ -16,20 +16,23 @@ export async function encodeSwagger(document: Swagger, turn: Turn): Promise<Uint
     textField(1, document.swagger),
     messageField(2, [textField(1, info.title), textField(2, info.version)]),
   ];
-  return Buffer.concat([...head, await encodeMore(document, turn)]);
+  return Buffer.concat([...head, await encodeSwaggerPart(document, turn)]);
 }
 
 /**
  * Encodes paths and definitions. They can be appended to an encoded document, because
  * protobuf merges repeated fields.
  */
-export async function encodeMore({ paths, definitions }: SwaggerPart, turn: Turn): Promise<Uint8Array> {
+export async function encodeSwaggerPart(
+  { paths, definitions }: SwaggerPart,
+  turn: Turn,
+): Promise<Uint8Array> {
   const encoded = async (
     field: number,
     entries: readonly [string, unknown][],
-    pieces: (value: unknown) => Piece[],
+    pieces: (value: unknown) => EncodedField[],
   ) => {
-    const all: Piece[] = [];
+    const all: EncodedField[] = [];
     for (const [name, value] of entries) {
       all.push(named(field, name, pieces(value)));
       if (all.length % entriesPerTurn === 0) await turn();
@@ -43,13 +46,13 @@ export async function encodeMore({ paths, definitions }: SwaggerPart, turn: Turn
 }
 
 /** An entry of a map, which gnostic calls NamedX. */
-function named(field: number, name: string, value: readonly Piece[]): Piece {
+function named(field: number, name: string, value: readonly EncodedField[]): EncodedField {
   return messageField(field, [textField(1, name), messageField(2, value)]);
 }
 
 const methods: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 };
 
-function pathItem(item: unknown): Piece[] {
+function pathItem(item: unknown): EncodedField[] {
   if (!isObject(item)) return [];
   const operations = Object.entries(methods).flatMap(([method, field]) => {
     const found = item[method];
@@ -61,7 +64,7 @@ function pathItem(item: unknown): Piece[] {
   ];
 }
 
-function operation(item: Record<string, unknown>): Piece[] {
+function operation(item: Record<string, unknown>): EncodedField[] {
   return [
     ...texts(1, item.tags),
     ...texts(5, item.operationId),
@@ -78,7 +81,7 @@ function operation(item: Record<string, unknown>): Piece[] {
  * Responses { ResponseCode response_code = 1 }, each { name, ResponseValue {
  * Response { description, schema } } }.
  */
-function responses(value: unknown): Piece[] {
+function responses(value: unknown): EncodedField[] {
   return Object.entries(isObject(value) ? value : {}).map(([code, response]) => {
     if (!isObject(response)) return named(1, code, []);
     const body = messageField(2, [messageField(1, schema(response.schema))]);
@@ -87,7 +90,7 @@ function responses(value: unknown): Piece[] {
 }
 
 /** ParametersItem { Parameter { BodyParameter | NonBodyParameter { query = 3 | path = 4 } } } */
-function parametersItem(value: unknown): Piece[] {
+function parametersItem(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const required = value.required === true;
   if (value.in === 'body') {
@@ -102,7 +105,7 @@ function parametersItem(value: unknown): Piece[] {
   return [messageField(1, [messageField(2, [messageField(inPath ? 4 : 3, typed)])])];
 }
 
-function schema(value: unknown): Piece[] {
+function schema(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const { items, additionalProperties, properties } = value;
   return [
@@ -128,18 +131,18 @@ function schema(value: unknown): Piece[] {
   ];
 }
 
-function extensions(field: number, value: Record<string, unknown>): Piece[] {
+function extensions(field: number, value: Record<string, unknown>): EncodedField[] {
   return Object.entries(value)
     .filter(([name]) => name.startsWith('x-'))
     .map(([name, extension]) => named(field, name, any(extension)));
 }
 
 /** Any { yaml = 2 }: JSON is YAML. */
-function any(value: unknown): Piece[] {
+function any(value: unknown): EncodedField[] {
   return [textField(2, `${jsonText(value)}\n`)];
 }
 
-function texts(field: number, value: unknown): Piece[] {
+function texts(field: number, value: unknown): EncodedField[] {
   return (typeof value === 'string' ? [value] : list(value).filter((entry) => typeof entry === 'string')).map(
     (text) => textField(field, text),
   );

@@ -3,7 +3,7 @@ import { type Dialect, gvk, reference } from './schemas.js';
 
 type QueryType = 'string' | 'integer' | 'boolean';
 
-const selecting: Readonly<Record<string, QueryType>> = {
+const listParameters: Readonly<Record<string, QueryType>> = {
   allowWatchBookmarks: 'boolean',
   continue: 'string',
   fieldSelector: 'string',
@@ -14,12 +14,12 @@ const selecting: Readonly<Record<string, QueryType>> = {
   sendInitialEvents: 'boolean',
   timeoutSeconds: 'integer',
 };
-const writing: Readonly<Record<string, QueryType>> = {
+const writeParameters: Readonly<Record<string, QueryType>> = {
   dryRun: 'string',
   fieldManager: 'string',
   fieldValidation: 'string',
 };
-const deleting: Readonly<Record<string, QueryType>> = {
+const deleteParameters: Readonly<Record<string, QueryType>> = {
   dryRun: 'string',
   gracePeriodSeconds: 'integer',
   orphanDependents: 'boolean',
@@ -27,12 +27,12 @@ const deleting: Readonly<Record<string, QueryType>> = {
 };
 /** Query parameters by x-kubernetes-action. */
 const queries: Readonly<Record<string, Readonly<Record<string, QueryType>>>> = {
-  list: { ...selecting, watch: 'boolean' },
-  post: writing,
-  put: writing,
-  patch: { ...writing, force: 'boolean' },
-  delete: deleting,
-  deletecollection: { ...selecting, ...deleting },
+  list: { ...listParameters, watch: 'boolean' },
+  post: writeParameters,
+  put: writeParameters,
+  patch: { ...writeParameters, force: 'boolean' },
+  delete: deleteParameters,
+  deletecollection: { ...listParameters, ...deleteParameters },
 };
 
 const objectTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf'];
@@ -55,7 +55,7 @@ const operations: Readonly<Record<string, readonly [method: string, action: stri
   patch: ['patch', 'patch'],
   delete: ['delete', 'delete'],
 };
-const ofCollection = ['list', 'create', 'deletecollection'];
+const collectionVerbs = ['list', 'create', 'deletecollection'];
 
 /** All paths of a kind, with their operations. */
 export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
@@ -63,26 +63,26 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const base = `${root}/${groupVersionOf(kind)}`;
   const collection = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
   const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
-  const here = { dialect, kind, named: false, schema: kind.schema, of: gvk(kind) };
+  const context = { dialect, kind, named: false, schema: kind.schema, of: gvk(kind) };
   const all: [string, object][] = [
     [
       collection,
       operationsOf(
-        here,
-        verbs.filter((verb) => ofCollection.includes(verb)),
+        context,
+        verbs.filter((verb) => collectionVerbs.includes(verb)),
       ),
     ],
   ];
-  const ofObject = verbs.filter((verb) => !ofCollection.includes(verb));
-  if (ofObject.length > 0)
-    all.push([`${collection}/{name}`, operationsOf({ ...here, named: true }, ofObject)]);
+  const objectVerbs = verbs.filter((verb) => !collectionVerbs.includes(verb));
+  if (objectVerbs.length > 0)
+    all.push([`${collection}/{name}`, operationsOf({ ...context, named: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
-    all.push([`${base}/${kind.resource}`, operationsOf({ ...here, everywhere: true }, ['list'])]);
+    all.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
   for (const sub of kind.subresources)
     for (const { name: schema, of } of subresourceBody(kind, sub))
       all.push([
         `${collection}/{name}/${sub.name}`,
-        operationsOf({ ...here, named: true, schema, of }, sub.verbs),
+        operationsOf({ ...context, named: true, schema, of }, sub.verbs),
       ]);
   return all;
 }

@@ -26,7 +26,7 @@ export function gvk({ group, version, kind }: Pick<KindInfo, 'group' | 'version'
 }
 
 /** Adds the schema of a type and of all types to which it refers. */
-export function collect(
+export function collectSchemas(
   cluster: Versioned,
   dialect: Dialect,
   name: string,
@@ -55,7 +55,7 @@ export function collect(
     ...(kinds.length === 0 ? {} : { 'x-kubernetes-group-version-kind': kinds }),
   };
   for (const field of fields)
-    for (const inner of namesIn(field.type)) collect(cluster, dialect, inner, schemas);
+    for (const inner of namesIn(field.type)) collectSchemas(cluster, dialect, inner, schemas);
   for (const field of fields) {
     collectScalar(dialect, field.type, schemas);
     const anyValue = anyValueOf(name, field.name);

@@ -1,6 +1,6 @@
 import { isObject } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
-import { bytesWrittenBy, compiled, recordAt, writeMessage, writer, writeText } from './fields.js';
+import { bytesWrittenBy, compiled, requireObject, writeMessage, writer, writeText } from './fields.js';
 import { lookUp, type MessageSpec, messageOf } from './tables.js';
 
 const magic = new TextEncoder().encode('k8s\0');
@@ -109,7 +109,7 @@ function writeWholeList(apiVersion: string, kind: string, values: Readonly<Recor
   const all = Array.isArray(values.items) ? values.items : [];
   for (let at = all.length - 1; at >= 0; at -= 1) {
     const before = writer.size;
-    writeMessage(compiled(item), recordAt(all[at], 'items'), 0);
+    writeMessage(compiled(item), requireObject(all[at], 'items'), 0);
     writer.prefix(items, writer.size - before);
   }
   if (metadata < items) writeListMeta(apiVersion, values.metadata);

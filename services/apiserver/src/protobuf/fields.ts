@@ -54,13 +54,13 @@ export function compiled(spec: MessageSpec): Compiled {
   if (known !== undefined) return known;
   const fields = [...spec.fields.values()].sort((a, b) => b.number - a.number);
   // A spread would give each field a hidden class of its own, and V8 would look up each property by name.
-  const made = fields.map(({ name, number, shape, type, embedded, pointer }) => {
+  const encodings = fields.map(({ name, number, shape, type, embedded, pointer }) => {
     const { wireType, write } = encodingOf(type, spec.scope);
     const hasZeroValue = shape !== 'list' && shape !== 'map' && !pointer && type !== '[]byte';
     return { name: interned(name), number, shape, type, embedded, hasZeroValue, wireType, write };
   });
-  compiledSpecs.set(spec, made);
-  return made;
+  compiledSpecs.set(spec, encodings);
+  return encodings;
 }
 
 /** Returns the message of a type whose JSON is an object with the same fields. */
@@ -77,7 +77,7 @@ function encodingOf(type: string, scope: string): Encoding {
   const write: WriteValue = (value, name, depth) =>
     writeMessage(
       compiled(message),
-      union === undefined ? recordAt(value ?? {}, name) : union(value),
+      union === undefined ? requireObject(value ?? {}, name) : union(value),
       depth + 1,
     );
   return { wireType: 2, write };
@@ -121,7 +121,7 @@ function writeList(field: FieldEncoding, value: unknown, depth: number): void {
 
 /** Writes messages { 1 key, 2 value }, sorted by key like in Go. */
 function writeMap(field: FieldEncoding, value: unknown, depth: number): void {
-  const entries = recordAt(value, field.name);
+  const entries = requireObject(value, field.name);
   for (const key of Object.keys(entries).sort().reverse()) {
     const entry = entries[key] ?? undefined;
     const before = writer.size;
@@ -162,12 +162,12 @@ const items: Encoding = {
   wireType: 2,
   write: (value = [], name) => {
     if (!Array.isArray(value)) throw mismatch(name, 'a list');
-    for (let at = value.length - 1; at >= 0; at -= 1) writeText(1, textAt(value[at], name));
+    for (let at = value.length - 1; at >= 0; at -= 1) writeText(1, requireString(value[at], name));
   },
 };
 
 const scalars: Readonly<Record<string, Encoding>> = {
-  string: { wireType: 2, write: (value = '', name) => writer.text(textAt(value, name)) },
+  string: { wireType: 2, write: (value = '', name) => writer.text(requireString(value, name)) },
   bool: {
     wireType: 0,
     write: (value = false, name) => {
@@ -186,7 +186,7 @@ const scalars: Readonly<Record<string, Encoding>> = {
   },
   '[]byte': {
     wireType: 2,
-    write: (value = '', name) => writer.bytes(Buffer.from(textAt(value, name), 'base64')),
+    write: (value = '', name) => writer.bytes(Buffer.from(requireString(value, name), 'base64')),
   },
   Time: { wireType: 2, write: (value, name) => writeTime(value, name, 'seconds') },
   MicroTime: { wireType: 2, write: (value, name) => writeTime(value, name, 'microseconds') },
@@ -194,7 +194,7 @@ const scalars: Readonly<Record<string, Encoding>> = {
   Quantity: {
     wireType: 2,
     write: (value = '0', name) =>
-      writeText(1, typeof value === 'number' ? String(value) : textAt(value, name)),
+      writeText(1, typeof value === 'number' ? String(value) : requireString(value, name)),
   },
   IntOrString: {
     wireType: 2,
@@ -228,7 +228,7 @@ const unions: Readonly<Record<string, (value: unknown) => Readonly<Record<string
 function writeTime(value: unknown, name: string, precision: 'seconds' | 'microseconds'): void {
   // Go writes its zero time as an empty message.
   if (value === undefined || value === '0001-01-01T00:00:00Z') return;
-  const text = textAt(value, name);
+  const text = requireString(value, name);
   const ms = Date.parse(text);
   if (Number.isNaN(ms)) throw mismatch(name, 'a time');
   const fraction = /\.(\d{1,6})/.exec(text)?.[1] ?? '';
@@ -236,12 +236,12 @@ function writeTime(value: unknown, name: string, precision: 'seconds' | 'microse
   writeNumber(1, Math.floor(ms / 1000));
 }
 
-function textAt(value: unknown, name: string): string {
+function requireString(value: unknown, name: string): string {
   if (typeof value === 'string') return value;
   throw mismatch(name, 'a string');
 }
 
-export function recordAt(value: unknown, name: string): Readonly<Record<string, unknown>> {
+export function requireObject(value: unknown, name: string): Readonly<Record<string, unknown>> {
   if (isObject(value)) return value;
   throw mismatch(name, 'an object');
 }

@@ -1,24 +1,24 @@
 import { ProtobufWriter } from '@kubelab/wire/protobuf';
 
 /** An encoded field. A message is built from its encoded fields. */
-export type Piece = Uint8Array;
+export type EncodedField = Uint8Array;
 
 /** All functions are synchronous, so they can share one writer. */
 const writer = new ProtobufWriter();
 
-export function textField(number: number, text: string): Piece {
+export function textField(number: number, text: string): EncodedField {
   writer.text(text);
   writer.prefix(number, writer.size);
   return writer.take();
 }
 
-export function messageField(number: number, pieces: readonly Piece[]): Piece {
+export function messageField(number: number, pieces: readonly EncodedField[]): EncodedField {
   for (const piece of pieces.toReversed()) writer.bytes(piece);
   writer.prefix(number, writer.size);
   return writer.take();
 }
 
-export function boolField(number: number, value: boolean): Piece {
+export function boolField(number: number, value: boolean): EncodedField {
   writer.byte(value ? 1 : 0);
   writer.tag(number, 0);
   return writer.take();

@@ -15,7 +15,7 @@ const componentNames = /^(system:(?!serviceaccount:)|system:serviceaccount:kube-
 const componentGroups = ['kubelab:apiservers', 'kubelab:etcd-members', 'kubelab:hollow-nodes'];
 
 /** The parts of a request that are known before its body is read. */
-export interface BegunRequest {
+export interface RequestHead {
   readonly method: string;
   readonly path: string;
   readonly query: Readonly<Record<string, readonly string[]>>;
@@ -32,7 +32,7 @@ export interface BegunRequest {
 export class ChangeTraces {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #perSecond: number;
-  #secondBeganMs = Number.NEGATIVE_INFINITY;
+  #windowStartMs = Number.NEGATIVE_INFINITY;
   #retained = 0;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, perSecond: number) {
@@ -41,14 +41,14 @@ export class ChangeTraces {
   }
 
   /** Whether this request is traced regardless of the sampling rate. */
-  keeps(request: BegunRequest): boolean {
-    return isClientsChange(request) && this.#isWithinLimit();
+  keeps(request: RequestHead): boolean {
+    return isUserWrite(request) && this.#isWithinLimit();
   }
 
   #isWithinLimit(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#secondBeganMs >= 1_000) {
-      this.#secondBeganMs = nowMs;
+    if (nowMs - this.#windowStartMs >= 1_000) {
+      this.#windowStartMs = nowMs;
       this.#retained = 0;
     }
     if (this.#retained >= this.#perSecond) return false;
@@ -57,7 +57,7 @@ export class ChangeTraces {
   }
 }
 
-function isClientsChange({ method, path, query, headers, user }: BegunRequest): boolean {
+function isUserWrite({ method, path, query, headers, user }: RequestHead): boolean {
   if (user === undefined || !changingMethods.includes(method)) return false;
   if (query.dryRun !== undefined || routinePaths.test(path)) return false;
   // The dashboard's server impersonates the user who clicked.

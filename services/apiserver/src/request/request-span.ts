@@ -2,7 +2,7 @@ import { isObject, type KindInfo } from '@kubelab/api';
 import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import { childTraceparent, isSampled, parseTraceparent, sampledTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import type { BegunRequest, ChangeTraces } from './change-traces.js';
+import type { ChangeTraces, RequestHead } from './change-traces.js';
 import type { ApiCall, ApiReply } from './contract.js';
 import type { RequestInfo } from './request-info.js';
 import type { AcceptedWrite } from './scope.js';
@@ -18,7 +18,7 @@ export interface TraceStart {
 export function requestContext(
   received: string | undefined,
   { world, tracer, changes }: TraceStart,
-  request: BegunRequest,
+  request: RequestHead,
 ): Pick<ApiCall, 'trace' | 'parent'> {
   if (parseTraceparent(received) === undefined || received === undefined) {
     const trace = tracer.root();

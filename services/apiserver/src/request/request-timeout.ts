@@ -17,7 +17,11 @@ export function requestTimeout(query: Query): number {
 }
 
 /** Rejects with Timeout (504) if the work takes longer than `timeoutMs`. */
-export function within<T>(world: Pick<World, 'timers'>, timeoutMs: number, work: Promise<T>): Promise<T> {
+export function withRequestTimeout<T>(
+  world: Pick<World, 'timers'>,
+  timeoutMs: number,
+  work: Promise<T>,
+): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = world.timers.setTimeout(
       () => reject(statusErrors.timeout('request did not complete within the allotted timeout', 0)),

@@ -17,7 +17,7 @@ import { storedText } from './stored-object.js';
 /** Estimated size in memory of a record without its object. */
 const recordBytes = 400;
 const changedKeysMax = 100;
-const writesOfRequestMax = 10;
+const writesPerRequestMax = 10;
 const kindsWithRollouts = ['Deployment', 'StatefulSet', 'DaemonSet'];
 /** The verbs of the server's own writes, which have no request. */
 const verbs = { created: 'create', updated: 'update', deleted: 'delete' } as const;
@@ -47,7 +47,7 @@ export class ChangeJournal {
   add(write: Write): void {
     const { journal, instance } = this.#telemetry;
     const { writes } = write.scope;
-    if (writes !== undefined && writes.length < writesOfRequestMax) writes.push(write);
+    if (writes !== undefined && writes.length < writesPerRequestMax) writes.push(write);
     if (!journal.isKept) return;
     const isRoutine = isHeartbeat(write);
     if (isRoutine && write.kind === leaseKind) return;
@@ -62,7 +62,7 @@ export class ChangeJournal {
     const value = write.value ?? storedText(write.kind, write.object);
     journal.defer(
       'changes',
-      lineOf(change, value, this.#involvedPod(write.object)),
+      lazyJournalLine(change, value, this.#involvedPod(write.object)),
       recordBytes + value.length,
     );
   }
@@ -76,7 +76,11 @@ export class ChangeJournal {
   }
 }
 
-function lineOf(change: Change, value: Buffer | string, involvedPod: KubeObject | undefined): () => string {
+function lazyJournalLine(
+  change: Change,
+  value: Buffer | string,
+  involvedPod: KubeObject | undefined,
+): () => string {
   return () =>
     `${JSON.stringify(change).slice(0, -1)},"object":${withoutCredentials(change, value.toString().trimEnd(), involvedPod)}}`;
 }

@@ -5,11 +5,11 @@ export const packEveryMs = 1_000;
 /** Smaller blocks compress badly. */
 const blockBytesMin = 32 * 1024;
 /** Limit of the JSON that one call packs, because requests wait meanwhile. The rest waits for later calls. */
-const turnBytesMax = 2 ** 20;
+const bytesPerCallMax = 2 ** 20;
 
 /** Compresses the rarely read objects of each cache into a block. */
 export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>>): void {
-  let bytesLeft = turnBytesMax;
+  let bytesLeft = bytesPerCallMax;
   for (const cache of caches) {
     const block: StoredObject[] = [];
     let bytes = 0;

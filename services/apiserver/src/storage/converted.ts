@@ -26,24 +26,24 @@ export async function convertValues(
   const convert = kind.custom?.convert;
   if (convert === undefined) return values;
   const wanted = groupVersionOf(kind);
-  const others = values.flatMap((value, at) => {
-    const object = objectIn(value);
+  const toConvert = values.flatMap((value, at) => {
+    const object = tryParseObject(value);
     return object === undefined || object.apiVersion === wanted ? [] : [{ at, object }];
   });
-  if (others.length === 0) return values;
+  if (toConvert.length === 0) return values;
   const converted = await convert(
-    others.map(({ object }) => object),
+    toConvert.map(({ object }) => object),
     wanted,
   );
   const all: ConvertedValue[] = [...values];
-  for (const [index, { at }] of others.entries()) {
+  for (const [index, { at }] of toConvert.entries()) {
     const [value, object] = [values[at], converted[index]];
     if (value !== undefined && object !== undefined) all[at] = { ...value, converted: object };
   }
   return all;
 }
 
-function objectIn({ value }: KeyValue): KubeObject | undefined {
+function tryParseObject({ value }: KeyValue): KubeObject | undefined {
   try {
     const parsed: unknown = parseExact(textOf(value));
     return isKubeObject(parsed) ? parsed : undefined;

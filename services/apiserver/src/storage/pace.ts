@@ -1,7 +1,7 @@
 /** Longer work pauses after this time, so that other requests are served. */
 const turnMs = 8;
 
-export interface Turns {
+export interface EventLoop {
   /** Resolves after the other waiting events have been handled. */
   readonly turn: () => Promise<void>;
   readonly monotonicMs: () => number;
@@ -12,22 +12,22 @@ export interface Turns {
  * pace.rest()` after each short piece.
  */
 export class Pace {
-  readonly #turns: Turns;
-  #begunMs: number;
+  readonly #eventLoop: EventLoop;
+  #turnStartMs: number;
 
-  constructor(turns: Turns) {
-    this.#turns = turns;
-    this.#begunMs = turns.monotonicMs();
+  constructor(eventLoop: EventLoop) {
+    this.#eventLoop = eventLoop;
+    this.#turnStartMs = eventLoop.monotonicMs();
   }
 
   /** Whether the work has used up its turn and should yield. */
   get due(): boolean {
-    return this.#turns.monotonicMs() - this.#begunMs >= turnMs;
+    return this.#eventLoop.monotonicMs() - this.#turnStartMs >= turnMs;
   }
 
   /** Yields to the event loop, then starts a new turn. */
   async rest(): Promise<void> {
-    await this.#turns.turn();
-    this.#begunMs = this.#turns.monotonicMs();
+    await this.#eventLoop.turn();
+    this.#turnStartMs = this.#eventLoop.monotonicMs();
   }
 }

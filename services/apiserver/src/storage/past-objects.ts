@@ -7,7 +7,7 @@ interface Change {
 }
 
 /** Returns the objects of a key range as they were before `events`, sorted by key like `objects`. */
-export function undone(
+export function undoEvents(
   objects: StoredObject[],
   events: readonly Change[],
   { prefix, after }: { readonly prefix: string; readonly after: string },

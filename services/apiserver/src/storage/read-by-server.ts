@@ -1,7 +1,7 @@
 import {
   clusterRoleBindingKind,
   clusterRoleKind,
-  definitionKind,
+  crdKind,
   endpointSliceKind,
   eventKind,
   findKind,
@@ -18,10 +18,10 @@ import {
  * Kinds that the server itself reads. It is ready once their caches are loaded. Other caches load
  * afterwards or when first used.
  */
-export const readByServer: readonly KindInfo[] = [
+export const kindsReadByServer: readonly KindInfo[] = [
   clusterRoleBindingKind,
   clusterRoleKind,
-  definitionKind,
+  crdKind,
   endpointSliceKind,
   eventKind,
   namespaceKind,

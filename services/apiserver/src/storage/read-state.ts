@@ -3,12 +3,12 @@ import { prefixEnd, type Store } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 import { convertValues } from './converted.js';
 import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
-import { Pace, type Turns } from './pace.js';
+import { type EventLoop, Pace } from './pace.js';
 import { rangePage } from './range-page.js';
 import { type StoredObject, tryDecode, type UndecodableError } from './stored-object.js';
 
 /** Number of objects per read, so that loading a large kind does not block the event loop. */
-const loadPage = 500;
+const pageSize = 500;
 
 /** All values of one kind at `revision`. */
 export interface LoadedState {
@@ -27,8 +27,8 @@ export async function readState(
   const rangeEnd = prefixEnd(bytesOf(prefix));
   const found: (StoredObject | UndecodableError)[] = [];
   let key = bytesOf(prefix);
-  let [revision, limit] = [0, loadPage];
-  const pace = new Pace(turnsOf(world));
+  let [revision, limit] = [0, pageSize];
+  const pace = new Pace(eventLoopOf(world));
   for (;;) {
     const { kvs, more, header, ...page } = await rangePage(store, { key, rangeEnd, limit, revision });
     limit = page.limit;
@@ -46,7 +46,7 @@ export async function readState(
   }
 }
 
-function turnsOf({ timers, clock }: World): Turns {
+function eventLoopOf({ timers, clock }: World): EventLoop {
   return {
     turn: () => new Promise((resolve) => timers.setImmediate(resolve)),
     monotonicMs: () => clock.monotonicMs(),

@@ -13,18 +13,18 @@ export class RevisionCheck {
   }
 
   current(): Promise<number> {
-    if (this.#running === undefined) return this.#begin();
-    this.#next ??= this.#after(this.#running);
+    if (this.#running === undefined) return this.#startFetch();
+    this.#next ??= this.#fetchAfter(this.#running);
     return this.#next;
   }
 
-  async #after(running: Promise<number>): Promise<number> {
+  async #fetchAfter(running: Promise<number>): Promise<number> {
     await running.catch(() => undefined); // Its own callers handle the error.
     this.#next = undefined;
-    return this.#begin();
+    return this.#startFetch();
   }
 
-  #begin(): Promise<number> {
+  #startFetch(): Promise<number> {
     const pending = this.#fetchRevision();
     this.#running = pending;
     const clearRunning = () => {

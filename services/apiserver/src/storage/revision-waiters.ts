@@ -39,13 +39,13 @@ export class RevisionWaiters {
       this.#feed.waiting.add(this.#cache);
       // Without changes, the store reports its revision only on request.
       const progressTimer = timers.setInterval(() => this.#feed.requestProgress(), progressEveryMs);
-      const late = timers.setTimeout(() => resolve(false), waitMs);
-      const aborted = () => resolve(false);
-      signal?.addEventListener('abort', aborted, { once: true });
+      const timeout = timers.setTimeout(() => resolve(false), waitMs);
+      const onAbort = () => resolve(false);
+      signal?.addEventListener('abort', onAbort, { once: true });
       cancel = () => {
         progressTimer.cancel();
-        late.cancel();
-        signal?.removeEventListener('abort', aborted);
+        timeout.cancel();
+        signal?.removeEventListener('abort', onAbort);
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
         if (this.#waiters.length === 0) this.#feed.waiting.delete(this.#cache);
       };

@@ -18,7 +18,7 @@ import { isUnprunedValue } from './earlier-values.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
 import { Pace } from './pace.js';
 import { rangePage } from './range-page.js';
-import { readByServer } from './read-by-server.js';
+import { kindsReadByServer } from './read-by-server.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
 import { isReadAsStored, isStoredAs, readBack } from './stored-form.js';
@@ -92,8 +92,8 @@ export class Storage {
   readonly #turns: TurnQueue;
   readonly #changes: ChangeJournal;
   /** Gets the time that each consistent read has waited for its cache. */
-  readonly #waited: ((ms: number) => void) | undefined;
-  #packing: Timer | undefined;
+  readonly #onReadWait: ((ms: number) => void) | undefined;
+  #packTimer: Timer | undefined;
   #stopped = false;
 
   constructor(
@@ -101,9 +101,9 @@ export class Storage {
     store: Store,
     log: Logger,
     changes: ChangeJournal,
-    waited?: (ms: number) => void,
+    onReadWait?: (ms: number) => void,
   ) {
-    this.#waited = waited;
+    this.#onReadWait = onReadWait;
     this.store = store;
     this.#changes = changes;
     this.#world = world;
@@ -113,13 +113,15 @@ export class Storage {
     this.#feed = new StoreFeed(world, store, log);
     // Reading a key that does not exist is linearizable and cheap.
     const key = bytesOf(internalPrefix);
-    this.#revision = new RevisionCheck(async () => (await guarded(store.range({ key }))).header.revision);
+    this.#revision = new RevisionCheck(
+      async () => (await withStatusErrors(store.range({ key }))).header.revision,
+    );
   }
 
   start(): void {
-    for (const kind of readByServer) this.cache(kind).start();
+    for (const kind of kindsReadByServer) this.cache(kind).start();
     this.#feed.start();
-    this.#packing = this.#world.timers.setInterval(() => {
+    this.#packTimer = this.#world.timers.setInterval(() => {
       WatchCache.fitIntoBudget(this.#caches.values());
       packColdObjects(this.#caches.values());
     }, packEveryMs);
@@ -130,9 +132,9 @@ export class Storage {
    * for a watch contains no earlier events, so clients that listed through another apiserver would
    * get 410 and have to list again.
    */
-  async loadRest(): Promise<void> {
+  async loadRemainingKinds(): Promise<void> {
     const turn = this.beginWork();
-    for (const kind of [...readByServer, ...kindsOf(this)]) {
+    for (const kind of [...kindsReadByServer, ...kindsOf(this)]) {
       if (this.#stopped) return;
       try {
         await this.cache(kind).waitFor(0);
@@ -149,7 +151,7 @@ export class Storage {
    * cache is loaded when it is first used.
    */
   addKind(kind: KindInfo): void {
-    const cache = this.#make(kind);
+    const cache = this.#createCache(kind);
     const { convert, storedApiVersion } = kind.custom ?? {};
     if (convert === undefined || storedApiVersion === groupVersionOf(kind)) cache.start();
   }
@@ -186,7 +188,7 @@ export class Storage {
     this.#stopped = true;
     for (const cache of this.#caches.values()) cache.stop();
     this.#feed.stop();
-    this.#packing?.cancel();
+    this.#packTimer?.cancel();
   }
 
   nowMs(): number {
@@ -203,7 +205,7 @@ export class Storage {
   }
 
   get ready(): boolean {
-    return readByServer.every((kind) => this.cache(kind).loaded);
+    return kindsReadByServer.every((kind) => this.cache(kind).loaded);
   }
 
   /** Returns the cache of a kind. It is loaded when it is first used. */
@@ -212,14 +214,14 @@ export class Storage {
     if (known !== undefined) return known;
     if (kind.custom !== undefined)
       throw apiError('NotFound', 'the server could not find the requested resource', { details: {} });
-    return this.#make(kind);
+    return this.#createCache(kind);
   }
 
-  #make(kind: KindInfo): WatchCache {
+  #createCache(kind: KindInfo): WatchCache {
     const dependencies = { world: this.#world, store: this.store, feed: this.#feed, log: this.#log };
-    const made = new WatchCache(dependencies, kind);
-    this.#caches.set(kind.schema, made);
-    return made;
+    const cache = new WatchCache(dependencies, kind);
+    this.#caches.set(kind.schema, cache);
+    return cache;
   }
 
   /** Returns the cache once it contains everything that the store contains now (linearizable). */
@@ -230,7 +232,7 @@ export class Storage {
     try {
       await cache.waitFor(await this.currentRevision(), signal);
     } finally {
-      this.#waited?.(this.monotonicMs() - startMs);
+      this.#onReadWait?.(this.monotonicMs() - startMs);
     }
     return cache;
   }
@@ -250,7 +252,7 @@ export class Storage {
   /** Reads the current object from the store (linearizable). */
   async get(kind: KindInfo, namespace: string, name: string): Promise<KubeObject | undefined> {
     const key = objectKey(kind, namespace, name);
-    const { kvs } = await guarded(this.store.range({ key }));
+    const { kvs } = await withStatusErrors(this.store.range({ key }));
     const [kv] = await convertValues(kind, kvs);
     return kv === undefined ? undefined : decodeStored(kind, kv);
   }
@@ -261,7 +263,7 @@ export class Storage {
    */
   async holds(kind: KindInfo, object: KubeObject): Promise<boolean> {
     const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
-    const [kv] = (await guarded(this.store.range({ key }))).kvs;
+    const [kv] = (await withStatusErrors(this.store.range({ key }))).kvs;
     if (kv?.modRevision !== revisionOf(object)) return false;
     return isReadAsStored(kind) || isStoredAs(kind, object, kv);
   }
@@ -269,7 +271,7 @@ export class Storage {
   /** Like get(), for a response: most clients want JSON, which needs no decoding. */
   async read(kind: KindInfo, namespace: string, name: string): Promise<ReadObject | undefined> {
     const key = objectKeyText(kind, namespace, name);
-    const { kvs } = await guarded(this.store.range({ key: Buffer.from(key) }));
+    const { kvs } = await withStatusErrors(this.store.range({ key: Buffer.from(key) }));
     const [kv] = isStoredAsServed(kind) ? kvs : await convertValues(kind, kvs);
     if (kv === undefined) return undefined;
     // Decode immediately to reject a damaged value, unless the cache has already checked this revision.
@@ -305,13 +307,13 @@ export class Storage {
     const known = this.#caches.get(kind.schema)?.pageAt(revision, namespace, after);
     if (known !== undefined) {
       // The cache may still know a compacted revision. This cheap read makes the store reject it.
-      await guarded(this.store.range({ key: bytesOf(internalPrefix), revision }));
+      await withStatusErrors(this.store.range({ key: bytesOf(internalPrefix), revision }));
       return { objects: known, undecodable: [], revision };
     }
     const prefix = collectionPrefix(kind, namespace === '' ? undefined : namespace);
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
-    const { kvs, more, count } = await guarded(rangePage(this.store, request));
+    const { kvs, more, count } = await withStatusErrors(rangePage(this.store, request));
     const pace = new Pace({ turn: this.beginWork(), monotonicMs: () => this.monotonicMs() });
     const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), pace);
     const last = kvs.at(-1);
@@ -346,7 +348,7 @@ export class Storage {
       expected,
       options,
       async () => {
-        const { kvs, header } = await guarded(this.store.range({ key }));
+        const { kvs, header } = await withStatusErrors(this.store.range({ key }));
         return kvs.every(({ createRevision }) => createRevision > expected) ? header.revision : undefined;
       },
     );
@@ -359,7 +361,9 @@ export class Storage {
   async #isUnpruned(kind: KindInfo, { apiVersion, metadata }: KubeObject): Promise<boolean> {
     if (kind.custom?.convert !== undefined || apiVersion === kind.custom?.storedApiVersion) return false;
     const key = objectKey(kind, metadata.namespace ?? '', metadata.name);
-    return (await guarded(this.store.range({ key }))).kvs.some(({ value }) => isUnprunedValue(kind, value));
+    return (await withStatusErrors(this.store.range({ key }))).kvs.some(({ value }) =>
+      isUnprunedValue(kind, value),
+    );
   }
 
   async #put(
@@ -381,7 +385,7 @@ export class Storage {
       expected,
       options,
       async () => {
-        let [kv] = (await guarded(this.store.range({ key }))).kvs;
+        let [kv] = (await withStatusErrors(this.store.range({ key }))).kvs;
         for (
           let step = 0;
           step < historyStepsMax && kv !== undefined && kv.modRevision > expected;
@@ -390,7 +394,7 @@ export class Storage {
           if (Buffer.compare(kv.value, value) === 0) return kv.modRevision;
           // Look at the previous version: another client, such as a controller that sets the status of new
           // objects, may already have overwritten this write.
-          [kv] = (await guarded(this.store.range({ key, revision: kv.modRevision - 1 }))).kvs;
+          [kv] = (await withStatusErrors(this.store.range({ key, revision: kv.modRevision - 1 }))).kvs;
         }
         return undefined;
       },
@@ -406,17 +410,17 @@ export class Storage {
 
   /**
    * Executes an operation and its companions exactly once, if the key still has the `expected` revision. If
-   * the response is lost, for example because the leader failed, `doneAt` checks whether the write was
-   * applied. Returns the new revision, and when the attempt that made it began. Rejects with RacedError if a
-   * condition fails.
+   * the response is lost, for example because the leader failed, `findAppliedRevision` checks whether the
+   * write was applied. Returns the new revision, and when the attempt that made it began. Rejects with
+   * RacedError if a condition fails.
    */
   async #execute(
     operation: Operation & { readonly key: Uint8Array },
     expected: number,
     { companions, scope: { trace } }: WriteOptions,
-    doneAt: () => Promise<number | undefined>,
+    findAppliedRevision: () => Promise<number | undefined>,
   ): Promise<{ readonly revision: number; readonly timeMs: number }> {
-    const compare = [unchanged(operation.key, expected), ...(companions?.compare ?? [])];
+    const compare = [compareModRevision(operation.key, expected), ...(companions?.compare ?? [])];
     const success = [operation, ...(companions?.operations ?? [])];
     let mayBeDone = false;
     let timeMs = 0;
@@ -432,7 +436,7 @@ export class Storage {
         mayBeDone = true;
         timeMs = sentMs;
       }
-      const revision = mayBeDone ? await doneAt() : undefined;
+      const revision = mayBeDone ? await findAppliedRevision() : undefined;
       if (revision !== undefined) return { revision, timeMs };
       if (isRefused) throw new RacedError(textOf(operation.key));
     }
@@ -446,7 +450,7 @@ function withRevision(object: KubeObject, revision: number): KubeObject {
   return { ...object, metadata };
 }
 
-function unchanged(key: Uint8Array, revision: number): Compare {
+function compareModRevision(key: Uint8Array, revision: number): Compare {
   return { key, target: 'modRevision', result: 'equal', number: revision };
 }
 
@@ -458,7 +462,7 @@ function isAmbiguous(error: unknown): boolean {
   return error instanceof StoreError && error.mayHaveExecuted;
 }
 
-export async function guarded<T>(call: Promise<T>): Promise<T> {
+export async function withStatusErrors<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {

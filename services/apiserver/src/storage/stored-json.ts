@@ -5,8 +5,8 @@ import type { KeyValue } from '@kubelab/store';
  * The beginning of objects that this server stored. Objects from other programs may have another
  * form, with spaces for example.
  */
-const beginning = /^\{"kind":"\w+","apiVersion":"[\w./]+","metadata":\{(?=")/;
-const beginningBytesMax = 300;
+const prefixPattern = /^\{"kind":"\w+","apiVersion":"[\w./]+","metadata":\{(?=")/;
+const prefixBytesMax = 300;
 const lineEnd = 0x0a;
 
 /** Values end with a line feed, except those of earlier releases (earlier-values.ts). */
@@ -43,13 +43,18 @@ function withRevision(
   allocate: (size: number) => Buffer,
 ): Buffer | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  const start = beginning.exec(bytes.toString('latin1', 0, beginningBytesMax))?.[0].length;
+  const start = prefixPattern.exec(bytes.toString('latin1', 0, prefixBytesMax))?.[0].length;
   const isOneLine = bytes.indexOf(lineEnd) === bytes.byteLength - 1;
   if (start === undefined || !isOneLine || bytes.includes('"resourceVersion"')) return undefined;
-  return inserted(bytes, start, revision, allocate);
+  return insertResourceVersion(bytes, start, revision, allocate);
 }
 
-function inserted(bytes: Buffer, at: number, revision: number, allocate: (size: number) => Buffer): Buffer {
+function insertResourceVersion(
+  bytes: Buffer,
+  at: number,
+  revision: number,
+  allocate: (size: number) => Buffer,
+): Buffer {
   const added = `"resourceVersion":"${revision}",`;
   const json = allocate(bytes.byteLength + added.length);
   bytes.copy(json, 0, 0, at);
@@ -68,14 +73,16 @@ export class WrittenValue {
   /** `text` is the JSON of an object, as storedText() returns it. */
   constructor(text: string) {
     this.bytes = Buffer.from(text);
-    this.#start = beginning.exec(text)?.[0].length;
+    this.#start = prefixPattern.exec(text)?.[0].length;
   }
 
   /** Returns the JSON with the resourceVersion, and a line feed. */
   line(revision: number): Uint8Array | undefined {
     if (this.#start === undefined) return undefined;
     if (this.#line?.revision !== revision) {
-      const bytes = inserted(this.bytes, this.#start, revision, (size) => Buffer.allocUnsafeSlow(size));
+      const bytes = insertResourceVersion(this.bytes, this.#start, revision, (size) =>
+        Buffer.allocUnsafeSlow(size),
+      );
       this.#line = { revision, bytes };
     }
     return this.#line.bytes;

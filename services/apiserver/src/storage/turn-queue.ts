@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 
-interface Waiting {
+interface Waiter {
   readonly order: number;
   readonly proceed: () => void;
 }
@@ -12,8 +12,8 @@ interface Waiting {
  */
 export class TurnQueue {
   readonly #timers: World['timers'];
-  #waiting: Waiting[] = [];
-  #begun = 0;
+  #waiting: Waiter[] = [];
+  #startedCount = 0;
   #isScheduled = false;
 
   constructor({ timers }: Pick<World, 'timers'>) {
@@ -22,8 +22,8 @@ export class TurnQueue {
 
   /** Begins work. The returned function resolves when its next piece may run. */
   begin(): () => Promise<void> {
-    this.#begun += 1;
-    const order = this.#begun;
+    this.#startedCount += 1;
+    const order = this.#startedCount;
     return () =>
       new Promise((proceed) => {
         this.#waiting.push({ order, proceed });

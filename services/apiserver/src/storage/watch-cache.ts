@@ -6,7 +6,7 @@ import { type ConvertedValue, convertValues } from './converted.js';
 import { type CacheEvent, EventWindow } from './event-window.js';
 import { collectionPrefixText } from './keys.js';
 import { OwnWrites } from './own-writes.js';
-import { undone } from './past-objects.js';
+import { undoEvents } from './past-objects.js';
 import { type LoadedState, readState } from './read-state.js';
 import { RevisionWaiters } from './revision-waiters.js';
 import { SortedObjects } from './sorted-objects.js';
@@ -70,7 +70,7 @@ export class WatchCache implements FeedListener {
   #hasFailed = false;
   /** The revision of the last loaded state or, during a reload, the one that the cache had reached before. */
   #revision = 0;
-  #loads = 0;
+  #loadCount = 0;
   #loaded = false;
   #started = false;
   #stopped = false;
@@ -120,13 +120,13 @@ export class WatchCache implements FeedListener {
 
   stop(): void {
     this.#stopped = true;
-    this.#loads += 1;
+    this.#loadCount += 1;
     this.#feed.unlisten(this.#prefix, this);
   }
 
   end(): void {
     this.stop();
-    this.#waiters.rejectAll(loading());
+    this.#waiters.rejectAll(initializingError());
     for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
   }
 
@@ -172,7 +172,7 @@ export class WatchCache implements FeedListener {
     if (!isKnown || this.#undecodable.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
-    return undone(this.#objects.slice(prefix, after), this.#window.after(revision), { prefix, after });
+    return undoEvents(this.#objects.slice(prefix, after), this.#window.after(revision), { prefix, after });
   }
 
   /**
@@ -181,12 +181,12 @@ export class WatchCache implements FeedListener {
    */
   async waitFor(revision: number, signal?: AbortSignal): Promise<void> {
     if (this.#loaded && this.revision >= revision) return;
-    if (this.#stopped) throw loading();
+    if (this.#stopped) throw initializingError();
     this.start();
     if (this.#failure !== undefined) this.begin();
     const waitMs = this.kind.custom?.convert === undefined ? freshWaitMs : convertedWaitMs;
     if (await this.#waiters.wait(revision, waitMs, signal)) return;
-    if (!this.#loaded) throw loading();
+    if (!this.#loaded) throw initializingError();
     throw statusErrors.tooLargeResourceVersion(revision, this.revision);
   }
 
@@ -222,21 +222,21 @@ export class WatchCache implements FeedListener {
     this.#pending = [];
     this.#unconverted = [];
     this.#failure = undefined;
-    this.#loads += 1;
-    void this.#load(this.#loads);
+    this.#loadCount += 1;
+    void this.#load(this.#loadCount);
   }
 
   event(type: 'put' | 'delete', key: string, kv: KeyValue): void {
     if (this.#failure !== undefined) return;
-    if (this.#pending === undefined) this.#arrive({ type, key, kv });
+    if (this.#pending === undefined) this.#receiveEvent({ type, key, kv });
     else if (this.#pending.length < pendingMax) this.#pending.push({ type, key, kv });
     else this.begin();
   }
 
-  #arrive(event: PendingEvent): void {
+  #receiveEvent(event: PendingEvent): void {
     if (this.kind.custom?.convert === undefined) {
       try {
-        if (this.#failure === undefined) this.#take(event.type, event.key, event.kv);
+        if (this.#failure === undefined) this.#decodeAndApply(event.type, event.key, event.kv);
       } catch (error) {
         // The value has a version that this generation of the CRD lacks.
         if (!(error instanceof ApiError)) throw error;
@@ -246,7 +246,7 @@ export class WatchCache implements FeedListener {
     }
     this.#unconverted.push(event);
     if (this.#unconverted.length > pendingMax) this.begin();
-    else if (this.#unconverted.length === 1) void this.#convertEvents(this.#loads);
+    else if (this.#unconverted.length === 1) void this.#convertEvents(this.#loadCount);
   }
 
   /**
@@ -254,7 +254,7 @@ export class WatchCache implements FeedListener {
    * converted together afterwards.
    */
   async #convertEvents(loadNumber: number): Promise<void> {
-    const isOutdated = () => this.#stopped || loadNumber !== this.#loads;
+    const isOutdated = () => this.#stopped || loadNumber !== this.#loadCount;
     while (this.#unconverted.length > 0) {
       const events = [...this.#unconverted];
       const values = await convertValues(
@@ -268,7 +268,7 @@ export class WatchCache implements FeedListener {
       for (const [at, { type, key }] of events.entries()) {
         this.#unconverted.shift();
         const value = values[at];
-        if (value !== undefined) this.#take(type, key, value);
+        if (value !== undefined) this.#decodeAndApply(type, key, value);
       }
     }
     this.advanced();
@@ -291,7 +291,7 @@ export class WatchCache implements FeedListener {
   }
 
   async #load(loadNumber: number): Promise<void> {
-    const isOutdated = () => this.#stopped || loadNumber !== this.#loads;
+    const isOutdated = () => this.#stopped || loadNumber !== this.#loadCount;
     while (!isOutdated()) {
       try {
         const found = await readState(this.#world, this.#store, this.kind, isOutdated);
@@ -332,12 +332,13 @@ export class WatchCache implements FeedListener {
     this.#hasFailed = false;
     const pending = this.#pending ?? [];
     this.#pending = undefined;
-    for (const { type, key, kv } of pending) if (kv.modRevision > revision) this.#arrive({ type, key, kv });
+    for (const { type, key, kv } of pending)
+      if (kv.modRevision > revision) this.#receiveEvent({ type, key, kv });
     this.advanced();
   }
 
   /** Decodes a change of the store and applies it. */
-  #take(type: 'put' | 'delete', key: string, kv: ConvertedValue): void {
+  #decodeAndApply(type: 'put' | 'delete', key: string, kv: ConvertedValue): void {
     // The loaded state was newer than the feed and already contains this event.
     if (kv.modRevision <= this.#revision) return;
     const current = type === 'put' ? tryDecode(this.kind, kv, this.own.take(key, kv)) : undefined;
@@ -399,4 +400,4 @@ export class WatchCache implements FeedListener {
   }
 }
 
-const loading = () => statusErrors.tooManyRequests('storage is (re)initializing', 1);
+const initializingError = () => statusErrors.tooManyRequests('storage is (re)initializing', 1);

@@ -9,8 +9,8 @@ import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
 import { hopByHop, isIdentityHeader } from '../request/headers.js';
-import { pour } from './pour.js';
-import { type LinkContext, PageLinks, proxiedLink } from './proxied-links.js';
+import { pipeBody } from './pour.js';
+import { HtmlLinkRewriter, type LinkContext, proxiedLink } from './proxied-links.js';
 import { WireDuplex } from './wire-duplex.adapter.js';
 
 /** Timeout for connecting. The response may take any time, because clients use long polling. */
@@ -74,19 +74,19 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
       upgrade: { ...upgrade, socket: upgraded.socket, close },
     };
   }
-  const links = linksOf(call, target);
+  const links = linkContextOf(call, target);
   const { headers, repeated } = responseHeaders(response, links);
-  const decoder = links === undefined ? undefined : pageDecoder(call, headers);
+  const decoder = links === undefined ? undefined : htmlDecoder(call, headers);
   if (links === undefined || decoder === undefined)
     return { code: response.statusCode ?? 502, headers, repeated, body: chunks(response, target) };
   // The length of the rewritten page is not known.
   const { 'content-length': _length, 'content-encoding': _encoding, ...rest } = headers;
-  const page = new PageLinks((link) => proxiedLink(link, links));
-  const body = rewritten(chunks(decoder(response), target), page);
+  const page = new HtmlLinkRewriter((link) => proxiedLink(link, links));
+  const body = rewriteLinks(chunks(decoder(response), target), page);
   return { code: response.statusCode ?? 502, headers: rest, repeated, body };
 }
 
-function linksOf(call: ApiCall, { prefix, host, port }: ProxyTarget): LinkContext | undefined {
+function linkContextOf(call: ApiCall, { prefix, host, port }: ProxyTarget): LinkContext | undefined {
   if (prefix === undefined) return undefined;
   return { prefix, targetHost: `${host}:${port}`, clientHost: call.headers.host ?? '' };
 }
@@ -114,7 +114,7 @@ function responseHeaders(
 }
 
 /** Returns how to decode a page, or undefined if the response is not HTML or has an unknown encoding. */
-function pageDecoder(
+function htmlDecoder(
   { method }: ApiCall,
   headers: Readonly<Record<string, string>>,
 ): ((response: IncomingMessage) => AsyncIterable<Buffer>) | undefined {
@@ -136,7 +136,10 @@ function pageDecoder(
 }
 
 /** Latin-1 keeps each byte of a page, whatever its encoding. */
-async function* rewritten(body: AsyncIterable<StreamChunk>, page: PageLinks): AsyncGenerator<StreamChunk> {
+async function* rewriteLinks(
+  body: AsyncIterable<StreamChunk>,
+  page: HtmlLinkRewriter,
+): AsyncGenerator<StreamChunk> {
   const chunk = (text: string) => ({ bytes: Buffer.from(text, 'latin1'), trace: undefined });
   for await (const { bytes } of body) yield chunk(page.push(Buffer.from(bytes).toString('latin1')));
   yield chunk(page.end());
@@ -179,14 +182,14 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
       path: target.path,
       headers: requestHeaders(call, target),
       createConnection: () =>
-        connection(target, {
+        openConnection(target, {
           connected: () => timer.cancel(),
           failed: (error) => request.destroy(error),
         }),
     });
-    const gone = () => request.destroy(new Error('the client has gone'));
-    call.signal.addEventListener('abort', gone, { once: true });
-    request.on('close', () => call.signal.removeEventListener('abort', gone));
+    const onClientDisconnect = () => request.destroy(new Error('the client has gone'));
+    call.signal.addEventListener('abort', onClientDisconnect, { once: true });
+    request.on('close', () => call.signal.removeEventListener('abort', onClientDisconnect));
     request.on('error', (error) => {
       timer.cancel();
       reject(error);
@@ -194,11 +197,11 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
     request.on('response', (response) => resolve({ response }));
     request.on('upgrade', (response, socket, head) => resolve({ response, upgraded: { socket, head } }));
     if (call.bodyStream === undefined) request.end(call.body);
-    else void pour(call.bodyStream, request);
+    else void pipeBody(call.bodyStream, request);
   });
 }
 
-function connection(
+function openConnection(
   target: ProxyTarget,
   { connected, failed }: { readonly connected: () => void; readonly failed: (error: Error) => void },
 ): Duplex {

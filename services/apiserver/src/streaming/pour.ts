@@ -1,11 +1,11 @@
 import type { Writable } from 'node:stream';
 
 /** Writes a body to an outgoing request, with backpressure. An error of either side ends the request. */
-export async function pour(body: AsyncIterable<Uint8Array>, request: Writable): Promise<void> {
+export async function pipeBody(body: AsyncIterable<Uint8Array>, request: Writable): Promise<void> {
   try {
     for await (const chunk of body) {
       if (request.destroyed) return;
-      if (!request.write(chunk)) await writable(request);
+      if (!request.write(chunk)) await waitForDrain(request);
     }
     request.end();
   } catch (error) {
@@ -14,7 +14,7 @@ export async function pour(body: AsyncIterable<Uint8Array>, request: Writable): 
 }
 
 /** Leaves no listeners behind, because a large body waits thousands of times. */
-function writable(request: Writable): Promise<void> {
+function waitForDrain(request: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       request.off('drain', done).off('close', done);

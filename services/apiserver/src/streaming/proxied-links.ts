@@ -63,11 +63,11 @@ const textElements = ['script', 'style', 'textarea', 'title', 'xmp', 'noembed', 
 const tagLengthMax = 64 * 1024;
 
 /** Rewrites the links of a page that arrives in pieces. Everything else stays as it is. */
-export class PageLinks {
+export class HtmlLinkRewriter {
   readonly #rewrite: (link: string) => string;
   #rest = '';
   /** The text that ends the current comment or text element, in lower case. */
-  #until = '';
+  #terminator = '';
 
   constructor(rewrite: (link: string) => string) {
     this.#rewrite = rewrite;
@@ -79,7 +79,11 @@ export class PageLinks {
     const lower = page.toLowerCase();
     const done: string[] = [];
     let at = 0;
-    for (let next = this.#step(page, lower, at); next !== undefined; next = this.#step(page, lower, at)) {
+    for (
+      let next = this.#nextToken(page, lower, at);
+      next !== undefined;
+      next = this.#nextToken(page, lower, at)
+    ) {
       done.push(next.text);
       at = next.end;
     }
@@ -93,38 +97,38 @@ export class PageLinks {
   }
 
   /** Returns undefined if more of the page is needed. */
-  #step(
+  #nextToken(
     page: string,
     lower: string,
     at: number,
   ): { readonly text: string; readonly end: number } | undefined {
     if (at >= page.length) return undefined;
-    const to = (end: number) => ({ text: page.slice(at, end), end });
-    if (this.#until !== '') {
-      const end = lower.indexOf(this.#until, at);
-      const keep = Math.max(at, page.length - this.#until.length + 1);
-      if (end < 0) return keep > at ? to(keep) : undefined;
-      this.#until = '';
-      return to(end + 1);
+    const textUpTo = (end: number) => ({ text: page.slice(at, end), end });
+    if (this.#terminator !== '') {
+      const end = lower.indexOf(this.#terminator, at);
+      const keep = Math.max(at, page.length - this.#terminator.length + 1);
+      if (end < 0) return keep > at ? textUpTo(keep) : undefined;
+      this.#terminator = '';
+      return textUpTo(end + 1);
     }
     const start = page.indexOf('<', at);
-    if (start !== at) return to(start < 0 ? page.length : start);
+    if (start !== at) return textUpTo(start < 0 ? page.length : start);
     if (page.startsWith('<!--', at)) {
-      this.#until = '-->';
-      return to(at + 4);
+      this.#terminator = '-->';
+      return textUpTo(at + 4);
     }
-    if (/^<[^a-z/!?]/i.test(page.slice(at, at + 2))) return to(at + 1);
+    if (/^<[^a-z/!?]/i.test(page.slice(at, at + 2))) return textUpTo(at + 1);
     const end = endOfTag(page, at);
     // An overlong tag becomes text as a whole. Looking for a tag again at each `<` in it would take quadratic
     // time.
-    if (end === undefined) return page.length - at > tagLengthMax ? to(page.length) : undefined;
+    if (end === undefined) return page.length - at > tagLengthMax ? textUpTo(page.length) : undefined;
     const tag = page.slice(at, end);
     const name = /^<([a-z][^\s/>]*)/i.exec(tag)?.[1]?.toLowerCase() ?? '';
-    if (textElements.includes(name)) this.#until = `</${name}`;
-    return { text: this.#tag(tag, getField(linkAttributes, name)), end };
+    if (textElements.includes(name)) this.#terminator = `</${name}`;
+    return { text: this.#rewriteTag(tag, getField(linkAttributes, name)), end };
   }
 
-  #tag(tag: string, links: string | undefined): string {
+  #rewriteTag(tag: string, links: string | undefined): string {
     if (links === undefined) return tag;
     const names = links.split(' ');
     return tag.replace(

@@ -44,13 +44,13 @@ export async function serveUpgrade(
     return undefined;
   }
   if (upgrade.type === 'connection') {
-    join(client, upgrade);
+    pipeConnections(client, upgrade);
     return undefined;
   }
   const protocol = chooseProtocol(client, upgrade);
   if (protocol === undefined) {
     upgrade.close();
-    return refusal(client);
+    return negotiationFailure(client);
   }
   const { request, socket, head } = client;
   // Errors of the client end only its own connection.
@@ -63,7 +63,7 @@ export async function serveUpgrade(
     return undefined;
   }
   acceptWebSocket(request, socket, head, protocol, (ws) => {
-    if (upgrade.type === 'portForward' && protocol === tunnel)
+    if (upgrade.type === 'portForward' && protocol === tunnelProtocol)
       runDetached(portForwardOverSpdy(webSocketTransport(ws), upgrade));
     else if (upgrade.type === 'portForward') runDetached(portsOverWebSocket(ws, protocol, upgrade));
     else runDetached(commandOverWebSocket(ws, protocol, upgrade));
@@ -75,7 +75,10 @@ export async function serveUpgrade(
 /**
  * Connects the client with a proxied program. Each side's end is passed on; if one breaks, so does the other.
  */
-function join({ socket, head }: UpgradeRequest, program: Extract<Upgrade, { type: 'connection' }>): void {
+function pipeConnections(
+  { socket, head }: UpgradeRequest,
+  program: Extract<Upgrade, { type: 'connection' }>,
+): void {
   socket.write(program.head, 'latin1');
   socket.write(program.received);
   program.socket.write(head);
@@ -94,17 +97,17 @@ function overSpdy(world: World, transport: ByteTransport, upgrade: StreamUpgrade
 }
 
 /** SPDY frames within the messages of a WebSocket. */
-const tunnel = 'SPDY/3.1+portforward.k8s.io';
+const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
 
 /** Supported protocols, the preferred one first. The empty name matches a client that offers none. */
 const protocols: Readonly<Record<string, readonly string[]>> = {
   'websocket command': commandProtocols,
-  'websocket portForward': [tunnel, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', ''],
+  'websocket portForward': [tunnelProtocol, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', ''],
   'spdy command': ['v4.channel.k8s.io'],
   'spdy portForward': ['portforward.k8s.io'],
 };
 
-function offered({ request, protocol }: UpgradeRequest): string[] {
+function clientProtocols({ request, protocol }: UpgradeRequest): string[] {
   if (protocol === 'websocket') {
     const names = offeredProtocols(request);
     return names.length === 0 ? [''] : names;
@@ -115,8 +118,8 @@ function offered({ request, protocol }: UpgradeRequest): string[] {
 
 /** Returns the preferred protocol among those that the client offers, or undefined if none is supported. */
 function chooseProtocol(client: UpgradeRequest, upgrade: StreamUpgrade): string | undefined {
-  const names = offered(client);
-  const needsPorts = (name: string) => client.protocol === 'websocket' && name !== tunnel;
+  const names = clientProtocols(client);
+  const needsPorts = (name: string) => client.protocol === 'websocket' && name !== tunnelProtocol;
   return protocols[`${client.protocol} ${upgrade.type}`]?.find(
     (name) =>
       names.includes(name) &&
@@ -124,8 +127,8 @@ function chooseProtocol(client: UpgradeRequest, upgrade: StreamUpgrade): string 
   );
 }
 
-function refusal(client: UpgradeRequest): ApiReply {
-  const text = `unable to upgrade: unable to negotiate protocol: client offers ${offered(client).join(', ')}\n`;
+function negotiationFailure(client: UpgradeRequest): ApiReply {
+  const text = `unable to upgrade: unable to negotiate protocol: client offers ${clientProtocols(client).join(', ')}\n`;
   return {
     code: client.protocol === 'spdy' ? 403 : 400,
     headers: { 'content-type': 'text/plain; charset=utf-8' },

@@ -1,7 +1,14 @@
 import { WireError, type WireStream } from '@kubelab/wire';
 import type { WebSocket } from 'ws';
 import type { Upgrade } from '../request/contract.js';
-import { fromBinary, fromText, isText, passOn, readMessages, sent } from './websocket.adapter.js';
+import {
+  forwardToKubelet,
+  fromBinary,
+  fromText,
+  isText,
+  readMessages,
+  sendOnChannel,
+} from './websocket.adapter.js';
 
 /**
  * Port forwarding for client libraries (@kubernetes/client-node), not for kubectl. Each port of the query has
@@ -20,7 +27,7 @@ export async function portsOverWebSocket(
   readMessages(ws, async (raw) => {
     const { channel, payload } = text ? fromText(raw) : fromBinary(raw);
     const stream = channel % 2 === 0 ? streams[channel / 2] : undefined;
-    if (stream !== undefined) await passOn(stream, null, payload);
+    if (stream !== undefined) await forwardToKubelet(stream, null, payload);
   });
   const relays = streams.map((stream, index) => {
     const port = upgrade.ports[index] ?? 0;
@@ -39,14 +46,15 @@ async function relay(
     text,
   }: { readonly stream: WireStream; readonly port: number; readonly data: number; readonly text: boolean },
 ): Promise<void> {
-  const number = Uint8Array.of(port & 0xff, port >> 8);
-  await sent(ws, data, number, text);
-  await sent(ws, data + 1, number, text);
+  const portBytes = Uint8Array.of(port & 0xff, port >> 8);
+  await sendOnChannel(ws, data, portBytes, text);
+  await sendOnChannel(ws, data + 1, portBytes, text);
   try {
-    for await (const { payload } of stream) if (payload.length > 0) await sent(ws, data, payload, text);
+    for await (const { payload } of stream)
+      if (payload.length > 0) await sendOnChannel(ws, data, payload, text);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const why = new TextEncoder().encode(`error forwarding port ${port}: ${error.message}`);
-    await sent(ws, data + 1, why, text);
+    await sendOnChannel(ws, data + 1, why, text);
   }
 }

@@ -75,21 +75,21 @@ export async function commandOverWebSocket(
   ws.on('close', () => upgrade.close());
   readMessages(ws, async (raw) => {
     const { channel, payload } = text ? fromText(raw) : fromBinary(raw);
-    const ends = channel === closeChannel && protocol === 'v5.channel.k8s.io';
-    if (!ends) return passOn(stream, { channel }, payload);
+    const closesChannel = channel === closeChannel && protocol === 'v5.channel.k8s.io';
+    if (!closesChannel) return forwardToKubelet(stream, { channel }, payload);
     stream.send({ head: { channel: payload[0] ?? closeChannel, end: true }, payload: noBytes });
   });
   try {
     for await (const { head, payload } of stream) {
       const channel = channelHead(head)?.channel;
       const data = channel === channels.error && isFirstVersion ? failureText(payload) : payload;
-      if (channel !== undefined && data !== undefined) await sent(ws, channel, data, text);
+      if (channel !== undefined && data !== undefined) await sendOnChannel(ws, channel, data, text);
     }
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status } = apiError('InternalError', `the kubelet's stream broke: ${error.message}`);
     const data = new TextEncoder().encode(isFirstVersion ? status.message : JSON.stringify(status));
-    await sent(ws, channels.error, data, text);
+    await sendOnChannel(ws, channels.error, data, text);
   }
   ws.close(1000);
 }
@@ -120,7 +120,11 @@ export function readMessages(ws: WebSocket, handle: (raw: RawData) => Promise<vo
 }
 
 /** Sends the data of a message to the kubelet in pieces, and waits while the kubelet is behind. */
-export async function passOn(stream: WireStream, head: unknown, payload: Uint8Array): Promise<void> {
+export async function forwardToKubelet(
+  stream: WireStream,
+  head: unknown,
+  payload: Uint8Array,
+): Promise<void> {
   for (let at = 0; at === 0 || at < payload.length; at += pieceBytes) {
     stream.send({ head, payload: payload.subarray(at, at + pieceBytes) });
     if (stream.queuedBytes > pieceBytes) await stream.writable();
@@ -131,7 +135,12 @@ export async function passOn(stream: WireStream, head: unknown, payload: Uint8Ar
  * Resolves when the message has been sent or the connection is closed, so that the
  * caller waits for slow clients.
  */
-export function sent(ws: WebSocket, channel: number, payload: Uint8Array, text: boolean): Promise<void> {
+export function sendOnChannel(
+  ws: WebSocket,
+  channel: number,
+  payload: Uint8Array,
+  text: boolean,
+): Promise<void> {
   if (ws.readyState !== WebSocket.OPEN) return Promise.resolve();
   const message = text
     ? `${channel}${Buffer.from(payload).toString('base64')}`

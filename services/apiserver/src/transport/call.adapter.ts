@@ -2,12 +2,12 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { type ApiRequestHead, apiRequestContent } from '@kubelab/telemetry/contents';
 import { propertiesOf } from '@kubelab/world/helpers';
-import type { Cohorts } from '../request/cohorts.js';
+import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { callHeaders, type ReceivedHeaders } from '../request/headers.js';
 import { requestContext } from '../request/request-span.js';
 import {
-  authenticated,
+  authenticateRequest,
   type HttpsOptions,
   isMethod,
   notAllowed,
@@ -37,7 +37,7 @@ export interface ReceivedRequest {
 /** Authenticates the user of a request, and returns the handler's reply. */
 export async function replyTo(
   options: HttpsOptions,
-  cohorts: Cohorts,
+  cohorts: RequestBatcher,
   request: ReceivedRequest,
 ): Promise<ApiReply> {
   const { method, body } = request;
@@ -45,12 +45,12 @@ export async function replyTo(
   const remoteHost = options.auditor && remoteHostOf(request.socket);
   // Authenticate before waiting for the cohort (the batch of concurrent requests): a socket that closes
   // meanwhile loses its certificate.
-  const user = await authenticated(options, request.socket, request.headers);
+  const user = await authenticateRequest(options, request.socket, request.headers);
   await cohorts.join();
   const { headers, repeated } = callHeaders(request.shownHeaders);
-  const begun = { method, path, query, headers, user };
-  const { trace, parent } = requestContext(headers.traceparent, options, begun);
-  const onResponse = reportRequest(options, begun, trace);
+  const requestHead = { method, path, query, headers, user };
+  const { trace, parent } = requestContext(headers.traceparent, options, requestHead);
+  const onResponse = reportRequest(options, requestHead, trace);
   if (user === undefined) {
     if (isMethod(method))
       await options.auditor?.unauthorized({ method, path, query, search, headers, trace, remoteHost });

@@ -1,7 +1,7 @@
 import { type EventEmitter, getEventListeners } from 'node:events';
 
 /** The controller of each connection's previous request, if nothing listens to it. */
-const unused = new WeakMap<object, AbortController>();
+const reusableControllers = new WeakMap<object, AbortController>();
 
 /**
  * Returns a controller that is aborted if the response closes before it is complete. Consecutive requests of
@@ -11,13 +11,13 @@ export function abortOnDisconnect(
   connection: object,
   response: Pick<EventEmitter, 'on'> & { readonly writableFinished: boolean },
 ): AbortController {
-  const controller = unused.get(connection) ?? new AbortController();
-  unused.delete(connection);
+  const controller = reusableControllers.get(connection) ?? new AbortController();
+  reusableControllers.delete(connection);
   response.on('close', () => {
     const { signal } = controller;
     if (!response.writableFinished) controller.abort();
     else if (!signal.aborted && getEventListeners(signal, 'abort').length === 0)
-      unused.set(connection, controller);
+      reusableControllers.set(connection, controller);
   });
   return controller;
 }

@@ -13,7 +13,7 @@ import type { BodyShare } from '../request/body-memory.js';
 import type { ChangeTraces } from '../request/change-traces.js';
 import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
-import { requestTimeoutMs, within } from '../request/request-timeout.js';
+import { requestTimeoutMs, withRequestTimeout } from '../request/request-timeout.js';
 import type { UserInfo } from '../request/scope.js';
 import { gzipped } from './gzip.adapter.js';
 import { peerCertificate } from './peer-certificate.adapter.js';
@@ -55,14 +55,14 @@ export interface HttpsOptions {
 
 export function notAllowed(): ApiReply {
   const why = 'the server does not allow this method on the requested resource';
-  return status(apiError('MethodNotAllowed', why).status, 405);
+  return statusReply(apiError('MethodNotAllowed', why).status, 405);
 }
 
 export function isMethod(method: string): method is Method {
   return methods.has(method);
 }
 
-function status(body: object, code: number): ApiReply {
+function statusReply(body: object, code: number): ApiReply {
   return {
     code,
     headers: { 'content-type': 'application/json' },
@@ -74,14 +74,14 @@ function status(body: object, code: number): ApiReply {
  * Returns undefined if the credentials are invalid, or if an error prevented the
  * check. Such errors are logged.
  */
-export async function authenticated(
+export async function authenticateRequest(
   options: HttpsOptions,
   socket: Duplex,
   { authorization = '', 'sec-websocket-protocol': webSocketProtocols }: IncomingHttpHeaders,
 ): Promise<UserInfo | undefined> {
   try {
     return await options.authenticate({
-      certificate: certificateOf(socket),
+      certificate: certificateUserOf(socket),
       authorization,
       webSocketProtocols,
     });
@@ -92,20 +92,23 @@ export async function authenticated(
 }
 
 /** The user of each connection's certificate. */
-const certified = new WeakMap<TLSSocket, UserInfo>();
+const usersBySocket = new WeakMap<TLSSocket, UserInfo>();
 
-function certificateOf(socket: Duplex): UserInfo | 'invalid' | undefined {
+function certificateUserOf(socket: Duplex): UserInfo | 'invalid' | undefined {
   if (!(socket instanceof TLSSocket)) return undefined;
-  const known = certified.get(socket);
+  const known = usersBySocket.get(socket);
   if (known !== undefined) return known;
   const { subject, fingerprint256 } = peerCertificate(socket);
   if (subject === undefined) return undefined;
   if (!socket.authorized) return 'invalid';
-  const all = (value: string | string[] | undefined) =>
+  const toArray = (value: string | string[] | undefined) =>
     value === undefined ? [] : Array.isArray(value) ? value : [value];
   const fingerprint = fingerprint256.replaceAll(':', '').toLowerCase();
-  const user = userOf({ commonName: all(subject.CN)[0] ?? '', organizations: all(subject.O) }, fingerprint);
-  certified.set(socket, user);
+  const user = userOf(
+    { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) },
+    fingerprint,
+  );
+  usersBySocket.set(socket, user);
   return user;
 }
 
@@ -164,7 +167,7 @@ export async function readBody(
     if (request.destroyed) broken();
   });
   try {
-    await within(world, requestTimeoutMs, received);
+    await withRequestTimeout(world, requestTimeoutMs, received);
   } catch (error) {
     refuse(error);
     throw error;
@@ -182,13 +185,13 @@ function receivedBody(request: Readable, bytesMax: number): Uint8Array | undefin
   return body === null ? undefined : new Uint8Array(body.buffer, body.byteOffset, body.byteLength);
 }
 
-export interface PackedReply {
+export interface EncodedReply {
   readonly headers: Readonly<Record<string, string | string[] | number>>;
   readonly body: ApiReply['body'];
 }
 
 /** Returns what is sent of a reply. Large bodies are compressed if the client accepts that. */
-export async function packed(reply: ApiReply, acceptEncoding: unknown): Promise<PackedReply> {
+export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Promise<EncodedReply> {
   const all: Record<string, string | string[] | number> = {};
   for (const name in reply.headers) if (name !== 'transfer-encoding') all[name] = reply.headers[name] ?? '';
   for (const name in reply.repeated) all[name] = [...(reply.repeated[name] ?? [])];
@@ -210,7 +213,7 @@ export async function packed(reply: ApiReply, acceptEncoding: unknown): Promise<
  * Writes a streamed body at the client's speed, each chunk in the form that `frame` gives it. The body itself
  * limits the data that waits meanwhile.
  */
-export async function pump(
+export async function writeStreamedBody(
   options: HttpsOptions,
   to: Writable,
   { body, finite, offerChunks, served }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
@@ -232,12 +235,12 @@ export async function pump(
   });
   for await (const chunk of body) {
     if (to.destroyed) break;
-    if (!write(chunk)) await drained(options.world, to);
+    if (!write(chunk)) await waitForDrain(options.world, to);
   }
 }
 
 /** Resolves when the stream takes more data or has closed. Destroys the stream of a stalled client. */
-function drained({ timers }: World, stream: Writable): Promise<void> {
+function waitForDrain({ timers }: World, stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const end = () => {
       timer.cancel();
@@ -254,7 +257,7 @@ function drained({ timers }: World, stream: Writable): Promise<void> {
 }
 
 export function unauthorized(): ApiReply {
-  return status(statusErrors.unauthorized().status, 401);
+  return statusReply(statusErrors.unauthorized().status, 401);
 }
 
 function varyWithEncoding(vary: string | undefined): string {

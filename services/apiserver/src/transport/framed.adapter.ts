@@ -7,7 +7,7 @@ const lineEnd = '\r\n';
  * Makes this module frame the response's chunks instead of Node.js. Each chunk is then a single buffer
  * instead of four pieces, and all watchers of an event share it. Call this after the headers were sent.
  */
-export function frameByHand(response: ServerResponse): void {
+export function useManualChunking(response: ServerResponse): void {
   response.chunkedEncoding = false;
 }
 
@@ -16,9 +16,9 @@ export function chunkOf(bytes: Uint8Array): Uint8Array {
   const known = framed.get(bytes);
   if (known !== undefined) return known;
   const head = Buffer.from(`${bytes.byteLength.toString(16)}${lineEnd}`);
-  const made = Buffer.concat([head, bytes, Buffer.from(lineEnd)]);
-  framed.set(bytes, made);
-  return made;
+  const chunk = Buffer.concat([head, bytes, Buffer.from(lineEnd)]);
+  framed.set(bytes, chunk);
+  return chunk;
 }
 
 /** The end of a chunked body. */

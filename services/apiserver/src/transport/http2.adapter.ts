@@ -7,12 +7,18 @@ import {
 } from 'node:http2';
 import type { Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { Cohorts } from '../request/cohorts.js';
+import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
 import { hopByHop, type ReceivedHeaders, utf8Header } from '../request/headers.js';
 import { replyTo } from './call.adapter.js';
-import { type HttpsOptions, keepAliveMs, packed, pump, splitTarget } from './exchange.adapter.js';
+import {
+  encodeReply,
+  type HttpsOptions,
+  keepAliveMs,
+  splitTarget,
+  writeStreamedBody,
+} from './exchange.adapter.js';
 import type { OpenStreams } from './open-streams.js';
 
 /** Parallel requests of a connection, like --http2-max-streams-per-connection of a kube-apiserver. */
@@ -44,7 +50,7 @@ export function serveHttp2(
     headerBytesMax,
     streams,
     cohorts,
-  }: Pick<Received, 'streams' | 'cohorts'> & { readonly headerBytesMax: number },
+  }: Pick<Http2Request, 'streams' | 'cohorts'> & { readonly headerBytesMax: number },
 ): Http2Server {
   const settings = { maxConcurrentStreams: streamsMax, maxHeaderListSize: headerBytesMax };
   const limits = { maxSessionMemory: sessionMegabytesMax, maxHeaderListPairs: headersMax };
@@ -92,20 +98,24 @@ export function serveHttp2(
   };
 }
 
-interface Received {
+interface Http2Request {
   readonly headers: IncomingHttpHeaders;
   /** Alternating names and values. */
   readonly rawHeaders: readonly string[];
   readonly hasBody: boolean;
   readonly streams: OpenStreams;
-  readonly cohorts: Cohorts;
+  readonly cohorts: RequestBatcher;
 }
 
 /** Serves a request: authenticates the user, calls the handler and sends the response. */
-async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received: Received): Promise<void> {
-  const gone = new AbortController();
+async function serve(
+  options: HttpsOptions,
+  stream: ServerHttp2Stream,
+  received: Http2Request,
+): Promise<void> {
+  const disconnect = new AbortController();
   let hasResponse = false;
-  stream.on('close', () => hasResponse || gone.abort());
+  stream.on('close', () => hasResponse || disconnect.abort());
   // Some clients wait for `100 Continue` before they send the body.
   if (received.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
   const { ':method': method = 'GET', ':path': url = '/' } = received.headers;
@@ -119,18 +129,18 @@ async function serve(options: HttpsOptions, stream: ServerHttp2Stream, received:
     headers: received.headers,
     shownHeaders: receivedHeaders(received),
     body: received.hasBody ? stream : undefined,
-    signal: gone.signal,
+    signal: disconnect.signal,
     upgrade: undefined,
   });
   // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
   if (response.lost === true) return void stream.destroy(new Error('a fault has lost the answer'));
-  const onEnd = received.streams.add(gone, response, target.query);
+  const onEnd = received.streams.add(disconnect, response, target.query);
   await send(options, stream, received, response).finally(onEnd);
   hasResponse = true;
 }
 
 /** Removes the client's token and the pseudo-headers. Each Impersonate-* header is kept separately. */
-function receivedHeaders({ headers, rawHeaders }: Received): ReceivedHeaders {
+function receivedHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders {
   const { authorization: _secret, ':authority': host, ...others } = headers;
   const shown: Record<string, string | readonly string[] | undefined> = host === undefined ? {} : { host };
   for (const [name, value] of Object.entries(others)) {
@@ -145,21 +155,21 @@ function receivedHeaders({ headers, rawHeaders }: Received): ReceivedHeaders {
  * Node.js refuses to repeat some headers, such as X-Content-Type-Options, which proxied programs may do.
  * Joined values mean the same, except those of Set-Cookie (RFC 9110, 5.3).
  */
-function joined(name: string, value: string | string[] | number): string | string[] | number {
+function joinHeaderValues(name: string, value: string | string[] | number): string | string[] | number {
   return Array.isArray(value) && name !== 'set-cookie' ? value.join(', ') : value;
 }
 
 async function send(
   options: HttpsOptions,
   stream: ServerHttp2Stream,
-  { headers: { ':method': method, 'accept-encoding': encodings } }: Received,
+  { headers: { ':method': method, 'accept-encoding': encodings } }: Http2Request,
   reply: ApiReply,
 ): Promise<void> {
-  const { headers, body } = await packed(reply, encodings);
+  const { headers, body } = await encodeReply(reply, encodings);
   if (stream.destroyed) return discard(body);
   const allowed = Object.entries(headers)
     .filter(([name]) => !hopByHop.has(name))
-    .map(([name, value]) => [name, joined(name, value)]);
+    .map(([name, value]) => [name, joinHeaderValues(name, value)]);
   const isEmpty = method === 'HEAD' || (body instanceof Uint8Array && body.byteLength === 0);
   // Nothing may be written after an empty response, not even an empty body: Node.js would reset the stream,
   // and Go's clients treat a reset after the headers as a failure.
@@ -168,7 +178,7 @@ async function send(
   else {
     if (body instanceof Uint8Array) stream.end(body);
     else {
-      await pump(options, stream, { ...reply, body });
+      await writeStreamedBody(options, stream, { ...reply, body });
       stream.end();
     }
   }

@@ -11,7 +11,7 @@ import {
   type World,
 } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { Cohorts } from '../request/cohorts.js';
+import { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
 import { discard } from '../request/gather.js';
 import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
@@ -20,8 +20,14 @@ import { offeredProtocols } from '../streaming/websocket.adapter.js';
 import { hasMessages, messagesOverWebSocket } from '../streaming/websocket-messages.adapter.js';
 import { replyTo } from './call.adapter.js';
 import { abortOnDisconnect } from './disconnects.adapter.js';
-import { type HttpsOptions, keepAliveMs, packed, pump, splitTarget } from './exchange.adapter.js';
-import { chunkOf, frameByHand, lastChunk } from './framed.adapter.js';
+import {
+  encodeReply,
+  type HttpsOptions,
+  keepAliveMs,
+  splitTarget,
+  writeStreamedBody,
+} from './exchange.adapter.js';
+import { chunkOf, lastChunk, useManualChunking } from './framed.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
 import { OpenStreams } from './open-streams.js';
 
@@ -56,7 +62,7 @@ export async function serveHttps(
     ALPNProtocols: ['h2', 'http/1.1'],
   });
   const streams = new OpenStreams();
-  const cohorts = new Cohorts(options.world.timers);
+  const cohorts = new RequestBatcher(options.world.timers);
   const http2 = serveHttp2(server, options, { headerBytesMax, streams, cohorts });
   // The server no longer tracks connections after their upgrade, so they are closed separately.
   const upgraded = new Set<Duplex>();
@@ -86,7 +92,7 @@ export async function serveHttps(
   });
   server.maxConnections = connectionsMax;
   server.keepAliveTimeout = 60_000;
-  await listening(server, address);
+  await listen(server, address);
   const bound = server.address();
   const port = typeof bound === 'object' && bound !== null ? bound.port : address.port;
   return {
@@ -111,14 +117,14 @@ function closeIdle(server: Server): void {
 /** Waits until all clients have their responses, but at most requestFinishMs. */
 async function waitForResponses(world: World, closed: Promise<void>): Promise<void> {
   let timer: Timer | undefined;
-  const late = new Promise<void>((resolve) => {
+  const timeout = new Promise<void>((resolve) => {
     timer = world.timers.setTimeout(resolve, timingsOf(world).requestFinishMs);
   });
-  await Promise.race([closed, late]);
+  await Promise.race([closed, timeout]);
   timer?.cancel();
 }
 
-async function listening(server: Server, { host, port }: Address): Promise<void> {
+async function listen(server: Server, { host, port }: Address): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => {
       const code = codeOf(error) === 'EADDRINUSE' ? 'addressInUse' : 'addressNotAvailable';
@@ -132,7 +138,7 @@ interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly streams: OpenStreams;
-  readonly cohorts: Cohorts;
+  readonly cohorts: RequestBatcher;
 }
 
 /** Serves a request by HTTP/1.1: authenticates the user, calls the handler and sends the response. */
@@ -141,9 +147,10 @@ async function serve(
   { request, response, streams, cohorts }: Exchange,
   client?: UpgradeRequest,
 ): Promise<void> {
-  const gone = client === undefined ? abortOnDisconnect(request.socket, response) : new AbortController();
+  const disconnect =
+    client === undefined ? abortOnDisconnect(request.socket, response) : new AbortController();
   // An upgraded connection outlives its response, so its socket is observed.
-  client?.socket.on('close', () => gone.abort());
+  client?.socket.on('close', () => disconnect.abort());
   const target = splitTarget(request.url ?? '/');
   const reply = await replyTo(options, cohorts, {
     method: request.method ?? 'GET',
@@ -152,7 +159,7 @@ async function serve(
     headers: request.headers,
     shownHeaders: receivedHeaders(request),
     body: client === undefined && hasBody(request) ? request : undefined,
-    signal: gone.signal,
+    signal: disconnect.signal,
     upgrade: client?.protocol,
   });
   if (reply.lost === true) return void request.socket.destroy();
@@ -161,7 +168,7 @@ async function serve(
     return messagesOverWebSocket(client, reply);
   }
   if (client === undefined || reply.upgrade === undefined) {
-    const onEnd = streams.add(gone, reply, target.query);
+    const onEnd = streams.add(disconnect, reply, target.query);
     return send(options, request, response, reply).finally(onEnd);
   }
   if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
@@ -196,7 +203,7 @@ async function send(
   response: ServerResponse,
   reply: ApiReply,
 ): Promise<void> {
-  const { headers, body } = await packed(reply, request.headers['accept-encoding']);
+  const { headers, body } = await encodeReply(reply, request.headers['accept-encoding']);
   response.writeHead(reply.code, headers);
   if (body instanceof Uint8Array) {
     response.end(request.method === 'HEAD' ? undefined : body);
@@ -210,10 +217,10 @@ async function send(
   }
   // HTTP/1.0 has no chunks: the body ends with the connection.
   const chunked = reply.finite !== true && response.chunkedEncoding;
-  if (chunked) frameByHand(response);
+  if (chunked) useManualChunking(response);
   // Write to the socket directly: a ServerResponse holds its writes back until the next tick, so no watcher
   // would get an event before it is queued for all of them. A pipelined response has no socket yet.
   const to = (chunked ? response.socket : undefined) ?? response;
-  await pump(options, to, { ...reply, body }, chunked ? chunkOf : undefined);
+  await writeStreamedBody(options, to, { ...reply, body }, chunked ? chunkOf : undefined);
   response.end(chunked ? lastChunk : undefined);
 }

@@ -3,7 +3,7 @@ import {
   apiRequestContent,
   apiResponseContent,
   changesOf,
-  requestOfWire,
+  parseRequestHead,
   watchContent,
 } from '@kubelab/telemetry/contents';
 import { withoutSecrets } from '@kubelab/telemetry/redaction';
@@ -30,7 +30,7 @@ export function revealWireMessage(
   reply?: WireResponse,
 ): MessageContent | undefined {
   if (method !== 'api.request' && method !== 'api.stream') return undefined;
-  const head = requestOfWire(request.head);
+  const head = parseRequestHead(request.head);
   if (reply === undefined) return apiRequestContent(head, request.payload);
   if (!isRecord(reply.head)) return watchContent(head.path, reply.payload);
   const { code, headers } = reply.head;

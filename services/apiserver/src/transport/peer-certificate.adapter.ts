@@ -4,20 +4,20 @@ type PeerCertificate = Partial<Pick<ReturnType<TLSSocket['getPeerCertificate']>,
   readonly fingerprint256: string;
 };
 
-const known = new WeakMap<TLSSocket, PeerCertificate>();
+const certificatesBySocket = new WeakMap<TLSSocket, PeerCertificate>();
 
 /**
  * Returns the client's certificate. It is read once per connection, because reading it is
  * as expensive as a small request.
  */
 export function peerCertificate(socket: TLSSocket): PeerCertificate {
-  const found = known.get(socket) ?? shortened(socket.getPeerCertificate());
-  known.set(socket, found);
+  const found = certificatesBySocket.get(socket) ?? subjectAndFingerprint(socket.getPeerCertificate());
+  certificatesBySocket.set(socket, found);
   return found;
 }
 
 /** Without a client certificate, Node.js returns an object without these fields, contrary to its type. */
-function shortened({
+function subjectAndFingerprint({
   subject,
   fingerprint256,
 }: Partial<ReturnType<TLSSocket['getPeerCertificate']>>): PeerCertificate {

@@ -29,7 +29,7 @@ const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELE
  * the header Authorization comes from a program that the component runs, and has the user of its token.
  */
 export function wireService(
-  front: TraceStart & { readonly auditor?: Auditor | undefined },
+  options: TraceStart & { readonly auditor?: Auditor | undefined },
   handle: ApiHandler,
   identify: (credentials: Credentials) => Promise<UserInfo | undefined>,
 ): WireService {
@@ -37,7 +37,7 @@ export function wireService(
     const { authorization = '', ...headers } = call.headers;
     const user = await identify({ certificate: undefined, authorization });
     if (user !== undefined) return handle({ ...call, headers, user });
-    await front.auditor?.unauthorized(call);
+    await options.auditor?.unauthorized(call);
     return unauthorized();
   };
   const handler: ApiHandler = (call) =>
@@ -47,18 +47,18 @@ export function wireService(
     reveal: revealWireMessage,
     unary: {
       'api.request': async (request, context): Promise<WireResponse> => {
-        const unread = new AbortController();
-        context.signal.addEventListener('abort', () => unread.abort(), { once: true });
-        const call = callFrom(front, request, context);
+        const controller = new AbortController();
+        context.signal.addEventListener('abort', () => controller.abort(), { once: true });
+        const call = callFrom(options, request, context);
         const { code, headers, body, finite, lost, served } = await handler({
           ...call,
-          signal: unread.signal,
+          signal: controller.signal,
         });
-        if (lost === true) dropResponse(unread);
+        if (lost === true) dropResponse(controller);
         if (!(body instanceof Uint8Array) && finite === true)
           return { head: { code, headers }, payload: await gather(body) };
         if (!(body instanceof Uint8Array)) {
-          unread.abort();
+          controller.abort();
           throw new WireError('invalidArgument', 'this answer is a stream; use api.stream');
         }
         return { head: { code, headers }, payload: body, served };
@@ -66,18 +66,18 @@ export function wireService(
     },
     stream: {
       'api.command': async (stream, request, context) => {
-        const call = callFrom(front, request, context);
+        const call = callFrom(options, request, context);
         requireCommand(call.path);
         await relayCommand(stream, await handler({ ...call, upgrade: 'websocket', signal: stream.signal }));
       },
       'api.stream': async (stream, request, context) => {
-        const gone = new AbortController();
-        stream.signal.addEventListener('abort', () => gone.abort(), { once: true });
+        const disconnect = new AbortController();
+        stream.signal.addEventListener('abort', () => disconnect.abort(), { once: true });
         const { code, headers, body, lost } = await handler({
-          ...callFrom(front, request, context),
-          signal: gone.signal,
+          ...callFrom(options, request, context),
+          signal: disconnect.signal,
         });
-        if (lost === true) dropResponse(gone);
+        if (lost === true) dropResponse(disconnect);
         if (body instanceof Uint8Array) {
           stream.send({ head: { code, headers }, payload: body });
           return;
@@ -105,7 +105,7 @@ async function pump(
   }
 }
 
-function callFrom(front: TraceStart, message: Message, context: RequestContext): ApiCall {
+function callFrom(options: TraceStart, message: Message, context: RequestContext): ApiCall {
   const head = isRecord(message.head) ? message.head : {};
   const method = methods.find((known) => known === head.method);
   if (method === undefined || typeof head.path !== 'string')
@@ -122,7 +122,7 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
   for (const [name, value] of Object.entries(isRecord(head.headers) ? head.headers : {}))
     headers[name.toLowerCase()] = Array.isArray(value) ? value.map(String) : String(value);
   const parsed: Query = query;
-  const begun = {
+  const requestHead = {
     method,
     path: head.path,
     query: parsed,
@@ -131,9 +131,9 @@ function callFrom(front: TraceStart, message: Message, context: RequestContext):
     ...callHeaders(headers),
   };
   return {
-    ...begun,
+    ...requestHead,
     body: message.payload,
-    ...requestContext(context.trace, front, begun),
+    ...requestContext(context.trace, options, requestHead),
     signal: context.signal,
   };
 }

@@ -84,25 +84,25 @@ export function decodeReview(text: string, { group, version, kind }: ReviewType)
 }
 
 function parseBody(text: string): JsonObject {
-  const unread = (why: string) => new Error(`couldn't get version/kind; json parse error: ${why}`);
+  const parseError = (why: string) => new Error(`couldn't get version/kind; json parse error: ${why}`);
   let body: unknown;
   try {
     body = parseExact(text) ?? {};
   } catch {
-    if (text.trimStart().startsWith('{')) throw unread(jsonSyntaxError(text));
+    if (text.trimStart().startsWith('{')) throw parseError(jsonSyntaxError(text));
     body = text; // Kubernetes tries YAML, in which most texts are a string.
   }
   if (isObject(body)) return body;
-  throw unread(`json: cannot unmarshal ${jsonTypeOf(body)} into Go value of type ${typeMeta}`);
+  throw parseError(`json: cannot unmarshal ${jsonTypeOf(body)} into Go value of type ${typeMeta}`);
 }
 
-interface Place {
+interface FieldLocation {
   readonly version: string;
   readonly struct: string;
   readonly path: string;
 }
 
-function decodeStruct(value: JsonObject, type: string, { version, path }: Place): JsonObject {
+function decodeStruct(value: JsonObject, type: string, { version, path }: FieldLocation): JsonObject {
   const struct = type.slice(type.indexOf('.') + 1);
   const decoded: JsonObject = {};
   for (const [name, fieldType] of Object.entries(structs[type] ?? {}))
@@ -112,16 +112,16 @@ function decodeStruct(value: JsonObject, type: string, { version, path }: Place)
 }
 
 /** Checks a value against its Go type. Byte slices are returned as UTF-8 strings. */
-function decode(value: unknown, type: string, place: Place): unknown {
+function decode(value: unknown, type: string, location: FieldLocation): unknown {
   if (type === 'runtime.RawExtension') return value;
   if (type === '[]uint8' && typeof value === 'string') return fromBase64(value);
   if (jsonTypeOf(value) !== jsonTypeFor(type) || (typeof value === 'number' && !Number.isInteger(value))) {
-    const field = `${place.struct}${place.path} of type ${type.replace(/^V/, place.version)}`;
+    const field = `${location.struct}${location.path} of type ${type.replace(/^V/, location.version)}`;
     throw new Error(`json: cannot unmarshal ${jsonTypeOf(value)} into Go struct field ${field}`);
   }
-  if (isObject(value)) return type in structs ? decodeStruct(value, type, place) : value;
+  if (isObject(value)) return type in structs ? decodeStruct(value, type, location) : value;
   if (!Array.isArray(value)) return value;
-  const items = value.filter((item) => item !== null).map((item) => decode(item, type.slice(2), place));
+  const items = value.filter((item) => item !== null).map((item) => decode(item, type.slice(2), location));
   return type === '[]uint8' ? Buffer.from(items.map(Number)).toString() : items;
 }
 

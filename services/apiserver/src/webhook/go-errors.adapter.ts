@@ -4,7 +4,7 @@ import { isIP, isObject, timestamp } from '@kubelab/api';
 
 /* Translates connection errors to Go's wording, because people search for Kubernetes' messages. */
 
-const dialFaults = new Map([
+const dialMessages = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['EHOSTUNREACH', 'no route to host'],
   ['ENETUNREACH', 'network is unreachable'],
@@ -12,7 +12,7 @@ const dialFaults = new Map([
   ['EPERM', 'operation not permitted'],
 ]);
 
-const otherFaults = new Map([
+const otherMessages = new Map([
   ['ECONNRESET', 'EOF'],
   ['EPIPE', 'write: broken pipe'],
   ['ERR_SSL_WRONG_VERSION_NUMBER', 'http: server gave HTTP response to HTTPS client'],
@@ -20,8 +20,8 @@ const otherFaults = new Map([
   ['HPE_INVALID_CONSTANT', 'net/http: HTTP/1.x transport connection broken: malformed HTTP response'],
 ]);
 
-export function networkFault(error: unknown): string {
-  if (error instanceof AggregateError) return networkFault(error.errors[0]);
+export function networkErrorText(error: unknown): string {
+  if (error instanceof AggregateError) return networkErrorText(error.errors[0]);
   if (!isObject(error)) return String(error);
   const { name, message, syscall, address, port, hostname } = error;
   const code = String(error.code);
@@ -30,15 +30,15 @@ export function networkFault(error: unknown): string {
     return `dial tcp: lookup ${hostname}: ${code === 'ENOTFOUND' ? 'no such host' : 'server misbehaving'}`;
   if (syscall === 'connect') {
     const host = String(address).includes(':') ? `[${address}]` : address;
-    return `dial tcp ${host}:${port}: connect: ${dialFaults.get(code) ?? code}`;
+    return `dial tcp ${host}:${port}: connect: ${dialMessages.get(code) ?? code}`;
   }
   if (syscall === 'read' && code === 'ECONNRESET') return 'read: connection reset by peer';
   const [, alert] = /^ERR_SSL_.*_ALERT_(.*)/.exec(code) ?? [];
   if (alert !== undefined) return `remote error: tls: ${alert.toLowerCase().replaceAll('_', ' ')}`;
-  return otherFaults.get(code) ?? String(message);
+  return otherMessages.get(code) ?? String(message);
 }
 
-interface Expected {
+interface ExpectedServer {
   /** A host name or an address. */
   readonly name: string;
   readonly caPem: string | undefined;
@@ -48,58 +48,59 @@ interface Expected {
  * Returns undefined only if the server can be trusted. The socket needs `rejectUnauthorized: false`, because
  * Node.js otherwise drops the certificate that the message describes.
  */
-export function certificateFault(socket: TLSSocket, { name, caPem }: Expected): string | undefined {
+export function certificateErrorText(socket: TLSSocket, { name, caPem }: ExpectedServer): string | undefined {
   const { raw } = socket.getPeerCertificate();
   if (raw === undefined) return 'tls: received empty certificates message';
   const leaf = new X509Certificate(raw);
   const fault =
-    timeFault(leaf) ??
-    nameFault(leaf, name) ??
-    (socket.authorized ? undefined : chainFault(String(socket.authorizationError), leaf, caPem));
+    validityError(leaf) ??
+    hostnameError(leaf, name) ??
+    (socket.authorized ? undefined : chainError(String(socket.authorizationError), leaf, caPem));
   return fault && `tls: failed to verify certificate: x509: ${fault}`;
 }
 
-function timeFault({ validFrom, validTo }: X509Certificate): string | undefined {
+function validityError({ validFrom, validTo }: X509Certificate): string | undefined {
   const [nowMs, fromMs, toMs] = [Date.now(), Date.parse(validFrom), Date.parse(validTo)];
   if (nowMs >= fromMs && nowMs <= toMs) return undefined;
   const bound = nowMs < fromMs ? `before ${timestamp(fromMs)}` : `after ${timestamp(toMs)}`;
   return `certificate has expired or is not yet valid: current time ${timestamp(nowMs)} is ${bound}`;
 }
 
-function nameFault(leaf: X509Certificate, name: string): string | undefined {
+function hostnameError(leaf: X509Certificate, name: string): string | undefined {
   const prefix = isIP(name) ? 'IP Address:' : 'DNS:';
   const names = (leaf.subjectAltName ?? '')
     .split(', ')
     .filter((entry) => entry.startsWith(prefix))
     .map((entry) => entry.slice(prefix.length));
-  const fits = checkServerIdentity(name, leaf.toLegacyObject()) === undefined;
-  if (names.length > 0) return fits ? undefined : `certificate is valid for ${names.join(', ')}, not ${name}`;
-  if (fits) return 'certificate relies on legacy Common Name field, use SANs instead';
+  const matchesName = checkServerIdentity(name, leaf.toLegacyObject()) === undefined;
+  if (names.length > 0)
+    return matchesName ? undefined : `certificate is valid for ${names.join(', ')}, not ${name}`;
+  if (matchesName) return 'certificate relies on legacy Common Name field, use SANs instead';
   return isIP(name)
     ? `cannot validate certificate for ${name} because it doesn't contain any IP SANs`
     : `certificate is not valid for any names, but wanted to match ${name}`;
 }
 
 /** `code` is OpenSSL's. An authority with the issuer's name and another key was probably generated again. */
-function chainFault(code: string, leaf: X509Certificate, caPem = ''): string {
+function chainError(code: string, leaf: X509Certificate, caPem = ''): string {
   if (code === 'INVALID_PURPOSE') return 'certificate specifies an incompatible key usage';
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
     return 'certificate has expired or is not yet valid';
   const unknown = 'certificate signed by unknown authority';
-  const namesake = certificatesIn(caPem).find(({ subject }) => subject === leaf.issuer);
-  if (namesake === undefined) return unknown;
+  const candidateCa = parseCertificates(caPem).find(({ subject }) => subject === leaf.issuer);
+  if (candidateCa === undefined) return unknown;
   const wrongKey =
-    namesake.publicKey.asymmetricKeyType === 'rsa'
+    candidateCa.publicKey.asymmetricKeyType === 'rsa'
       ? 'crypto/rsa: verification error'
       : 'x509: ECDSA verification failure';
-  const why = namesake.ca
+  const why = candidateCa.ca
     ? wrongKey
     : 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
-  const name = /^CN=(.*)/m.exec(namesake.subject)?.[1] ?? '';
+  const name = /^CN=(.*)/m.exec(candidateCa.subject)?.[1] ?? '';
   return `${unknown} (possibly because of "${why}" while trying to verify candidate authority certificate "${name}")`;
 }
 
-function certificatesIn(pem: string): X509Certificate[] {
+function parseCertificates(pem: string): X509Certificate[] {
   return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).flatMap((block) => {
     try {
       return [new X509Certificate(block)];

@@ -29,7 +29,7 @@ const redirectsMax = 10;
  * Returns an error message if `caBundle` is not valid PEM. Manifests often have a placeholder until a CA is
  * injected.
  */
-export function bundleFault({ caBundle }: ClientConfig): string | undefined {
+export function caBundleError({ caBundle }: ClientConfig): string | undefined {
   return caBundle && !isCaBundle(caBundle)
     ? 'unable to load root certificates: unable to parse bytes as PEM block'
     : undefined;
@@ -47,18 +47,18 @@ export async function postReview(
   const { namespace, name, path = '', port = 443 } = service ?? {};
   const address = service === undefined ? given : `https://${name}.${namespace}.svc:${port}${path}`;
   const url = `${address}${address.includes('/', 'https://'.length) ? '' : '/'}?timeout=${timeoutSeconds}s`;
-  const failed = (error: Error) => Promise.reject(new Error(`Post "${url}": ${error.message}`));
+  const rejectWithUrl = (error: Error) => Promise.reject(new Error(`Post "${url}": ${error.message}`));
   const target: WebhookTarget = {
     url,
     caPem: caBundle ? Buffer.from(caBundle, 'base64').toString() : undefined,
     timeoutMs: timeoutSeconds * 1000,
     connectTo: undefined,
-    ...(service && (await resolve(lookup, service).catch(failed))),
+    ...(service && (await resolveService(lookup, service).catch(rejectWithUrl))),
   };
-  let reply = await callWebhook(target, body).catch(failed);
+  let reply = await callWebhook(target, body).catch(rejectWithUrl);
   for (let count = 1, next = redirectOf(reply, url); next !== undefined; count += 1) {
     if (count === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${count} redirects`);
-    reply = await callWebhook({ ...target, url: next }, body).catch(failed);
+    reply = await callWebhook({ ...target, url: next }, body).catch(rejectWithUrl);
     next = redirectOf(reply, next);
   }
   const { code, text, contentType = 'application/json' } = reply;
@@ -75,7 +75,7 @@ function redirectOf({ code, location }: WebhookReply, from: string): string | un
   return origin === new URL(from).origin ? href : undefined;
 }
 
-async function resolve(
+async function resolveService(
   lookup: Lookup,
   { namespace, name, port = 443 }: NonNullable<ClientConfig['service']>,
 ): Promise<Pick<WebhookTarget, 'connectTo' | 'endpointsVersion'>> {

@@ -4,9 +4,9 @@ import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { isIP } from '@kubelab/api';
 import type { Address, Timers } from '@kubelab/world';
-import { Cohorts } from '../request/cohorts.js';
+import { RequestBatcher } from '../request/cohorts.js';
 import { DialingAgent } from './dialing-agent.adapter.js';
-import { certificateFault, networkFault } from './go-errors.adapter.js';
+import { certificateErrorText, networkErrorText } from './go-errors.adapter.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';
 
 /** Maximum size of a response. */
@@ -43,10 +43,10 @@ export class WebhookConnections {
   readonly #pools = new Set<Pool>();
   readonly #open: OpenConnection;
   /** Requests whose responses arrive together also continue together. */
-  readonly #cohorts: Cohorts;
+  readonly #cohorts: RequestBatcher;
 
   constructor(timers: Timers, open = openDirectly) {
-    this.#cohorts = new Cohorts(timers);
+    this.#cohorts = new RequestBatcher(timers);
     this.#open = open;
   }
 
@@ -132,7 +132,7 @@ async function dial(
     });
     socket.once('secureConnect', () => {
       clearTimeout(timer);
-      const fault = certificateFault(socket, { name, caPem });
+      const fault = certificateErrorText(socket, { name, caPem });
       if (fault === undefined) resolve(socket);
       else socket.destroy(new Error(fault));
     });
@@ -163,7 +163,7 @@ function post(
       Math.max(0, Math.ceil(timeoutMs)),
     );
     call.on('error', (error) => {
-      const text = networkFault(error);
+      const text = networkErrorText(error);
       fail(call.reusedSocket ? new StaleConnectionError(text) : new Error(text));
     });
     call.on('response', (response) => {

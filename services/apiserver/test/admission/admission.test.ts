@@ -1,5 +1,5 @@
 import t from 'tap';
-import { commonName, organization, requestFor, spelled, tlv } from '../auth/certificate-requests.js';
+import { commonName, inAllStringTypes, organization, requestFor, tlv } from '../auth/certificate-requests.js';
 import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
@@ -9,22 +9,22 @@ const pod = (name: string, spec: object = {}, containerFields: object = {}) => (
   metadata: { name },
   spec: { containers: [container(containerFields)], ...spec },
 });
-const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
+const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
 t.test('admission', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const make = async (path: string, body: object) => {
+  const create = async (path: string, body: object) => {
     const response = await call('POST', path, { body });
-    t.equal(response.code, 201, failed(response));
+    t.equal(response.code, 201, codeAndMessage(response));
     return response;
   };
-  const dry = { dryRun: 'All' };
+  const dryRun = { dryRun: 'All' };
   const pods = (namespace = 'default') => `/api/v1/namespaces/${namespace}/pods`;
-  const inNamespace = async (name: string, labels: object = {}) => {
-    await make('/api/v1/namespaces', { metadata: { name, labels } });
-    await make(`/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'default' } });
+  const createNamespace = async (name: string, labels: object = {}) => {
+    await create('/api/v1/namespaces', { metadata: { name, labels } });
+    await create(`/api/v1/namespaces/${name}/serviceaccounts`, { metadata: { name: 'default' } });
   };
 
   t.test('a new cluster has the default classes, service accounts and flow control objects', async (t) => {
@@ -45,7 +45,7 @@ t.test('admission', async (t) => {
   });
 
   t.test('LimitRanger sets defaults, and enforces minimum, maximum and ratio', async (t) => {
-    await inNamespace('limited');
+    await createNamespace('limited');
     const limits = [
       {
         type: 'Container',
@@ -58,64 +58,66 @@ t.test('admission', async (t) => {
       { type: 'Pod', max: { cpu: '1500m' } },
       { type: 'PersistentVolumeClaim', min: { storage: '1Gi' }, max: { storage: '2Gi' } },
     ];
-    await make('/api/v1/namespaces/limited/limitranges', { metadata: { name: 'l' }, spec: { limits } });
+    await create('/api/v1/namespaces/limited/limitranges', { metadata: { name: 'l' }, spec: { limits } });
     await eventually('admission has seen the LimitRange', async () => {
-      const response = await call('POST', pods('limited'), { body: pod('a'), query: dry });
+      const response = await call('POST', pods('limited'), { body: pod('a'), query: dryRun });
       return response.at('metadata.annotations') !== undefined;
     });
-    const made = await call('POST', pods('limited'), { body: pod('a') });
-    t.match(made.at('metadata.annotations'), {
+    const created = await call('POST', pods('limited'), { body: pod('a') });
+    t.match(created.at('metadata.annotations'), {
       'kubernetes.io/limit-ranger':
         'LimitRanger plugin set: cpu, memory request for container c; cpu, memory limit for container c',
     });
-    t.match(made.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
-    const wrong = async (requests: object, of: object) =>
-      failed(
+    t.match(created.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
+    const rejectionOf = async (requests: object, of: object) =>
+      codeAndMessage(
         await call('POST', pods('limited'), { body: pod('x', {}, { resources: { requests, limits: of } }) }),
       );
     t.equal(
-      await wrong({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),
+      await rejectionOf({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),
       '403 pods "x" is forbidden: [minimum memory usage per Container is 4Mi, but request is 1Mi, maximum cpu usage per Container is 1, but limit is 2, maximum cpu usage per Pod is 1500m, but limit is 2]',
     );
     t.equal(
-      await wrong({ cpu: '100m' }, { cpu: '600m' }),
+      await rejectionOf({ cpu: '100m' }, { cpu: '600m' }),
       '403 pods "x" is forbidden: cpu max limit to request ratio per Container is 5, but provided ratio is 6.000000',
     );
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '3Gi' } } };
     const claims = '/api/v1/namespaces/limited/persistentvolumeclaims';
     t.equal(
-      failed(await call('POST', claims, { body: { metadata: { name: 'x' }, spec: claim } })),
+      codeAndMessage(await call('POST', claims, { body: { metadata: { name: 'x' }, spec: claim } })),
       '403 persistentvolumeclaims "x" is forbidden: maximum storage usage per PersistentVolumeClaim is 2Gi, but request is 3Gi',
     );
   });
 
   t.test('the ServiceAccount plugin checks the account, and adds its token and pull secrets', async (t) => {
     t.equal(
-      failed(await call('POST', pods(), { body: pod('x', { serviceAccountName: 'nobody' }) })),
+      codeAndMessage(await call('POST', pods(), { body: pod('x', { serviceAccountName: 'nobody' }) })),
       '403 pods "x" is forbidden: error looking up service account default/nobody: serviceaccount "nobody" not found',
     );
     const annotations = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
     const metadata = { name: 'puller', annotations };
-    await make(`${v1}/serviceaccounts`, {
+    await create(`${v1}/serviceaccounts`, {
       metadata,
       imagePullSecrets: [{ name: 'key' }],
       secrets: [{ name: 's' }],
     });
-    const made = await call('POST', pods(), { body: pod('pulls', { serviceAccountName: 'puller' }) });
-    t.same(made.at('spec.imagePullSecrets'), [{ name: 'key' }]);
-    const [{ name = '' } = {}] = made.at('spec.volumes') as { name?: string }[];
+    const created = await call('POST', pods(), { body: pod('pulls', { serviceAccountName: 'puller' }) });
+    t.same(created.at('spec.imagePullSecrets'), [{ name: 'key' }]);
+    const [{ name = '' } = {}] = created.at('spec.volumes') as { name?: string }[];
     t.match(name, /^kube-api-access-[a-z0-9]{5}$/);
-    t.match(made.at('spec.volumes.0.projected.sources.0'), { serviceAccountToken: { path: 'token' } });
-    t.match(made.at('spec.containers.0.volumeMounts'), [
+    t.match(created.at('spec.volumes.0.projected.sources.0'), { serviceAccountToken: { path: 'token' } });
+    t.match(created.at('spec.containers.0.volumeMounts'), [
       { name, mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
     ]);
-    const silent = await call('POST', pods(), {
+    const withoutToken = await call('POST', pods(), {
       body: pod('silent', { automountServiceAccountToken: false }),
     });
-    t.equal(silent.at('spec.volumes'), undefined);
+    t.equal(withoutToken.at('spec.volumes'), undefined);
     const volumes = [{ name: 'v', secret: { secretName: 'other' } }];
     t.match(
-      failed(await call('POST', pods(), { body: pod('x', { serviceAccountName: 'puller', volumes }) })),
+      codeAndMessage(
+        await call('POST', pods(), { body: pod('x', { serviceAccountName: 'puller', volumes }) }),
+      ),
       /^403 .* does not reference that secret/,
     );
   });
@@ -123,29 +125,30 @@ t.test('admission', async (t) => {
   t.test('the Priority plugin applies the default class, and rejects invalid priorities', async (t) => {
     const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
     const low = { metadata: { name: 'low' }, value: -5, globalDefault: true, preemptionPolicy: 'Never' };
-    await make(classes, low);
+    await create(classes, low);
     await eventually('the default class', async () => {
-      const response = await call('POST', pods(), { body: pod('x'), query: dry });
+      const response = await call('POST', pods(), { body: pod('x'), query: dryRun });
       return (
         response.at('spec.priorityClassName') === 'low' && response.at('spec.preemptionPolicy') === 'Never'
       );
     });
     t.equal(
-      failed(await call('POST', classes, { body: { ...low, metadata: { name: 'again' } } })),
+      codeAndMessage(await call('POST', classes, { body: { ...low, metadata: { name: 'again' } } })),
       '403 priorityclasses.scheduling.k8s.io "again" is forbidden: PriorityClass low is already marked as default. Only one default can exist',
     );
-    const wrong = async (spec: object) => failed(await call('POST', pods(), { body: pod('x', spec) }));
+    const rejectionOf = async (spec: object) =>
+      codeAndMessage(await call('POST', pods(), { body: pod('x', spec) }));
     t.equal(
-      await wrong({ priorityClassName: 'none' }),
+      await rejectionOf({ priorityClassName: 'none' }),
       '403 pods "x" is forbidden: no PriorityClass with name none was found',
     );
     t.equal(
-      await wrong({ priority: 7 }),
+      await rejectionOf({ priority: 7 }),
       '403 pods "x" is forbidden: the integer value of priority (7) must not be provided in pod spec; priority admission controller computed -5 from the given PriorityClass name',
     );
     await call('DELETE', `${classes}/low`);
     await eventually('no default class', async () => {
-      const response = await call('POST', pods(), { body: pod('x'), query: dry });
+      const response = await call('POST', pods(), { body: pod('x'), query: dryRun });
       return response.at('spec.priority') === 0;
     });
   });
@@ -158,23 +161,23 @@ t.test('admission', async (t) => {
     });
     t.equal(first.at('provisioner'), 'kubelab.dev/local', 'a new cluster has a default class');
     await call('DELETE', `${storage}/standard`);
-    const marked = (group: string) => ({ [`${group}.kubernetes.io/is-default-class`]: 'true' });
-    await make(storage, {
-      metadata: { name: 'std', annotations: marked('storageclass') },
+    const defaultAnnotation = (group: string) => ({ [`${group}.kubernetes.io/is-default-class`]: 'true' });
+    await create(storage, {
+      metadata: { name: 'std', annotations: defaultAnnotation('storageclass') },
       provisioner: 'p',
       allowVolumeExpansion: true,
     });
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     const claims = `${v1}/persistentvolumeclaims`;
     await eventually('the default class', async () => {
-      const response = await call('POST', claims, { body: { metadata: { name: 'x' }, spec }, query: dry });
+      const response = await call('POST', claims, { body: { metadata: { name: 'x' }, spec }, query: dryRun });
       return response.at('spec.storageClassName') === 'std';
     });
-    const claim = await make(claims, { metadata: { name: 'data' }, spec });
+    const claim = await create(claims, { metadata: { name: 'data' }, spec });
     t.same(claim.at('metadata.finalizers'), ['kubernetes.io/pvc-protection']);
     const body = { spec: { resources: { requests: { storage: '2Gi' } } } };
     t.match(
-      failed(await call('PATCH', `${claims}/data`, { body, headers: merge })),
+      codeAndMessage(await call('PATCH', `${claims}/data`, { body, headers: merge })),
       /^4\d\d .*forbidden|immutable/i,
     );
     await call('PATCH', `${claims}/data/status`, { body: { status: { phase: 'Bound' } }, headers: merge });
@@ -185,8 +188,8 @@ t.test('admission', async (t) => {
     );
 
     const networking = '/apis/networking.k8s.io/v1';
-    const metadata = { name: 'web', annotations: marked('ingressclass') };
-    await make(`${networking}/ingressclasses`, { metadata, spec: { controller: 'e.com/c' } });
+    const metadata = { name: 'web', annotations: defaultAnnotation('ingressclass') };
+    await create(`${networking}/ingressclasses`, { metadata, spec: { controller: 'e.com/c' } });
     const ingress = {
       metadata: { name: 'x' },
       spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } } },
@@ -194,7 +197,7 @@ t.test('admission', async (t) => {
     await eventually('the default ingress class', async () => {
       const response = await call('POST', `${networking}/namespaces/default/ingresses`, {
         body: ingress,
-        query: dry,
+        query: dryRun,
       });
       return response.at('spec.ingressClassName') === 'web';
     });
@@ -202,27 +205,27 @@ t.test('admission', async (t) => {
     const runtimes = '/apis/node.k8s.io/v1/runtimeclasses';
     const overhead = { podFixed: { memory: '10Mi' } };
     const scheduling = { nodeSelector: { sandbox: 'yes' } };
-    await make(runtimes, { metadata: { name: 'vm' }, handler: 'vm', overhead, scheduling });
+    await create(runtimes, { metadata: { name: 'vm' }, handler: 'vm', overhead, scheduling });
     const inVm = await call('POST', pods(), { body: pod('vm', { runtimeClassName: 'vm' }) });
     t.match(inVm.at('spec'), { overhead: { memory: '10Mi' }, nodeSelector: { sandbox: 'yes' } });
     t.equal(
-      failed(await call('POST', pods(), { body: pod('x', { runtimeClassName: 'none' }) })),
+      codeAndMessage(await call('POST', pods(), { body: pod('x', { runtimeClassName: 'none' }) })),
       '403 pods "x" is forbidden: pod rejected: RuntimeClass "none" not found',
     );
   });
 
   t.test('PodSecurity rejects and warns as configured by the labels of the namespace', async (t) => {
     const label = (mode: string) => `pod-security.kubernetes.io/${mode}`;
-    await inNamespace('strict', { [label('enforce')]: 'baseline', [label('warn')]: 'restricted' });
-    const wrong = await call('POST', pods('strict'), {
+    await createNamespace('strict', { [label('enforce')]: 'baseline', [label('warn')]: 'restricted' });
+    const rejected = await call('POST', pods('strict'), {
       body: pod('x', { hostNetwork: true, hostPID: true }, { securityContext: { privileged: true } }),
     });
     t.equal(
-      failed(wrong),
+      codeAndMessage(rejected),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host namespaces (hostNetwork=true, hostPID=true), privileged (container "c" must not set securityContext.privileged=true)',
     );
     t.equal(
-      failed(await call('POST', pods('strict'), { body: pod('x', { runtimeClassName: 'process' }) })),
+      codeAndMessage(await call('POST', pods('strict'), { body: pod('x', { runtimeClassName: 'process' }) })),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host process (pod must not use the RuntimeClass "process", which runs it as a process of the node)',
     );
     const warned = await call('POST', pods('strict'), { body: pod('y') });
@@ -237,9 +240,9 @@ t.test('admission', async (t) => {
     t.equal(warned.headers.warning, `299 - ${JSON.stringify(warning)}`);
     const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [container()] } };
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
-    const made = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
-    t.equal(made.code, 201);
-    t.match(made.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
+    const created = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
+    t.equal(created.code, 201);
+    t.match(created.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
     const raised = await call('PATCH', '/api/v1/namespaces/strict', {
       body: { metadata: { labels: { [label('enforce')]: 'restricted' } } },
       headers: merge,
@@ -250,7 +253,7 @@ t.test('admission', async (t) => {
     ];
     t.equal(raised.headers.warning, `299 - ${JSON.stringify(rule)}, 299 - ${JSON.stringify(listed)}`);
     t.match(
-      failed(
+      codeAndMessage(
         await call('POST', '/api/v1/namespaces', {
           body: { metadata: { name: 'z', labels: { [label('warn')]: 'no' } } },
         }),
@@ -267,12 +270,12 @@ t.test('admission', async (t) => {
         metadata: { generateName: 'x' },
         spec: { ...spec, signerName: `kubernetes.io/${signer}` },
       };
-      return failed(await call('POST', path, { body, query: { dryRun: 'All' } }));
+      return codeAndMessage(await call('POST', path, { body, query: { dryRun: 'All' } }));
     };
     const refused =
       /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
     const masters = 'system:masters';
-    for (const [type, name] of Object.entries(spelled(masters)))
+    for (const [type, name] of Object.entries(inAllStringTypes(masters)))
       t.equal(refused.exec(await sendRequest(requestFor([[organization(name)]]).pem))?.[1], masters, type);
     const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [

@@ -20,14 +20,14 @@ import { pick } from '../harness.js';
 
 /** These files test extensions that Kubernetes does not have. */
 const otherExtensions = new Set(['block_ext', 'encoders_ext']);
-const messages =
+const protobufMessages =
   /TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|proto\.|NestedEnum|TestRequired|GlobalEnum/;
 /**
  * Kubernetes formats texts like version 2 of cel-go's strings extension, and
  * the data expects a later version.
  */
-const formatted = /^string_ext\/format\//;
-const formattedFailures = 17;
+const formatTests = /^string_ext\/format\//;
+const expectedFormatFailures = 17;
 
 type Json = Readonly<Record<string, unknown>>;
 interface Suite {
@@ -50,16 +50,16 @@ const primitives: Readonly<Record<string, Type>> = {
 };
 
 function typeFrom(json: unknown): Type {
-  const of = (path: string) => pick(json, path);
-  const simple = primitives[String(of('primitive') ?? of('wellKnown') ?? of('wrapper'))];
-  if (simple !== undefined) return of('wrapper') === undefined ? simple : { ...simple, isNullable: true };
-  if (of('listType') !== undefined) return listOf(typeFrom(of('listType.elemType')));
-  if (of('mapType') !== undefined)
-    return mapOf(typeFrom(of('mapType.keyType')), typeFrom(of('mapType.valueType')));
-  if (of('messageType') !== undefined) throw new NotApplicable();
-  const params = of('abstractType.parameterTypes');
-  if (of('abstractType') === undefined) return types.dyn;
-  return opaque(String(of('abstractType.name')), ...(Array.isArray(params) ? params.map(typeFrom) : []));
+  const field = (path: string) => pick(json, path);
+  const simple = primitives[String(field('primitive') ?? field('wellKnown') ?? field('wrapper'))];
+  if (simple !== undefined) return field('wrapper') === undefined ? simple : { ...simple, isNullable: true };
+  if (field('listType') !== undefined) return listOf(typeFrom(field('listType.elemType')));
+  if (field('mapType') !== undefined)
+    return mapOf(typeFrom(field('mapType.keyType')), typeFrom(field('mapType.valueType')));
+  if (field('messageType') !== undefined) throw new NotApplicable();
+  const params = field('abstractType.parameterTypes');
+  if (field('abstractType') === undefined) return types.dyn;
+  return opaque(String(field('abstractType.name')), ...(Array.isArray(params) ? params.map(typeFrom) : []));
 }
 
 const listAt = (json: unknown, path: string): unknown[] => {
@@ -142,9 +142,10 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   const visit = (suite: Suite, path: readonly string[]): void => {
     for (const inner of suite.suites ?? []) visit(inner, [...path, inner.name]);
     for (const { original } of suite.tests ?? []) {
-      const isOther = otherExtensions.has(path[0] ?? '') || messages.test(JSON.stringify(original));
+      const isUnsupported =
+        otherExtensions.has(path[0] ?? '') || protobufMessages.test(JSON.stringify(original));
       // Kubernetes always type-checks expressions, and sets no CEL container (a namespace for names).
-      if (isOther || original.disableCheck === true || original.container !== undefined) continue;
+      if (isUnsupported || original.disableCheck === true || original.container !== undefined) continue;
       const name = [...path, original.name].join('/');
       try {
         const problem = problemOf(original);
@@ -157,9 +158,9 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   };
   visit(tests, []);
   t.same(
-    failed.filter((name) => !formatted.test(name)),
+    failed.filter((name) => !formatTests.test(name)),
     [],
   );
-  t.equal(failed.length, formattedFailures);
+  t.equal(failed.length, expectedFormatFailures);
   t.ok(passed > 1_400, `${passed} passed`);
 });

@@ -4,19 +4,19 @@ import t from 'tap';
 import { compileRules } from '../../src/crd/cel/rules.js';
 
 const text: Schema = { type: 'string' };
-const whole: Schema = { type: 'integer' };
+const integer: Schema = { type: 'integer' };
 const byName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 
 /** The fields that the rules below refer to. */
 const fields: Record<string, Schema> = {
-  a: whole,
-  b: whole,
+  a: integer,
+  b: integer,
   f: { type: 'number' },
   s: text,
   flag: { type: 'boolean' },
-  l: { type: 'array', items: whole },
+  l: { type: 'array', items: integer },
   words: { type: 'array', items: text },
-  o: { type: 'object', properties: { x: text, y: whole } },
+  o: { type: 'object', properties: { x: text, y: integer } },
   m: { type: 'object', additionalProperties: text },
   t: { type: 'string', format: 'date-time' },
   d: { type: 'string', format: 'duration' },
@@ -29,10 +29,10 @@ const fields: Record<string, Schema> = {
   namespace: text,
   json: text,
   constructor: text,
-  nl: { type: 'array', nullable: true, items: whole },
+  nl: { type: 'array', nullable: true, items: integer },
   no: { type: 'object', nullable: true, properties: { a: text } },
   refs: { type: 'array', items: { type: 'object', properties: { p: text, namespace: text } } },
-  items: { type: 'array', ...byName, items: { type: 'object', properties: { name: text, v: whole } } },
+  items: { type: 'array', ...byName, items: { type: 'object', properties: { name: text, v: integer } } },
 };
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
@@ -46,7 +46,7 @@ function rulesFor(rule: string, more: Partial<Rule> = {}) {
   return compileRules({ type: 'object', properties: { spec } }, 'schema');
 }
 
-function verdict(rule: string, spec: unknown, old?: unknown, more?: Partial<Rule>): string {
+function errorText(rule: string, spec: unknown, old?: unknown, more?: Partial<Rule>): string {
   const compiled = rulesFor(rule, more);
   if (compiled.errors.length > 0)
     return compiled.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
@@ -56,7 +56,7 @@ function verdict(rule: string, spec: unknown, old?: unknown, more?: Partial<Rule
 }
 
 /** Rules that are true for the given spec. */
-const holding: readonly (readonly [rule: string, spec: object])[] = [
+const passing: readonly (readonly [rule: string, spec: object])[] = [
   ['self.a < self.b', { a: 1, b: 2 }],
   ['self.a + 1 == self.b && self.b - 1 == self.a', { a: 1, b: 2 }],
   ['self.b % 2 == 0 && self.b / 2 == 5 && -self.a == -1', { a: 1, b: 10 }],
@@ -190,31 +190,35 @@ const holding: readonly (readonly [rule: string, spec: object])[] = [
 ];
 
 t.test('rules that evaluate to true accept the object', async (t) => {
-  for (const [rule, spec] of holding) t.equal(verdict(rule, spec), '', rule);
+  for (const [rule, spec] of passing) t.equal(errorText(rule, spec), '', rule);
 });
 
-const place = 'schema.properties[spec].x-kubernetes-validations[0]';
-const object = 'spec: Invalid value: "object": ';
+const rulePath = 'schema.properties[spec].x-kubernetes-validations[0]';
+const errorPrefix = 'spec: Invalid value: "object": ';
 
 /** Rules that are false or cannot be evaluated, with the expected error. */
 const failing: readonly (readonly [rule: string, spec: object, expected: string])[] = [
-  ['self.a > self.b', { a: 1, b: 2 }, `${object}failed rule: self.a > self.b`],
-  ['self.a > 1', {}, `${object}no such key: a evaluating rule: self.a > 1`],
-  ['self.a / self.b > 0', { a: 1, b: 0 }, `${object}division by zero evaluating rule: self.a / self.b > 0`],
-  ['self.l[7] == 1', { l: [] }, `${object}index out of bounds: 7 evaluating rule: self.l[7] == 1`],
-  ['self.m.k == "v"', { m: {} }, `${object}no such key: k evaluating rule: self.m.k == "v"`],
+  ['self.a > self.b', { a: 1, b: 2 }, `${errorPrefix}failed rule: self.a > self.b`],
+  ['self.a > 1', {}, `${errorPrefix}no such key: a evaluating rule: self.a > 1`],
+  [
+    'self.a / self.b > 0',
+    { a: 1, b: 0 },
+    `${errorPrefix}division by zero evaluating rule: self.a / self.b > 0`,
+  ],
+  ['self.l[7] == 1', { l: [] }, `${errorPrefix}index out of bounds: 7 evaluating rule: self.l[7] == 1`],
+  ['self.m.k == "v"', { m: {} }, `${errorPrefix}no such key: k evaluating rule: self.m.k == "v"`],
   [
     'self.i > 3',
     { i: '50%' },
-    `${object}'no such overload': call arguments did not match a supported operator, function or macro signature for rule: self.i > 3`,
+    `${errorPrefix}'no such overload': call arguments did not match a supported operator, function or macro signature for rule: self.i > 3`,
   ],
 ];
 
 t.test('rules that evaluate to false reject the object', async (t) => {
-  for (const [rule, spec, expected] of failing) t.equal(verdict(rule, spec), expected, rule);
+  for (const [rule, spec, expected] of failing) t.equal(errorText(rule, spec), expected, rule);
 });
 
-const invalid = (rule: string, why: string) => `${place}.rule: Invalid value: ${quoted(rule)}: ${why}`;
+const invalid = (rule: string, why: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${why}`;
 const quoted = (Rule: string, MessageExpression = '') =>
   JSON.stringify({
     Rule,
@@ -225,14 +229,14 @@ const quoted = (Rule: string, MessageExpression = '') =>
     OptionalOldSelf: null,
   }).replaceAll('>', '\\u003e');
 /** An error of the compiler, which points at the column. */
-const pointed = (rule: string, column: number, why: string) =>
+const compileErrorAt = (rule: string, column: number, why: string) =>
   invalid(
     rule,
     `compilation failed: ERROR: <input>:1:${column}: ${why}\n | ${rule}\n | ${'.'.repeat(column - 1)}^`,
   );
 
 /** Invalid rules, which make the apiserver reject the CRD. */
-const misspelled: readonly (readonly [rule: string, column: number, why: string])[] = [
+const uncompilable: readonly (readonly [rule: string, column: number, why: string])[] = [
   ['"x".matches("(")', 13, 'invalid matches argument'],
   [
     'matches("x", "(a{1,1000}b{1,1000}){1,100}")',
@@ -260,67 +264,70 @@ const misspelled: readonly (readonly [rule: string, column: number, why: string]
 ];
 
 const refused: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
-  ...misspelled.map(([rule, column, why]) => [rule, pointed(rule, column, why)] as const),
+  ...uncompilable.map(([rule, column, why]) => [rule, compileErrorAt(rule, column, why)] as const),
   ['self.a', invalid('self.a', 'cel expression must evaluate to a bool')],
   [
     'true',
-    `${place}.messageExpression: Invalid value: ${quoted('true', '1 + 1')}: messageExpression must evaluate to a string`,
+    `${rulePath}.messageExpression: Invalid value: ${quoted('true', '1 + 1')}: messageExpression must evaluate to a string`,
     { messageExpression: '1 + 1' },
   ],
   [
     'true',
-    `${place}.optionalOldSelf: Invalid value: true: may not be set if oldSelf is not used in rule`,
+    `${rulePath}.optionalOldSelf: Invalid value: true: may not be set if oldSelf is not used in rule`,
     { optionalOldSelf: true },
   ],
 ];
 
 t.test('invalid rules are reported with the reason', async (t) => {
-  for (const [rule, expected, more] of refused) t.equal(verdict(rule, {}, undefined, more), expected, rule);
-  t.match(verdict('self.a >', {}), /^schema.*rule: Invalid value: .*: compilation failed: /);
+  for (const [rule, expected, more] of refused) t.equal(errorText(rule, {}, undefined, more), expected, rule);
+  t.match(errorText('self.a >', {}), /^schema.*rule: Invalid value: .*: compilation failed: /);
 });
 
 t.test('a rule can set the message, reason and field of its error', async (t) => {
   const rule = 'self.a in [1, 2]';
-  t.equal(verdict(rule, { a: 3 }, undefined, { message: 'one or two' }), `${object}one or two`);
+  t.equal(errorText(rule, { a: 3 }, undefined, { message: 'one or two' }), `${errorPrefix}one or two`);
   const messageExpression = '"a is " + string(self.a)';
-  t.equal(verdict(rule, { a: 3 }, undefined, { messageExpression, message: 'no' }), `${object}a is 3`);
+  t.equal(errorText(rule, { a: 3 }, undefined, { messageExpression, message: 'no' }), `${errorPrefix}a is 3`);
   t.equal(
-    verdict(rule, { a: 3 }, undefined, { messageExpression: '"b is " + string(self.b)', message: 'no' }),
-    `${object}no`,
+    errorText(rule, { a: 3 }, undefined, { messageExpression: '"b is " + string(self.b)', message: 'no' }),
+    `${errorPrefix}no`,
     'if messageExpression fails, message is used',
   );
   t.equal(
-    verdict(rule, { a: 3 }, undefined, { fieldPath: '.a', reason: 'FieldValueForbidden' }),
+    errorText(rule, { a: 3 }, undefined, { fieldPath: '.a', reason: 'FieldValueForbidden' }),
     `spec.a: Forbidden: failed rule: ${rule}`,
   );
   t.equal(
-    verdict(rule, { a: 3 }, undefined, { reason: 'FieldValueRequired', message: 'x' }),
+    errorText(rule, { a: 3 }, undefined, { reason: 'FieldValueRequired', message: 'x' }),
     'spec: Required value: x',
   );
   t.equal(
-    verdict(rule, { a: 3 }, undefined, { reason: 'FieldValueDuplicate' }),
+    errorText(rule, { a: 3 }, undefined, { reason: 'FieldValueDuplicate' }),
     'spec: Duplicate value: "object"',
   );
 });
 
 t.test('transition rules compare with the old object', async (t) => {
-  t.equal(verdict('self.a >= oldSelf.a', { a: 1 }), '', 'skipped on create');
-  t.equal(verdict('self.a >= oldSelf.a', { a: 2 }, { a: 1 }), '');
-  t.equal(verdict('self.a >= oldSelf.a', { a: 1 }, { a: 2 }), `${object}failed rule: self.a >= oldSelf.a`);
-  t.equal(verdict('self.o == oldSelf.o', { o: { x: '1' } }, { o: { x: '1' } }), '');
-  t.match(verdict('self.o == oldSelf.o', { o: { x: '2' } }, { o: { x: '1' } }), /failed rule/);
+  t.equal(errorText('self.a >= oldSelf.a', { a: 1 }), '', 'skipped on create');
+  t.equal(errorText('self.a >= oldSelf.a', { a: 2 }, { a: 1 }), '');
+  t.equal(
+    errorText('self.a >= oldSelf.a', { a: 1 }, { a: 2 }),
+    `${errorPrefix}failed rule: self.a >= oldSelf.a`,
+  );
+  t.equal(errorText('self.o == oldSelf.o', { o: { x: '1' } }, { o: { x: '1' } }), '');
+  t.match(errorText('self.o == oldSelf.o', { o: { x: '2' } }, { o: { x: '1' } }), /failed rule/);
   const optional = { optionalOldSelf: true };
-  t.match(verdict('oldSelf.hasValue()', { a: 1 }, undefined, optional), /failed rule/, 'runs on create');
-  t.equal(verdict('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, optional), '');
+  t.match(errorText('oldSelf.hasValue()', { a: 1 }, undefined, optional), /failed rule/, 'runs on create');
+  t.equal(errorText('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, optional), '');
   const unchanged = { a: 5 };
-  t.equal(verdict('self.a < 3', unchanged, { a: 5 }), '', 'an unchanged value may violate the rule');
-  t.match(verdict('self.a < 3', { a: 6 }, { a: 5 }), /failed rule/);
+  t.equal(errorText('self.a < 3', unchanged, { a: 5 }), '', 'an unchanged value may violate the rule');
+  t.match(errorText('self.a < 3', { a: 6 }, { a: 5 }), /failed rule/);
 });
 
 t.test('rules for items of keyed lists can use oldSelf, others cannot', async (t) => {
   const item: Schema = {
     type: 'object',
-    properties: { name: text, v: whole },
+    properties: { name: text, v: integer },
     'x-kubernetes-validations': [{ rule: 'self.v == oldSelf.v', message: 'v stays' }],
   };
   const list = (more: Schema): Schema => ({
@@ -360,7 +367,7 @@ t.test('rules for items of keyed lists can use oldSelf, others cannot', async (t
 
 t.test('an expression that takes too long is interrupted', async (t) => {
   const l = Array.from({ length: 3000 }, (_, at) => at);
-  const cut =
+  const costLimitError =
     /^spec: Invalid value: "object": 'operation cancelled: actual cost limit exceeded': no further validation rules will be run due to call cost exceeds limit for rule: /;
   for (const rule of [
     'self.l.all(x, self.l.all(y, self.l.all(z, x + y + z >= 0)))',
@@ -369,10 +376,10 @@ t.test('an expression that takes too long is interrupted', async (t) => {
     'self.l.filter(x, self.l.exists_one(y, self.l.all(z, z >= 0 && x == y))).size() >= 0',
     'self.l.all(x, self.s.replace("a", "b") != "")',
   ])
-    t.match(verdict(rule, { l, s: 'a'.repeat(3000) }), cut, rule);
-  const blown = `${'self.s'}${'.replace("a", self.s)'.repeat(12)} != ""`;
+    t.match(errorText(rule, { l, s: 'a'.repeat(3000) }), costLimitError, rule);
+  const explodingRule = `${'self.s'}${'.replace("a", self.s)'.repeat(12)} != ""`;
   t.match(
-    verdict(blown, { s: 'a'.repeat(100) }),
+    errorText(explodingRule, { s: 'a'.repeat(100) }),
     /evaluating rule|cost limit/,
     'the growth of strings is limited',
   );
@@ -381,7 +388,7 @@ t.test('an expression that takes too long is interrupted', async (t) => {
 t.test('all rules of an object share one cost limit', async (t) => {
   const item: Schema = {
     type: 'object',
-    properties: { l: { type: 'array', items: whole } },
+    properties: { l: { type: 'array', items: integer } },
     'x-kubernetes-validations': [{ rule: 'self.l.all(x, self.l.all(y, x + y >= 0))' }],
   };
   const compiled = compileRules(
@@ -409,8 +416,8 @@ t.test('rules that could take too long are refused', async (t) => {
     '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
   const nested = 'self.l.all(x, self.l.all(y, x == y))';
   t.same(costs({ items: text }, nested), [
-    `${place}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x ${advice}`,
-    `${place}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
+    `${rulePath}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x ${advice}`,
+    `${rulePath}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
   t.same(costs({ items: { ...text, maxLength: 10 }, maxItems: 100 }, nested), []);
@@ -419,7 +426,7 @@ t.test('rules that could take too long are refused', async (t) => {
   for (const parse of ['quantity', 'ip', 'cidr'])
     t.same(costs({ items: text, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`), [], parse);
   t.same(
-    costs({ items: whole }, 'self.l.all(x, x > 0)'),
+    costs({ items: integer }, 'self.l.all(x, x > 0)'),
     [],
     'a simple loop over a list without maxItems is accepted',
   );

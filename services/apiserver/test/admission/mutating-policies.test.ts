@@ -2,16 +2,16 @@ import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
 import { failed, hook, maps, mutating, patchOf, withHooks } from './webhook-support.js';
 
-const atomic =
+const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
-const create = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
-const scalers = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
+const createRule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
+const hpas = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
 const label = (key: string, value: string) =>
   `Object{metadata: Object.metadata{labels: {"${key}": ${value}}}}`;
 /** Appends a letter to the value of `seen`, so that it shows the order and number of calls. */
-const seen = (letter: string) =>
+const appendToSeen = (letter: string) =>
   `Object{data: {"seen": (has(object.data) && has(object.data.seen) ? object.data.seen : "") + "${letter}"}}`;
 const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
 const target = { type: 'Utilization', averageUtilization: 50 };
@@ -38,7 +38,10 @@ interface Row {
 const rows: readonly Row[] = [
   {
     name: 'policies run in the order of their names, and each sees the changes of the earlier ones',
-    policies: { 'order-b': { does: seen('b') }, 'order-a': { does: [seen('a'), seen('A')] } },
+    policies: {
+      'order-b': { does: appendToSeen('b') },
+      'order-a': { does: [appendToSeen('a'), appendToSeen('A')] },
+    },
     at: 'data.seen',
     result: 'aAb',
   },
@@ -47,10 +50,10 @@ const rows: readonly Row[] = [
     policies: {
       'condition-a': { does: label('env', '"prod"') },
       'condition-b': {
-        does: seen('b'),
+        does: appendToSeen('b'),
         matchConditions: [{ name: 'prod', expression: 'object.metadata.labels.?env.orValue("") == "prod"' }],
       },
-      'condition-c': { does: seen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
+      'condition-c': { does: appendToSeen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
     },
     at: 'data.seen',
     result: 'b',
@@ -58,8 +61,8 @@ const rows: readonly Row[] = [
   {
     name: 'a policy with IfNeeded runs again after a later change, one with Never does not',
     policies: {
-      'again-a': { does: seen('a'), reinvocationPolicy: 'IfNeeded' },
-      'again-b': { does: seen('b') },
+      'again-a': { does: appendToSeen('a'), reinvocationPolicy: 'IfNeeded' },
+      'again-b': { does: appendToSeen('b') },
       'again-c': { does: label('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
     },
     at: 'data.seen',
@@ -82,7 +85,7 @@ const rows: readonly Row[] = [
   },
   {
     name: 'parameters are missing',
-    policies: { unbound: { does: seen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
+    policies: { unbound: { does: appendToSeen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
     binding: { paramRef: { name: 'nobody', parameterNotFoundAction: 'Deny' } },
     result: `${denied('unbound')} failed to configure binding: no params found for policy binding with \`Deny\` parameterNotFoundAction`,
   },
@@ -93,13 +96,18 @@ const rows: readonly Row[] = [
   },
   {
     name: 'an error in a condition rejects the request',
-    policies: { unclear: { does: seen('a'), matchConditions: [{ name: 'c', expression: 'object.none' }] } },
+    policies: {
+      unclear: { does: appendToSeen('a'), matchConditions: [{ name: 'c', expression: 'object.none' }] },
+    },
     result: `${denied('unclear')} expression 'object.none' resulted in error: no such key: none`,
   },
   {
     name: 'an ignored error skips one mutation',
     policies: {
-      ignored: { does: [seen('a'), 'Object{data: {"a": object.none}}', seen('b')], failurePolicy: 'Ignore' },
+      ignored: {
+        does: [appendToSeen('a'), 'Object{data: {"a": object.none}}', appendToSeen('b')],
+        failurePolicy: 'Ignore',
+      },
     },
     at: 'data',
     result: { seen: 'ab' },
@@ -110,11 +118,13 @@ const rows: readonly Row[] = [
       version: {
         does: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
         matchConstraints: {
-          resourceRules: [{ ...create, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] }],
+          resourceRules: [
+            { ...createRule, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] },
+          ],
         },
       },
     },
-    path: scalers,
+    path: hpas,
     body: {
       spec: {
         scaleTargetRef,
@@ -145,7 +155,7 @@ const rows: readonly Row[] = [
   },
 ];
 
-const maker =
+const creatorFor =
   ({ call }: TestServer) =>
   async (path: string, body: object) => {
     const response = await call('POST', path, { body });
@@ -155,12 +165,12 @@ const maker =
 t.test('mutating policies apply through their bindings', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  const make = maker(server);
+  const createObject = creatorFor(server);
   hooks.answers.set('/copies', ({ object }) =>
     patchOf([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
   );
-  await make(maps, { metadata: { name: 'params' }, data: { x: 'p' } });
-  await make(mutating, {
+  await createObject(maps, { metadata: { name: 'params' }, data: { x: 'p' } });
+  await createObject(mutating, {
     metadata: { name: 'test' },
     webhooks: [hook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
   });
@@ -170,11 +180,11 @@ t.test('mutating policies apply through their bindings', async (t) => {
         patchType: 'ApplyConfiguration',
         applyConfiguration: { expression },
       }));
-      const matchConstraints = { resourceRules: [{ ...create, resources: ['configmaps'] }] };
+      const matchConstraints = { resourceRules: [{ ...createRule, resources: ['configmaps'] }] };
       const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...more };
-      await make(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
+      await createObject(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
       const matchResources = { objectSelector: { matchLabels: { row: String(at) } } };
-      await make(`${registration}/mutatingadmissionpolicybindings`, {
+      await createObject(`${registration}/mutatingadmissionpolicybindings`, {
         metadata: { name },
         spec: { policyName: name, matchResources, ...binding },
       });
@@ -204,8 +214,8 @@ t.test('invalid policies are rejected', async (t) => {
     patchType: 'ApplyConfiguration',
     applyConfiguration: { expression },
   });
-  const of = (operations: string[]) => ({
-    resourceRules: [{ ...create, operations, resources: ['pods'] }],
+  const podConstraints = (operations: string[]) => ({
+    resourceRules: [{ ...createRule, operations, resources: ['pods'] }],
   });
   const undeclared =
     "ERROR: <input>:1:7: undeclared reference to 'Object' (in container '')\n | Object{}\n | ......^";
@@ -213,7 +223,7 @@ t.test('invalid policies are rejected', async (t) => {
     [{ mutations: [] }, 'spec.mutations: Required value: mutations must contain at least one item'],
     [{ matchConstraints: {} }, 'spec.matchConstraints.resourceRules: Required value'],
     [
-      { matchConstraints: of(['DELETE']) },
+      { matchConstraints: podConstraints(['DELETE']) },
       'spec.matchConstraints.resourceRules.operations: Unsupported value: "DELETE": supported values: "*", "CONNECT", "CREATE", "UPDATE"',
     ],
     [
@@ -236,7 +246,7 @@ t.test('invalid policies are rejected', async (t) => {
   ];
   for (const [more, text] of cases) {
     const spec = {
-      matchConstraints: of(['CREATE']),
+      matchConstraints: podConstraints(['CREATE']),
       reinvocationPolicy: 'Never',
       mutations: [apply('Object{}')],
       ...more,
@@ -253,11 +263,11 @@ t.test('invalid policies are rejected', async (t) => {
 t.test('updates of custom resources in another version', async (t) => {
   const { server } = await withHooks();
   const { call } = server;
-  const make = maker(server);
+  const createObject = creatorFor(server);
   const tags = { type: 'array', items: { type: 'string' } };
   const spec = { type: 'object', properties: { size: { type: 'integer' }, tags } };
   const schema = { openAPIV3Schema: { type: 'object', properties: { spec } } };
-  await make('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+  await createObject('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     metadata: { name: 'labs.example.com' },
     spec: {
       group: 'example.com',
@@ -271,17 +281,17 @@ t.test('updates of custom resources in another version', async (t) => {
   ];
   const policy = async (name: string, expression: string) => {
     const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
-    await make(`${registration}/mutatingadmissionpolicies`, {
+    await createObject(`${registration}/mutatingadmissionpolicies`, {
       metadata: { name },
       spec: { matchConstraints: { resourceRules }, reinvocationPolicy: 'Never', mutations },
     });
     const body = { metadata: { name }, spec: { policyName: name } };
-    await make(`${registration}/mutatingadmissionpolicybindings`, body);
+    await createObject(`${registration}/mutatingadmissionpolicybindings`, body);
   };
   const labs = '/apis/example.com/v2/labs';
   await eventually('the definition is served', async () => (await call('GET', labs)).code === 200);
   const lab = { apiVersion: 'example.com/v2', kind: 'Lab', metadata: { name: 'a' }, spec: { size: 1 } };
-  await make(labs, lab);
+  await createObject(labs, lab);
   await policy('grows', 'Object{spec: Object.spec{size: oldObject.spec.size + object.spec.size}}');
   const headers = { 'content-type': 'application/merge-patch+json' };
   const update = () =>
@@ -289,6 +299,6 @@ t.test('updates of custom resources in another version', async (t) => {
   await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
   await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
-  const text = `${denied('tags')} ${atomic}: .spec.tags`;
+  const text = `${denied('tags')} ${atomicError}: .spec.tags`;
   await eventually('atomic lists are refused', async () => failed(await update()) === text);
 });

@@ -2,7 +2,7 @@ import { ApiError, findKind, type KindInfo, type KubeObject } from '@kubelab/api
 import { fromJson } from '@kubelab/api/cel';
 import t from 'tap';
 import { ExpressionError } from '../../src/admission/dynamic/expressions.js';
-import { mutated } from '../../src/admission/dynamic/mutations.js';
+import { applyMutation } from '../../src/admission/dynamic/mutations.js';
 import { pick } from '../harness.js';
 
 /** MutatingAdmissionPolicy (KEP-3962). */
@@ -31,9 +31,9 @@ const inPod = (fields: string) =>
   `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{${fields}}}}}`;
 const container = 'Object.spec.template.spec.containers';
 const containers = 'spec.template.spec.containers';
-const atomic =
+const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
-const untyped = 'error applying patch: failed to convert patch object to typed object';
+const conversionError = 'error applying patch: failed to convert patch object to typed object';
 
 const eleven = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
 
@@ -78,19 +78,19 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
     'an atomic object',
     'Object{spec: Object.spec{selector: Object.spec.selector{matchLabels: {"l": "v"}}}}',
     'error',
-    `${atomic}: .spec.selector`,
+    `${atomicError}: .spec.selector`,
   ],
   [
     'an atomic list',
     inPod(`containers: [${container}{name: "a", args: ["x"]}]`),
     'error',
-    `${atomic}: .spec.template.spec.containers[0].args`,
+    `${atomicError}: .spec.template.spec.containers[0].args`,
   ],
   [
     'an atomic item',
     inPod('imagePullSecrets: [Object.spec.template.spec.imagePullSecrets{name: "s"}]'),
     'error',
-    `${atomic}: .spec.template.spec.imagePullSecrets[0]`,
+    `${atomicError}: .spec.template.spec.imagePullSecrets[0]`,
   ],
   [
     'a type that does not match its field',
@@ -102,13 +102,13 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
     'an unknown field',
     'Object{spec: Object.spec{replicasx: 1}}',
     'error',
-    `${untyped}: .spec.replicasx: field not declared in schema`,
+    `${conversionError}: .spec.replicasx: field not declared in schema`,
   ],
   [
     'a repeated item',
     inPod(`containers: [${container}{name: "c"}, ${container}{name: "c"}]`),
     'error',
-    `${untyped}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
+    `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
   ['no object', '"text"', 'error', 'must evaluate to Object but got string'],
   ['a part of an object', 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
@@ -200,7 +200,9 @@ function outcome(expression: string): unknown {
     ? { patchType: 'JSONPatch', jsonPatch: { expression } }
     : { patchType: 'ApplyConfiguration', applyConfiguration: { expression } };
   try {
-    return mutated(mutation, kindOf('apps', 'Deployment'), object, () => ({ object: fromJson(object) }));
+    return applyMutation(mutation, kindOf('apps', 'Deployment'), object, () => ({
+      object: fromJson(object),
+    }));
   } catch (error) {
     if (error instanceof ExpressionError || error instanceof ApiError) return { error: error.message };
     throw error;

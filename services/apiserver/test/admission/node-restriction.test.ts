@@ -7,7 +7,7 @@ const node = (name: string): UserInfo => ({
   groups: ['system:nodes', 'system:authenticated'],
 });
 const asNode1 = { user: node('node-1') };
-const two = { user: node('node-2') };
+const asNode2 = { user: node('node-2') };
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#noderestriction */
@@ -25,10 +25,10 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('a kubelet may create its Node, without role labels and without changing taints', async (t) => {
     t.equal(registered.code, 201);
-    const make = (name: string, labels: object = {}) =>
+    const create = (name: string, labels: object = {}) =>
       message(call('POST', '/api/v1/nodes', { ...asNode1, body: { metadata: { name, labels } } }));
     t.equal(
-      await make('node-2'),
+      await create('node-2'),
       'nodes "node-2" is forbidden: node "node-1" is not allowed to modify node "node-2"',
     );
     const patch = (body: object, path = '/api/v1/nodes/node-1') =>
@@ -44,24 +44,28 @@ t.test('a kubelet may write its own objects only', async (t) => {
       'nodes "node-1" is forbidden: node "node-1" is not allowed to modify taints',
     );
     t.equal((await patch({ status: { phase: 'Running' } }, '/api/v1/nodes/node-1/status')).code, 200);
-    const other = await call('PATCH', '/api/v1/nodes/node-1/status', { ...two, headers: merge, body: {} });
+    const other = await call('PATCH', '/api/v1/nodes/node-1/status', {
+      ...asNode2,
+      headers: merge,
+      body: {},
+    });
     t.equal(
       other.at('message'),
       'nodes "node-1" is forbidden: node "node-2" is not allowed to modify node "node-1"',
     );
     t.equal(
-      await make('node-1', { 'node-role.kubernetes.io/master': '' }),
+      await create('node-1', { 'node-role.kubernetes.io/master': '' }),
       'nodes "node-1" is forbidden: node "node-1" is not allowed to set the following labels: node-role.kubernetes.io/master',
     );
   });
 
   t.test('a kubelet may write only its own Lease', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
-    const make = (name: string) =>
+    const create = (name: string) =>
       call('POST', leases, { ...asNode1, body: { metadata: { name }, spec: {} } });
-    t.equal((await make('node-1')).code, 201);
+    t.equal((await create('node-1')).code, 201);
     t.match(
-      await message(make('node-2')),
+      await message(create('node-2')),
       /: can only access node lease with the same name as the requesting node$/,
     );
   });
@@ -74,15 +78,15 @@ t.test('a kubelet may write its own objects only', async (t) => {
       call('PATCH', `${pods}/p/status`, { ...who, headers: merge, body: change });
     t.equal((await status(asNode1, { status: { phase: 'Running' } })).code, 200);
     t.equal(
-      await message(status(two, { status: { phase: 'Failed' } })),
+      await message(status(asNode2, { status: { phase: 'Failed' } })),
       'pods "p" is forbidden: node "node-2" can only update pod status for pods with spec.nodeName set to itself',
     );
     t.equal(
-      await message(call('DELETE', `${pods}/p`, two)),
+      await message(call('DELETE', `${pods}/p`, asNode2)),
       'pods "p" is forbidden: node "node-2" can only delete pods with spec.nodeName set to itself',
     );
     t.equal(
-      (await call('POST', `${pods}/p/eviction`, { ...two, body: { metadata: { name: 'p' } } })).code,
+      (await call('POST', `${pods}/p/eviction`, { ...asNode2, body: { metadata: { name: 'p' } } })).code,
       403,
     );
     t.equal(
@@ -93,7 +97,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('mirror pods must not refer to other objects', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
-    const make = (more: { owners?: object[]; mirror?: boolean; spec?: object }) =>
+    const create = (more: { owners?: object[]; mirror?: boolean; spec?: object }) =>
       call('POST', pods, {
         ...asNode1,
         body: {
@@ -105,22 +109,25 @@ t.test('a kubelet may write its own objects only', async (t) => {
           spec: { nodeName: 'node-1', containers: [{ name: 'c', image: 'nginx' }], ...more.spec },
         },
       });
-    const own = 'node "node-1" can only create pods with';
+    const errorPrefix = 'node "node-1" can only create pods with';
     const secret = { name: 'v', secret: { secretName: 's' } };
     const claim = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
-    const table: readonly (readonly [Parameters<typeof make>[0], string])[] = [
+    const table: readonly (readonly [Parameters<typeof create>[0], string])[] = [
       [
         { mirror: false },
         'pod does not have "kubernetes.io/config.mirror" annotation, node "node-1" can only create mirror pods',
       ],
-      [{ spec: { nodeName: 'node-2' } }, `${own} spec.nodeName set to itself`],
-      [{ owners: [] }, `${own} an owner reference set to itself`],
+      [{ spec: { nodeName: 'node-2' } }, `${errorPrefix} spec.nodeName set to itself`],
+      [{ owners: [] }, `${errorPrefix} an owner reference set to itself`],
       [
         { owners: [owner, { ...owner, uid: 'x', controller: false }] },
-        `${own} a single owner reference set to itself`,
+        `${errorPrefix} a single owner reference set to itself`,
       ],
-      [{ owners: [{ ...owner, name: 'node-2' }] }, `${own} an owner reference set to itself`],
-      [{ owners: [{ ...owner, controller: false }] }, `${own} a controller owner reference set to itself`],
+      [{ owners: [{ ...owner, name: 'node-2' }] }, `${errorPrefix} an owner reference set to itself`],
+      [
+        { owners: [{ ...owner, controller: false }] },
+        `${errorPrefix} a controller owner reference set to itself`,
+      ],
       [
         { owners: [{ ...owner, blockOwnerDeletion: true }] },
         'node "node-1" must not set blockOwnerDeletion on an owner reference',
@@ -132,7 +139,8 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node "node-1" can not create pods that reference persistentvolumeclaims',
       ],
     ];
-    for (const [more, why] of table) t.equal(await message(make(more)), `pods "static" is forbidden: ${why}`);
+    for (const [more, why] of table)
+      t.equal(await message(create(more)), `pods "static" is forbidden: ${why}`);
   });
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {
@@ -155,7 +163,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       await call('POST', `${pods}/${name}/binding`, { body: { target: { kind: 'Node', name: where } } });
     }
     const uidOf = async (name: string) => (await call('GET', `${pods}/${name}`)).at('metadata.uid');
-    const [here, there] = [await uidOf('here'), await uidOf('there')];
+    const [localUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
     const request = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };
       const body = { spec: ref === undefined ? {} : { audiences, boundObjectRef } };
@@ -163,7 +171,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     };
     await eventually(
       'the pods are known',
-      async () => (await request({ name: 'here', uid: here })).code === 201,
+      async () => (await request({ name: 'here', uid: localUid })).code === 201,
     );
     const table: readonly (readonly [object | undefined, string])[] = [
       [undefined, 'node requested token not bound to a pod'],
@@ -174,18 +182,21 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'the UID in the bound object reference (x) does not match the UID in record. ' +
           'The object might have been deleted and then recreated',
       ],
-      [{ name: 'there', uid: there }, 'node requested token bound to a pod scheduled on a different node'],
+      [
+        { name: 'there', uid: remoteUid },
+        'node requested token bound to a pod scheduled on a different node',
+      ],
     ];
     for (const [ref, why] of table)
       t.equal(await message(request(ref)), `serviceaccounts "runner" is forbidden: ${why}`);
-    const own = { name: 'here', uid: here };
-    t.equal((await request(own, ['vault'])).code, 201);
+    const localPod = { name: 'here', uid: localUid };
+    t.equal((await request(localPod, ['vault'])).code, 201);
     t.equal(
-      await message(request(own, ['elsewhere'])),
+      await message(request(localPod, ['elsewhere'])),
       'serviceaccounts "runner" is forbidden: audience "elsewhere" not found in pod spec volume, ' +
         'system:node:node-1 is not authorized to request tokens for this audience',
     );
-    t.equal((await request(own, ['vault', 'elsewhere'])).code, 403);
+    t.equal((await request(localPod, ['vault', 'elsewhere'])).code, 403);
     t.match(
       await message(call('POST', `${accounts}/other/token`, { ...asNode1, body: { spec: {} } })),
       /no relationship found between node 'node-1' and this object$/,

@@ -10,16 +10,16 @@ import {
 import { type ApiResult, eventually, pick, readyServer } from '../harness.js';
 
 /** ValidatingAdmissionPolicy (KEP-3488). */
-const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
+const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const policies = `${registration}/validatingadmissionpolicies`;
 const bindings = `${registration}/validatingadmissionpolicybindings`;
 const maps = '/api/v1/namespaces/default/configmaps';
-const on = (resources: string[], operations: string[] = ['CREATE', 'UPDATE']) => ({
+const matchRules = (resources: string[], operations: string[] = ['CREATE', 'UPDATE']) => ({
   resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
 });
 
-const values = (object: unknown, more: object = {}) => ({
+const celBindings = (object: unknown, more: object = {}) => ({
   object: fromJson(object),
   oldObject: null,
   request: fromJson({ operation: 'CREATE' }),
@@ -31,7 +31,7 @@ const policy = (spec: object): ValidatingAdmissionPolicy => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'ValidatingAdmissionPolicy',
   metadata: { name: 'p' },
-  spec: { matchConstraints: on(['*']), failurePolicy: 'Fail', ...spec },
+  spec: { matchConstraints: matchRules(['*']), failurePolicy: 'Fail', ...spec },
 });
 
 t.test('a policy accepts or denies an object', async (t) => {
@@ -127,7 +127,7 @@ t.test('a policy accepts or denies an object', async (t) => {
     ],
   ];
   for (const [name, spec, expected] of cases) {
-    const found = evaluatePolicy(policy(spec), values(object)).map(
+    const found = evaluatePolicy(policy(spec), celBindings(object)).map(
       ({ reason, message }) => `${reason} ${message}`,
     );
     t.equal(found.length, expected.length, `${name}: ${found.join('; ')}`);
@@ -152,11 +152,11 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
     'variables of conditions': { variables, validations, matchConditions: uses.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
-    t.same(evaluatePolicy(policy(spec), values(object)), [{ reason: 'Invalid', message }], name);
-    t.same(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), values(object)), [], name);
+    t.same(evaluatePolicy(policy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
+    t.same(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)), [], name);
   }
   t.same(
-    evaluatePolicy(policy({ validations: [{ expression }] }), values(object)),
+    evaluatePolicy(policy({ validations: [{ expression }] }), celBindings(object)),
     [],
     'a single expression stays within the limit',
   );
@@ -164,12 +164,12 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
 
 t.test('a variable is evaluated once, even if it is null or fails', async (t) => {
   const evaluations: string[] = [];
-  const maker = (name: string) => () => {
+  const lazyValue = (name: string) => () => {
     evaluations.push(name);
     if (name === 'bad') throw new EvaluationError('bad');
     return null;
   };
-  const object = new LazyMap(new Map(['none', 'bad'].map((name) => [name, maker(name)])));
+  const object = new LazyMap(new Map(['none', 'bad'].map((name) => [name, lazyValue(name)])));
   const variables = ['none', 'bad'].map((name) => ({ name, expression: `object.${name}` }));
   const budget = policyBudget();
   const names = withVariables(variables, { object }, budget);
@@ -207,14 +207,14 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
     variables: [{ name: 'replicas', expression: 'object.spec.replicas' }],
     validations: expressions.map((expression) => ({ expression, messageExpression: '"a"' })),
   };
-  const made = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
-  t.equal(made.code, 201, failed(made));
+  const created = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
+  t.equal(created.code, 201, codeAndMessage(created));
   const read = async () => (await call('GET', `${policies}/typed`)).at('status');
   await eventually('the policy is type-checked', async () => pick(await read(), 'observedGeneration') === 1);
-  const mark = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
+  const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
   const warning = (at: number, column: number, text: string) => ({
     fieldRef: `spec.validations[${at}].expression`,
-    warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[at]}${mark(column)}`,
+    warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[at]}${caretLine(column)}`,
   });
   t.strictSame(await read(), {
     observedGeneration: 1,
@@ -240,35 +240,35 @@ t.test('policies and bindings', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const make = async (path: string, body: object) => {
+  const create = async (path: string, body: object) => {
     const response = await call('POST', path, { body });
-    t.equal(response.code, 201, failed(response));
+    t.equal(response.code, 201, codeAndMessage(response));
   };
-  const map = (name: string, data: object = {}, labels: object = {}) => ({
+  const configMap = (name: string, data: object = {}, labels: object = {}) => ({
     metadata: { name, labels },
     data,
   });
-  const dry = { dryRun: 'All' };
+  const dryRun = { dryRun: 'All' };
 
   t.test('without a binding a policy has no effect; with one, its actions apply', async (t) => {
     const validations = [
       { expression: '!has(object.data.bad)', message: 'no bad things', reason: 'Forbidden' },
     ];
-    await make(policies, {
+    await create(policies, {
       metadata: { name: 'good' },
-      spec: { matchConstraints: on(['configmaps']), validations },
+      spec: { matchConstraints: matchRules(['configmaps']), validations },
     });
-    t.equal((await call('POST', maps, { body: map('free', { bad: 'x' }), query: dry })).code, 201);
+    t.equal((await call('POST', maps, { body: configMap('free', { bad: 'x' }), query: dryRun })).code, 201);
     const spec = { policyName: 'good', validationActions: ['Warn'] };
-    await make(bindings, { metadata: { name: 'warns' }, spec });
+    await create(bindings, { metadata: { name: 'warns' }, spec });
     const warned =
       "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
     await eventually('it warns', async () => {
-      const response = await call('POST', maps, { body: map('warned', { bad: 'x' }), query: dry });
+      const response = await call('POST', maps, { body: configMap('warned', { bad: 'x' }), query: dryRun });
       t.equal(response.code, 201);
       return (response.headers.warning ?? '').includes(warned);
     });
-    await make(bindings, {
+    await create(bindings, {
       metadata: { name: 'denies' },
       spec: {
         ...spec,
@@ -277,23 +277,23 @@ t.test('policies and bindings', async (t) => {
       },
     });
     await eventually('it denies', async () => {
-      const body = map('denied', { bad: 'x' }, { strict: 'yes' });
-      const response = await call('POST', maps, { body, query: dry });
+      const body = configMap('denied', { bad: 'x' }, { strict: 'yes' });
+      const response = await call('POST', maps, { body, query: dryRun });
       if (response.code === 201) return false;
       t.equal(
-        failed(response),
+        codeAndMessage(response),
         `403 configmaps "denied" is forbidden: ValidatingAdmissionPolicy 'good' with binding 'denies' denied request: no bad things`,
       );
       t.match(response.at('details.causes'), [{ message: /no bad things/ }]);
       return true;
     });
-    const labelled = await call('POST', maps, { body: map('lax', { bad: 'x' }), query: dry });
+    const labelled = await call('POST', maps, { body: configMap('lax', { bad: 'x' }), query: dryRun });
     t.equal(labelled.code, 201, 'the binding narrows the policy');
   });
 
   t.test('a binding selects parameters by name, and can deny requests if they are missing', async (t) => {
     const spec = {
-      matchConstraints: on(['secrets']),
+      matchConstraints: matchRules(['secrets']),
       paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
       validations: [
         {
@@ -302,22 +302,24 @@ t.test('policies and bindings', async (t) => {
         },
       ],
     };
-    await make(policies, { metadata: { name: 'few' }, spec });
+    await create(policies, { metadata: { name: 'few' }, spec });
     const paramRef = { name: 'limits', parameterNotFoundAction: 'Deny' };
-    await make(bindings, {
+    await create(bindings, {
       metadata: { name: 'few' },
       spec: { policyName: 'few', validationActions: ['Deny'], paramRef },
     });
     const secrets = '/api/v1/namespaces/default/secrets';
     const stringData = { a: '1', b: '2' };
     const request = () =>
-      call('POST', secrets, { body: { metadata: { name: 's' }, stringData }, query: dry }).then(failed);
+      call('POST', secrets, { body: { metadata: { name: 's' }, stringData }, query: dryRun }).then(
+        codeAndMessage,
+      );
     await eventually('the missing parameters are reported', async () =>
       (await request()).includes(
         'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
       ),
     );
-    await make(maps, map('limits', { max: '1' }));
+    await create(maps, configMap('limits', { max: '1' }));
     await eventually('too many', async () =>
       (await request()).endsWith('denied request: at most 1 in default'),
     );
@@ -331,19 +333,19 @@ t.test('policies and bindings', async (t) => {
       { expression: "authorizer.path('/healthz').check('get').allowed()", message: 'no health' },
       { expression: `authorizer.serviceAccount('default', 'x').${pods}`, message: 'the account may not' },
     ];
-    await make(policies, {
+    await create(policies, {
       metadata: { name: 'rights' },
-      spec: { matchConstraints: on(['endpoints']), validations },
+      spec: { matchConstraints: matchRules(['endpoints']), validations },
     });
-    await make(bindings, {
+    await create(bindings, {
       metadata: { name: 'rights' },
       spec: { policyName: 'rights', validationActions: ['Deny'] },
     });
     const path = '/api/v1/namespaces/default/endpoints';
     await eventually('it denies', async () => {
-      const response = await call('POST', path, { body: { metadata: { name: 'e' } }, query: dry });
+      const response = await call('POST', path, { body: { metadata: { name: 'e' } }, query: dryRun });
       if (response.code === 201) return false;
-      t.match(failed(response), /denied request: the account may not$/);
+      t.match(codeAndMessage(response), /denied request: the account may not$/);
       return true;
     });
   });
@@ -375,10 +377,10 @@ t.test('policies and bindings', async (t) => {
       ],
     ];
     for (const [spec, text] of cases) {
-      const body = { metadata: { name: 'wrong' }, spec: { matchConstraints: on(['pods']), ...spec } };
+      const body = { metadata: { name: 'wrong' }, spec: { matchConstraints: matchRules(['pods']), ...spec } };
       const response = await call('POST', policies, { body });
       t.equal(response.code, 422);
-      t.match(failed(response), text);
+      t.match(codeAndMessage(response), text);
     }
   });
 });

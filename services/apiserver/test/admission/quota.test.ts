@@ -11,10 +11,10 @@ const pod = (name: string, requests: object = {}, limits: object = {}, more: obj
   metadata: { name },
   spec: { containers: [container(requests, limits)], ...more },
 });
-const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
+const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
 /** Creates a quota with a status, like its controller, and waits until every server has received it. */
-async function quota(
+async function createQuota(
   servers: readonly TestServer[],
   name: string,
   spec: object,
@@ -23,9 +23,9 @@ async function quota(
   const [server] = servers;
   if (server === undefined) throw new Error('no server');
   const path = `${base}/resourcequotas`;
-  const made = await server.call('POST', path, { body: { metadata: { name }, spec } });
+  const created = await server.call('POST', path, { body: { metadata: { name }, spec } });
   const status = { hard: pick(spec, 'hard'), used };
-  await server.call('PUT', `${path}/${name}/status`, { body: { ...(made.json as object), status } });
+  await server.call('PUT', `${path}/${name}/status`, { body: { ...(created.json as object), status } });
   for (const server of servers)
     await eventually('admission has seen the quota', async () => {
       const body = pod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });
@@ -51,7 +51,7 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
     'count/configmaps': '1',
     services: '2',
   };
-  await quota(
+  await createQuota(
     [server],
     'q',
     { hard: { ...hard, 'services.nodeports': '1' } },
@@ -67,7 +67,7 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
   const post = (what: string, body: object, query = {}) => call('POST', `${base}/${what}`, { body, query });
 
   t.equal(
-    failed(await post('pods', pod('silent'))),
+    codeAndMessage(await post('pods', pod('silent'))),
     '403 pods "silent" is forbidden: failed quota: q: must specify limits.memory for: c; requests.cpu for: c',
   );
   const amounts = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
@@ -76,18 +76,18 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
   t.equal((await post('pods', pod('a', ...amounts))).code, 201);
   t.match(await used(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
   t.equal(
-    failed(await post('pods', pod('b', ...amounts))),
+    codeAndMessage(await post('pods', pod('b', ...amounts))),
     '403 pods "b" is forbidden: exceeded quota: q, requested: limits.memory=600Mi,requests.cpu=600m, used: limits.memory=600Mi,requests.cpu=600m, limited: limits.memory=1Gi,requests.cpu=1',
   );
   t.equal(
-    failed(await post('pods', pod('a', { cpu: '1m' }, { memory: '1Mi' }))),
+    codeAndMessage(await post('pods', pod('a', { cpu: '1m' }, { memory: '1Mi' }))),
     '409 pods "a" already exists',
   );
   t.match(await used(server, 'q'), { pods: '1' }, 'a failed write is not charged');
 
   t.equal((await post('configmaps', { metadata: { name: 'one' } })).code, 201);
   t.equal(
-    failed(await post('configmaps', { metadata: { name: 'two' } })),
+    codeAndMessage(await post('configmaps', { metadata: { name: 'two' } })),
     '403 configmaps "two" is forbidden: exceeded quota: q, requested: count/configmaps=1, used: count/configmaps=1, limited: count/configmaps=1',
   );
   const ports = [
@@ -101,12 +101,12 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
     headers: { 'content-type': 'application/merge-patch+json' },
   });
   t.equal(
-    failed(changed),
+    codeAndMessage(changed),
     '403 services "s" is forbidden: exceeded quota: q, requested: services.nodeports=2, used: services.nodeports=0, limited: services.nodeports=1',
   );
-  await quota([server], 'uncounted', { hard: { secrets: '1' } }, {});
+  await createQuota([server], 'uncounted', { hard: { secrets: '1' } }, {});
   t.equal(
-    failed(await post('secrets', { metadata: { name: 'x' } })),
+    codeAndMessage(await post('secrets', { metadata: { name: 'x' } })),
     '403 secrets "x" is forbidden: status unknown for quota: uncounted, resources: secrets',
   );
 });
@@ -116,8 +116,8 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
   t.teardown(() => server.stop());
   const onePod = { hard: { pods: '1' } };
   const matchExpressions = [{ scopeName: 'PriorityClass', operator: 'In', values: ['system-node-critical'] }];
-  await quota([server], 'short', { ...onePod, scopes: ['Terminating'] }, { pods: '1' });
-  await quota([server], 'critical', { ...onePod, scopeSelector: { matchExpressions } }, { pods: '1' });
+  await createQuota([server], 'short', { ...onePod, scopes: ['Terminating'] }, { pods: '1' });
+  await createQuota([server], 'critical', { ...onePod, scopeSelector: { matchExpressions } }, { pods: '1' });
   const post = async (body: object) => {
     const response = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];
@@ -133,12 +133,12 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   t.teardown(() => second.stop());
   t.teardown(() => first.stop());
   const servers = [first, second];
-  await quota(servers, 'q', { hard: { pods: '20' } }, { pods: '0' });
+  await createQuota(servers, 'q', { hard: { pods: '20' } }, { pods: '0' });
   let counting = true;
   const podsPath = `${base}/pods`;
   // Work like the controller: read the quota, count the pods, and write the
   // status of the quota as it was read.
-  const counter = async () => {
+  const runController = async () => {
     while (counting) {
       const read = await second.call('GET', `${base}/resourcequotas/q`);
       const items = (await second.call('GET', podsPath)).at('items');
@@ -151,7 +151,7 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   };
-  const counted = counter();
+  const controllerDone = runController();
   const responses = await Promise.all(
     Array.from({ length: 60 }, (_unused, index) => {
       const server = servers[index % 2] ?? first;
@@ -159,13 +159,13 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
     }),
   );
   counting = false;
-  await counted;
+  await controllerDone;
   const codes = responses.map((response) => response.code);
   t.equal(codes.filter((code) => code === 201).length, 20);
   t.equal(
     codes.filter((code) => code === 403).length,
     40,
-    failed(responses.find((response) => response.code !== 201) ?? (responses[0] as ApiResult)),
+    codeAndMessage(responses.find((response) => response.code !== 201) ?? (responses[0] as ApiResult)),
   );
   const items = (await first.call('GET', podsPath)).at('items');
   t.equal(Array.isArray(items) ? items.length : 0, 20);

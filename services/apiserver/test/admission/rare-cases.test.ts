@@ -37,7 +37,7 @@ async function create(path: string, fields: string): Promise<void> {
 }
 
 /** Retries until the response contains `expected`, because admission reads from caches that may be stale. */
-const comesTo = (expected: string, request: () => Promise<string>) =>
+const waitForResponse = (expected: string, request: () => Promise<string>) =>
   eventually(expected, async () => (await request()).includes(expected));
 const pod = (spec: string, metadata = 'name: a') =>
   `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
@@ -50,7 +50,9 @@ t.test("the system's objects are protected", async (t) => {
     /^403 .* cannot be deleted/,
   );
   const schema = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/catch-all';
-  await comesTo('must equal the fixed value', () => send('PATCH', schema, 'spec: {matchingPrecedence: 5}'));
+  await waitForResponse('must equal the fixed value', () =>
+    send('PATCH', schema, 'spec: {matchingPrecedence: 5}'),
+  );
 });
 
 t.test('the newest default IngressClass is used, and the name breaks a tie', async () => {
@@ -59,7 +61,7 @@ t.test('the newest default IngressClass is used, and the name breaks a tie', asy
   for (const name of ['b', 'a']) {
     const marked = `name: ${name}, annotations: {ingressclass.kubernetes.io/is-default-class: 'true'}`;
     await create(`${group}/ingressclasses`, `metadata: {${marked}}, spec: {controller: a.io/b}`);
-    await comesTo(`"ingressClassName":"${name}"`, () =>
+    await waitForResponse(`"ingressClassName":"${name}"`, () =>
       send('POST', `${group}/namespaces/default/ingresses?dry`, ingress),
     );
   }
@@ -97,13 +99,20 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
 
 t.test('subresources reject input that would have no effect', async (t) => {
   await create(`${core}/pods`, pod('nodeName: a', mirror));
-  const own = `${core}/pods/static`;
-  t.match(await send('PATCH', `${own}/resize`), 'static pods cannot be resized');
-  t.match(await send('PATCH', `${own}/resize`, 'spec: {containers: [{name: d}]}'), 'renamed or reordered');
-  t.match(await send('PATCH', `${own}/ephemeralcontainers`), 'static pods do not support');
-  t.match(await send('POST', `${own}/eviction`), /^400/);
+  const mirrorPodPath = `${core}/pods/static`;
+  t.match(await send('PATCH', `${mirrorPodPath}/resize`), 'static pods cannot be resized');
   t.match(
-    await send('POST', `${own}/eviction`, 'metadata: {name: static}, deleteOptions: {dryRun: [all]}'),
+    await send('PATCH', `${mirrorPodPath}/resize`, 'spec: {containers: [{name: d}]}'),
+    'renamed or reordered',
+  );
+  t.match(await send('PATCH', `${mirrorPodPath}/ephemeralcontainers`), 'static pods do not support');
+  t.match(await send('POST', `${mirrorPodPath}/eviction`), /^400/);
+  t.match(
+    await send(
+      'POST',
+      `${mirrorPodPath}/eviction`,
+      'metadata: {name: static}, deleteOptions: {dryRun: [all]}',
+    ),
     /^422/,
   );
   t.match(
@@ -123,7 +132,7 @@ t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC',
     `metadata: {name: a}, spec: {limits: [{type: Container, default: {cpu: 2}}, {type: Pod, max: {cpu: 3}},
       {type: PersistentVolumeClaim, max: {storage: 1}}]}`,
   );
-  await comesTo('but limit is 4', () =>
+  await waitForResponse('but limit is 4', () =>
     tryPod('initContainers: [{name: s, image: i, restartPolicy: Always}]'),
   );
   await send('DELETE', `${claims}/a`);
@@ -132,15 +141,15 @@ t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC',
 
 t.test('a TLS Secret with a mismatched key pair gets a warning', async (t) => {
   const { admin: own, reader: other } = server.identities;
-  const store = (certificate = '', key = '') =>
+  const createTlsSecret = (certificate = '', key = '') =>
     send(
       'POST',
       `${core}/secrets?dry`,
       `metadata: {name: a}, type: kubernetes.io/tls, data: {tls.crt: ${btoa(certificate)}, tls.key: ${btoa(key)}}`,
     );
-  t.match(await store(own?.certPem, own?.keyPem), /^201 {/);
-  t.match(await store(own?.keyPem, own?.certPem), 'PEM inputs may have been switched');
-  t.match(await store(own?.certPem, other?.keyPem), 'private key does not match public key');
+  t.match(await createTlsSecret(own?.certPem, own?.keyPem), /^201 {/);
+  t.match(await createTlsSecret(own?.keyPem, own?.certPem), 'PEM inputs may have been switched');
+  t.match(await createTlsSecret(own?.certPem, other?.keyPem), 'private key does not match public key');
 });
 
 t.test('the selectors of access reviews are checked', async (t) => {
@@ -172,11 +181,11 @@ t.test('parameters need read permission, and a missing parameter denies even wit
     `${admission}/validatingadmissionpolicies`,
     `${admission}/validatingadmissionpolicybindings`,
   ];
-  await comesTo('must have "get" permission', () => send('POST', policies, policy, ada));
+  await waitForResponse('must have "get" permission', () => send('POST', policies, policy, ada));
   await create(policies, policy);
   t.match(await send('POST', bindings, binding, ada), 'on the object referenced by paramRef');
   await create(bindings, binding);
-  await comesTo('denied request: failed to configure binding', () =>
+  await waitForResponse('denied request: failed to configure binding', () =>
     send('POST', `${core}/configmaps?dry`, 'metadata: {name: a}'),
   );
 });

@@ -19,12 +19,12 @@ const create = (path: string, name: string, fields: object = {}) =>
 t.test('a terminating namespace accepts no new objects', async (t) => {
   await create('/api/v1/namespaces', 'ending');
   await server.call('DELETE', '/api/v1/namespaces/ending');
-  const late = () =>
+  const createConfigMap = () =>
     server.call('POST', '/api/v1/namespaces/ending/configmaps', {
       body: { metadata: { generateName: 'late-' } },
     });
-  await eventually('the namespace is terminating', async () => (await late()).code === 403);
-  t.equal((await late()).at('details.causes.0.reason'), 'NamespaceTerminating');
+  await eventually('the namespace is terminating', async () => (await createConfigMap()).code === 403);
+  t.equal((await createConfigMap()).at('details.causes.0.reason'), 'NamespaceTerminating');
 });
 
 t.test('privileged containers can be forbidden', async (t) => {

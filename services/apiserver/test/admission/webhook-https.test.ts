@@ -14,13 +14,13 @@ import { eventually, readyServer } from '../harness.js';
 t.test('a webhook is called over HTTPS, and must have a valid certificate', async (t) => {
   const world = createRealWorld({ host: 'webhook-test' });
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
-  const other = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
+  const otherCaDirectory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
   t.teardown(() => {
-    for (const folder of [directory, other]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [directory, otherCaDirectory]) rmSync(folder, { recursive: true, force: true });
   });
   const subject = { name: 'hook', hosts: ['hook.default.svc'], commonName: 'hook', organizations: [] };
   await ensurePki(world, directory, [subject]);
-  await ensurePki(world, other, [subject]);
+  await ensurePki(world, otherCaDirectory, [subject]);
   const read = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
   const seen: {
     readonly path: string | undefined;
@@ -80,13 +80,13 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
   };
   await t.rejects(
-    callWebhook(target('/', { caPem: read(other, 'hook.crt') }), '{}'),
+    callWebhook(target('/', { caPem: read(otherCaDirectory, 'hook.crt') }), '{}'),
     untrusted,
     'the certificate of another server is not accepted as the CA',
   );
   t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'redirects are not followed');
   await t.rejects(
-    callWebhook(target('/', { caPem: read(other, 'ca.crt') }), '{}'),
+    callWebhook(target('/', { caPem: read(otherCaDirectory, 'ca.crt') }), '{}'),
     untrusted,
     'verification fails with an unrelated CA',
   );
@@ -136,16 +136,16 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
     const hook = { name: `${path}.example.com`, rules, admissionReviewVersions: ['v1'], sideEffects: 'None' };
     const clientConfig = { url: `https://localhost:${port}/${path}`, caBundle };
     const body = { metadata: { name: path }, webhooks: [{ ...hook, clientConfig }] };
-    const made = await call('POST', `/apis/admissionregistration.k8s.io/v1/${kind}`, { body });
-    t.equal(made.code, 201, String(made.at('message')));
+    const created = await call('POST', `/apis/admissionregistration.k8s.io/v1/${kind}`, { body });
+    t.equal(created.code, 201, String(created.at('message')));
   };
   await configure('mutatingwebhookconfigurations', 'label');
   await configure('validatingwebhookconfigurations', 'check');
   const maps = '/api/v1/namespaces/default/configmaps';
-  const make = (name: string, labels: object) =>
+  const createConfigMap = (name: string, labels: object) =>
     call('POST', maps, { body: { metadata: { name, labels } }, query: { dryRun: 'All' } });
   await eventually('the webhook refuses the object', async () => {
-    const response = await make('bad', { refuse: 'me' });
+    const response = await createConfigMap('bad', { refuse: 'me' });
     if (response.code === 201) return false;
     t.equal(response.code, 418);
     t.equal(
@@ -154,12 +154,12 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
     );
     return true;
   });
-  const good = await make('good', {});
+  const good = await createConfigMap('good', {});
   t.equal(good.code, 201, String(good.at('message')));
   t.same(good.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
   child.kill('SIGKILL');
   await eventually('nobody answers', async () => {
-    const response = await make('good', {});
+    const response = await createConfigMap('good', {});
     return (
       response.code === 500 &&
       /failed calling webhook "label.example.com"/.test(String(response.at('message')))

@@ -83,7 +83,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   const containers = [{ name: 'c', image: 'busybox' }];
   const deployments = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: 'web' };
-  const made = [
+  const created = [
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n1' } } }),
     await call('POST', pods, { body: { metadata: { name: 'web' }, spec: { containers } } }),
     await call('POST', pods, { body: { metadata: { name: 'other' }, spec: { containers } } }),
@@ -94,10 +94,12 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
       },
     }),
   ];
-  for (const response of made) t.equal(response.code, 201, failed(response));
-  const seen = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
-  await configure(server, validating, [hook('sees', seen)]);
-  await call('POST', mutating, { body: { metadata: { name: 'test' }, webhooks: [hook('changes', seen)] } });
+  for (const response of created) t.equal(response.code, 201, failed(response));
+  const matchAll = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
+  await configure(server, validating, [hook('sees', matchAll)]);
+  await call('POST', mutating, {
+    body: { metadata: { name: 'test' }, webhooks: [hook('changes', matchAll)] },
+  });
   const target = { kind: 'Node', name: 'n1' };
   const scale = { metadata: { name: 'web' }, spec: { replicas: 3 } };
   hooks.answers.set('/changes', ({ operation }) =>
@@ -210,16 +212,16 @@ t.test('writes use the options of the client', async (t) => {
 t.test('matchPolicy Equivalent converts to the version of the rule', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  const on = (version: string) => [
+  const rulesForVersion = (version: string) => [
     { apiGroups: ['autoscaling'], apiVersions: [version], operations: ['*'], resources: ['*'] },
   ];
   await configure(server, validating, [
-    hook('equivalent', { rules: on('v1'), matchPolicy: 'Equivalent' }),
-    hook('exact', { rules: on('v1'), matchPolicy: 'Exact' }),
-    hook('unknown', { rules: on('v2beta2'), matchPolicy: 'Equivalent' }),
+    hook('equivalent', { rules: rulesForVersion('v1'), matchPolicy: 'Equivalent' }),
+    hook('exact', { rules: rulesForVersion('v1'), matchPolicy: 'Exact' }),
+    hook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),
   ]);
   await call('POST', mutating, {
-    body: { metadata: { name: 'test' }, webhooks: [hook('mutates', { rules: on('v1') })] },
+    body: { metadata: { name: 'test' }, webhooks: [hook('mutates', { rules: rulesForVersion('v1') })] },
   });
   hooks.answers.set('/mutates', () =>
     patchOf([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),
@@ -238,9 +240,9 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     await create();
     return hooks.paths().join() === '/mutates,/equivalent';
   });
-  const made = await create();
-  t.equal(made.at('apiVersion'), 'autoscaling/v2');
-  t.equal(made.at('spec.metrics.0.resource.target.averageUtilization'), 70, failed(made));
+  const created = await create();
+  t.equal(created.at('apiVersion'), 'autoscaling/v2');
+  t.equal(created.at('spec.metrics.0.resource.target.averageUtilization'), 70, failed(created));
   t.match(hooks.calls[1]?.request, {
     kind: { group: 'autoscaling', version: 'v1', kind: 'HorizontalPodAutoscaler' },
     requestKind: { version: 'v2' },
@@ -251,6 +253,6 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
 });
 
 async function create({ call }: TestServer, resource: string, body: object): Promise<void> {
-  const made = await call('POST', `${registration}/${resource}`, { body });
-  if (made.code !== 201) throw new Error(failed(made));
+  const created = await call('POST', `${registration}/${resource}`, { body });
+  if (created.code !== 201) throw new Error(failed(created));
 }

@@ -28,19 +28,22 @@ export async function startWebhook(
   let port = 0;
   let server: Server | undefined;
   const open = async () => {
-    const made = createServer({ key: file('hook.key'), cert: file('hook.crt') }, (request, response) => {
-      const pieces: Buffer[] = [];
-      request.on('data', (piece: Buffer) => pieces.push(piece));
-      request.on('end', () => {
-        const { code = 200, body } = respond(JSON.parse(Buffer.concat(pieces).toString()));
-        response.writeHead(code, { 'content-type': 'application/json' });
-        response.end(JSON.stringify(body));
-      });
-    });
-    await new Promise<void>((resolve) => made.listen(port, '127.0.0.1', resolve));
-    const address = made.address();
+    const httpsServer = createServer(
+      { key: file('hook.key'), cert: file('hook.crt') },
+      (request, response) => {
+        const pieces: Buffer[] = [];
+        request.on('data', (piece: Buffer) => pieces.push(piece));
+        request.on('end', () => {
+          const { code = 200, body } = respond(JSON.parse(Buffer.concat(pieces).toString()));
+          response.writeHead(code, { 'content-type': 'application/json' });
+          response.end(JSON.stringify(body));
+        });
+      },
+    );
+    await new Promise<void>((resolve) => httpsServer.listen(port, '127.0.0.1', resolve));
+    const address = httpsServer.address();
     port = typeof address === 'object' && address !== null ? address.port : 0;
-    server = made;
+    server = httpsServer;
   };
   const close = async () => {
     server?.closeAllConnections();

@@ -18,7 +18,7 @@ interface Call {
 }
 type Reply = { allowed: boolean } & Record<string, unknown>;
 
-export class Hooks {
+export class FakeWebhooks {
   readonly calls: Call[] = [];
   /** Responses by the path of the webhook's URL. */
   readonly answers = new Map<string, (request: Record<string, unknown>) => Reply | Error | string>();
@@ -57,11 +57,11 @@ export const hook = (name: string, more: object = {}) => ({
   ...more,
 });
 
-const hooks = new Hooks();
+const hooks = new FakeWebhooks();
 let shared: TestServer | undefined;
 
 /** Returns the server that all tests of a file share, after removing the webhooks of earlier tests. */
-export async function withHooks(): Promise<{ server: TestServer; hooks: Hooks }> {
+export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebhooks }> {
   if (shared === undefined) {
     const server = await readyServer(undefined, undefined, undefined, { callWebhook: hooks.call });
     shared = server;
@@ -72,21 +72,24 @@ export async function withHooks(): Promise<{ server: TestServer; hooks: Hooks }>
   }
   hooks.answers.clear();
   for (const path of [validating, mutating]) await shared.call('DELETE', path);
-  await heard(shared, (wasCalled) => !wasCalled);
+  await waitForProbe(shared, (wasCalled) => !wasCalled);
   return { server: shared, hooks };
 }
 
 /**
  * A webhook that matches only a probe object. A call shows that the server has received the configuration.
  */
-const watcher = hook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
+const probeWebhook = hook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
 
-async function heard({ call }: TestServer, is: (wasCalled: boolean) => boolean): Promise<void> {
+async function waitForProbe(
+  { call }: TestServer,
+  isExpected: (wasCalled: boolean) => boolean,
+): Promise<void> {
   const body = { metadata: { name: 'heard', labels: { heard: 'x' } } };
   await eventually('the server has seen the webhook configuration', async () => {
     hooks.calls.length = 0;
     await call('POST', maps, { body, query: { dryRun: 'All' } });
-    return is(hooks.paths().includes('/heard'));
+    return isExpected(hooks.paths().includes('/heard'));
   });
   hooks.calls.length = 0;
 }
@@ -96,8 +99,8 @@ export async function configure(
   path: string,
   webhooks: readonly object[],
 ): Promise<void> {
-  const body = { metadata: { name: 'test' }, webhooks: [...webhooks, watcher] };
-  const made = await server.call('POST', path, { body });
-  t.equal(made.code, 201, failed(made));
-  await heard(server, (wasCalled) => wasCalled);
+  const body = { metadata: { name: 'test' }, webhooks: [...webhooks, probeWebhook] };
+  const created = await server.call('POST', path, { body });
+  t.equal(created.code, 201, failed(created));
+  await waitForProbe(server, (wasCalled) => wasCalled);
 }

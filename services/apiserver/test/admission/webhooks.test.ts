@@ -89,8 +89,8 @@ t.test('a webhook is matched after the earlier ones have run, and may speak v1be
   hooks.answers.set('/b', () =>
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
-  const made = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
-  t.equal(made.at('metadata.name'), 'renamed', failed(made));
+  const created = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
+  t.equal(created.at('metadata.name'), 'renamed', failed(created));
 });
 
 t.test('webhooks are selected by rules, selectors and matchConditions', async (t) => {
@@ -114,7 +114,7 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
       ],
     }),
   ]);
-  const asked = async (namespace: string, more: object) => {
+  const calledWebhooks = async (namespace: string, more: object) => {
     hooks.calls.length = 0;
     const response = await call('POST', `/api/v1/namespaces/${namespace}/configmaps`, {
       body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...more },
@@ -122,9 +122,13 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     t.equal(response.code, 201, failed(response));
     return hooks.paths().sort();
   };
-  t.same(await asked('outside', {}), ['/creates', '/everything']);
-  t.same(await asked('inside', {}), ['/creates', '/everything', '/team']);
-  t.same(await asked('outside', { data: { a: '1', b: '2' } }), ['/condition', '/creates', '/everything']);
+  t.same(await calledWebhooks('outside', {}), ['/creates', '/everything']);
+  t.same(await calledWebhooks('inside', {}), ['/creates', '/everything', '/team']);
+  t.same(await calledWebhooks('outside', { data: { a: '1', b: '2' } }), [
+    '/condition',
+    '/creates',
+    '/everything',
+  ]);
   hooks.calls.length = 0;
   await call('POST', maps, { body: { metadata: { name: 'seen', labels: { look: 'yes' } } } });
   t.same(hooks.paths().sort(), ['/creates', '/everything', '/labelled']);
@@ -147,10 +151,10 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
     hook('lenient', { ...conditions('object.none'), failurePolicy: 'Ignore' }),
     hook('strict', conditions('object.metadata.name == "b" && object.none')),
   ]);
-  const make = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
-  t.equal((await make('a')).code, 201);
+  const createConfigMap = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
+  t.equal((await createConfigMap('a')).code, 201);
   t.equal(
-    failed(await make('b')),
+    failed(await createConfigMap('b')),
     `403 configmaps "b" is forbidden: expression 'object.metadata.name == "b" && object.none' resulted in error: no such key: none`,
   );
   t.same(hooks.paths(), []);
@@ -160,7 +164,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   await configure(server, validating, [hook('strict')]);
-  const make = (name: string) => call('POST', maps, { body: { metadata: { name } } });
+  const createConfigMap = (name: string) => call('POST', maps, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
       'nobody listens',
@@ -178,7 +182,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   ];
   for (const [name, reply, text] of cases) {
     hooks.answers.set('/strict', reply);
-    const response = await make('m');
+    const response = await createConfigMap('m');
     t.equal(response.code, 500, name);
     t.match(
       String(response.at('message')),
@@ -190,15 +194,15 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
   const changed = await call('PUT', `${validating}/test`, { body });
   t.equal(changed.code, 200, failed(changed));
-  await eventually('passed over', async () => (await make('m')).code === 201);
+  await eventually('passed over', async () => (await createConfigMap('m')).code === 201);
 });
 
 t.test('a webhook without side effects is called for a dry run, with dryRun set', async (t) => {
   const { server, hooks } = await withHooks();
   await configure(server, validating, [hook('pure')]);
-  const make = () =>
+  const createConfigMap = () =>
     server.call('POST', maps, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
-  t.equal((await make()).code, 201);
+  t.equal((await createConfigMap()).code, 201);
   t.match(hooks.calls[0]?.request, { dryRun: true, options: { dryRun: ['All'] } });
 });
 
@@ -206,10 +210,10 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const { server, hooks } = await withHooks();
   const { call } = server;
   const pods = '/api/v1/namespaces/default/pods';
-  const on = { rules: rules(['pods'], ['CREATE']) };
+  const onPodCreate = { rules: rules(['pods'], ['CREATE']) };
   await configure(server, mutating, [
-    hook('first', { ...on, reinvocationPolicy: 'IfNeeded' }),
-    hook('second', on),
+    hook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
+    hook('second', onPodCreate),
   ]);
   const label = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
   hooks.answers.set('/first', () =>
@@ -223,14 +227,14 @@ t.test('mutating webhooks run in order, and are called again after later changes
       { op: 'add', path: '/metadata/name', value: 'stolen' },
     ]),
   );
-  const made = await call('POST', pods, {
+  const created = await call('POST', pods, {
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(made.code, 201, failed(made));
+  t.equal(created.code, 201, failed(created));
   t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
-  t.not(made.at('metadata.name'), 'web', 'a new object can be renamed');
-  t.match(made.at('spec.containers.1'), {
+  t.not(created.at('metadata.name'), 'web', 'a new object can be renamed');
+  t.match(created.at('spec.containers.1'), {
     name: 'sidecar',
     imagePullPolicy: 'IfNotPresent',
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
@@ -241,17 +245,17 @@ t.test('mutating webhooks run in order, and are called again after later changes
   });
   t.equal(wrong.code, 422, 'the mutated object is validated');
   hooks.answers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
-  const nonsense = await call('POST', pods, {
+  const invalidPatch = await call('POST', pods, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(nonsense.code, 500, failed(nonsense));
+  t.equal(invalidPatch.code, 500, failed(invalidPatch));
 });
 
 t.test('a webhook with a Service is called by the name of the Service, at its address', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   const spec = { ports: [{ port: 443 }], selector: { app: 'hook' } };
-  const made = await call('POST', '/api/v1/namespaces/default/services', {
+  const created = await call('POST', '/api/v1/namespaces/default/services', {
     body: { metadata: { name: 'hook' }, spec },
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
@@ -260,7 +264,7 @@ t.test('a webhook with a Service is called by the name of the Service, at its ad
   t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
-    connectTo: { host: made.at('spec.clusterIP'), port: 443 },
+    connectTo: { host: created.at('spec.clusterIP'), port: 443 },
     caPem: server.caPem,
   });
   await call('DELETE', '/api/v1/namespaces/default/services/hook');

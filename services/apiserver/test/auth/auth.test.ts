@@ -34,7 +34,7 @@ t.test('authorization', async (t) => {
     const scheduler = user('system:kube-scheduler');
     const proxy = user('system:kube-proxy');
     const node = user('system:node:node-1', 'system:nodes');
-    const nobody: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
+    const anonymous: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
     const table = [
       [scheduler, 'GET', '/api/v1/pods', 200],
       [scheduler, 'GET', '/api/v1/namespaces/default/secrets', 403],
@@ -44,10 +44,10 @@ t.test('authorization', async (t) => {
       [node, 'GET', '/api/v1/pods', 403],
       [node, 'GET', '/api/v1/namespaces/default/secrets/hidden', 403],
       [node, 'DELETE', '/api/v1/nodes/node-2', 403],
-      [nobody, 'GET', '/version', 200],
-      [nobody, 'GET', '/readyz', 200],
-      [nobody, 'GET', '/apis', 403],
-      [nobody, 'GET', '/metrics', 403],
+      [anonymous, 'GET', '/version', 200],
+      [anonymous, 'GET', '/readyz', 200],
+      [anonymous, 'GET', '/apis', 403],
+      [anonymous, 'GET', '/metrics', 403],
       [user('somebody'), 'GET', '/apis', 200],
       [user('somebody'), 'GET', '/api/v1/pods', 403],
     ] as const;
@@ -57,14 +57,14 @@ t.test('authorization', async (t) => {
 
   t.test("errors match Kubernetes' messages", async (t) => {
     const somebody = user('somebody');
-    const inside = await call('GET', '/api/v1/namespaces/default/pods/x', { user: somebody });
+    const namespaced = await call('GET', '/api/v1/namespaces/default/pods/x', { user: somebody });
     t.equal(
-      inside.at('message'),
+      namespaced.at('message'),
       'pods "x" is forbidden: User "somebody" cannot get resource "pods" in API group "" in the namespace "default"',
     );
-    const outside = await call('GET', '/api/v1/nodes', { user: somebody });
+    const clusterScoped = await call('GET', '/api/v1/nodes', { user: somebody });
     t.equal(
-      outside.at('message'),
+      clusterScoped.at('message'),
       'nodes is forbidden: User "somebody" cannot list resource "nodes" in API group "" at the cluster scope',
     );
     const path = await call('GET', '/metrics', { user: somebody });
@@ -97,18 +97,21 @@ t.test('authorization', async (t) => {
     const subjects = [{ kind: 'User', name: 'worker', apiGroup: 'rbac.authorization.k8s.io' }];
     const body = { metadata: { name: 'b' }, roleRef, subjects };
     await call('POST', `${rbac}/namespaces/default/rolebindings`, { body });
-    const as = { user: user('worker') };
+    const asWorker = { user: user('worker') };
     const get = (name: string, namespace = 'default') =>
-      call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, as);
+      call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, asWorker);
     await eventually('the role is known', async () => (await get('one')).code === 404);
     t.equal((await get('two')).code, 403);
     t.equal((await get('one', 'kube-system')).code, 403);
     const list = (selector: string) =>
-      call('GET', '/api/v1/namespaces/default/configmaps', { ...as, query: { fieldSelector: selector } });
+      call('GET', '/api/v1/namespaces/default/configmaps', {
+        ...asWorker,
+        query: { fieldSelector: selector },
+      });
     t.equal((await list('metadata.name=one')).code, 200);
     t.equal((await list('metadata.name!=one')).code, 403);
     const smuggled = await call('POST', '/api/v1/namespaces/default/configmaps', {
-      ...as,
+      ...asWorker,
       query: { fieldSelector: 'metadata.name=one' },
       body: { metadata: { name: 'two' } },
     });
@@ -120,15 +123,15 @@ t.test('authorization', async (t) => {
     const subjects = [{ kind: 'User', name: 'boss', apiGroup: 'rbac.authorization.k8s.io' }];
     const bindings = `${rbac}/namespaces/default/rolebindings`;
     await call('POST', bindings, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
-    const as = { user: user('boss') };
+    const asBoss = { user: user('boss') };
     const roles = `${rbac}/namespaces/default/roles`;
-    await eventually('the binding is known', async () => (await call('GET', roles, as)).code === 200);
+    await eventually('the binding is known', async () => (await call('GET', roles, asBoss)).code === 200);
     const role = (name: string, resource: string) => ({
       metadata: { name },
       rules: [{ apiGroups: [''], resources: [resource], verbs: ['get', 'list'] }],
     });
-    t.equal((await call('POST', roles, { ...as, body: role('fine', 'pods') })).code, 201);
-    const more = await call('POST', roles, { ...as, body: role('more', 'nodes') });
+    t.equal((await call('POST', roles, { ...asBoss, body: role('fine', 'pods') })).code, 201);
+    const more = await call('POST', roles, { ...asBoss, body: role('more', 'nodes') });
     t.equal(more.code, 403);
     t.equal(
       more.at('message'),
@@ -137,7 +140,7 @@ t.test('authorization', async (t) => {
     );
     const all = { ...roleRef, name: 'cluster-admin' };
     const bound = await call('POST', bindings, {
-      ...as,
+      ...asBoss,
       body: { metadata: { name: 'x' }, roleRef: all, subjects },
     });
     t.equal(bound.code, 403);
@@ -146,7 +149,7 @@ t.test('authorization', async (t) => {
       '{APIGroups:["*"], Resources:["*"], Verbs:["*"]}\n{NonResourceURLs:["*"], Verbs:["*"]}',
     );
     const absent = await call('POST', bindings, {
-      ...as,
+      ...asBoss,
       body: { metadata: { name: 'x' }, roleRef: { ...roleRef, name: 'absent' }, subjects },
     });
     t.equal(absent.code, 404, 'a missing role cannot be checked');
@@ -210,18 +213,18 @@ t.test('authorization', async (t) => {
 
   t.test('the controller may write the rules of aggregating roles, and nothing else', async (t) => {
     const manager = { user: user('system:kube-controller-manager') };
-    const gather = { 'acme.com/gather': 'yes' };
+    const aggregationLabels = { 'acme.com/gather': 'yes' };
     const rules = [{ apiGroups: ['acme.com'], resources: ['things'], verbs: ['get', 'frob'] }];
     await call('POST', `${rbac}/clusterroles`, {
-      body: { metadata: { name: 'source', labels: gather }, rules },
+      body: { metadata: { name: 'source', labels: aggregationLabels }, rules },
     });
     await call('POST', `${rbac}/clusterroles`, {
       body: {
-        metadata: { name: 'too-new', labels: gather },
+        metadata: { name: 'too-new', labels: aggregationLabels },
         rules: [{ apiGroups: ['acme.com'], resources: ['news'], verbs: ['get'] }],
       },
     });
-    const aggregationRule = { clusterRoleSelectors: [{ matchLabels: gather }] };
+    const aggregationRule = { clusterRoleSelectors: [{ matchLabels: aggregationLabels }] };
     const made = await call('POST', `${rbac}/clusterroles`, {
       body: { metadata: { name: 'gathering' }, aggregationRule },
     });
@@ -277,7 +280,7 @@ t.test('authorization', async (t) => {
 
   t.test('impersonation: users and permissions', async (t) => {
     const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-    const as = (headers: Record<string, string | string[]>, who?: UserInfo) =>
+    const impersonate = (headers: Record<string, string | string[]>, who?: UserInfo) =>
       call('POST', whoami, { headers, body: {}, ...(who === undefined ? {} : { user: who }) });
     for (const [given, groups] of [
       ['a', ['a']],
@@ -292,21 +295,23 @@ t.test('authorization', async (t) => {
       ],
     ] as const)
       t.same(
-        (await as({ 'impersonate-user': 'ann', 'impersonate-group': [given].flat() })).at('status.userInfo'),
+        (await impersonate({ 'impersonate-user': 'ann', 'impersonate-group': [given].flat() })).at(
+          'status.userInfo',
+        ),
         { username: 'ann', groups: [...groups, 'system:authenticated'] },
       );
     const account = { 'impersonate-user': 'system:serviceaccount:default:robot' };
     const robotGroups = ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'];
-    t.same((await as(account)).at('status.userInfo.groups'), robotGroups);
+    t.same((await impersonate(account)).at('status.userInfo.groups'), robotGroups);
     const more = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
-    t.match((await as({ 'impersonate-user': 'ann', ...more })).at('status.userInfo'), {
+    t.match((await impersonate({ 'impersonate-user': 'ann', ...more })).at('status.userInfo'), {
       uid: '7',
       extra: { 'acme.com/team': ['x'] },
     });
-    t.equal((await as({ 'impersonate-group': 'a' })).code, 400);
+    t.equal((await impersonate({ 'impersonate-group': 'a' })).code, 400);
     const pods = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
     t.equal(pods.code, 403, 'the permissions of the impersonated user apply');
-    const refused = await as({ 'impersonate-user': 'ann' }, user('eve'));
+    const refused = await impersonate({ 'impersonate-user': 'ann' }, user('eve'));
     t.equal(refused.code, 403);
     t.equal(
       refused.at('message'),
@@ -319,10 +324,17 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbac}/clusterrolebindings`, {
       body: { metadata: { name: 'eve' }, roleRef, subjects },
     });
-    const eve = (headers: Record<string, string | string[]>) => as(headers, user('eve'));
-    await eventually('bound', async () => (await eve({ 'impersonate-user': 'ann' })).code === 201);
-    t.equal((await eve({ 'impersonate-user': 'bob' })).code, 403);
-    t.equal((await eve({ 'impersonate-user': 'ann', 'impersonate-group': 'system:masters' })).code, 403);
+    const impersonateAsEve = (headers: Record<string, string | string[]>) =>
+      impersonate(headers, user('eve'));
+    await eventually(
+      'bound',
+      async () => (await impersonateAsEve({ 'impersonate-user': 'ann' })).code === 201,
+    );
+    t.equal((await impersonateAsEve({ 'impersonate-user': 'bob' })).code, 403);
+    t.equal(
+      (await impersonateAsEve({ 'impersonate-user': 'ann', 'impersonate-group': 'system:masters' })).code,
+      403,
+    );
   });
 
   t.test('only v1 of SelfSubjectReview is offered, and served', async (t) => {

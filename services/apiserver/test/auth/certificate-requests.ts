@@ -8,7 +8,7 @@ export function tlv(tag: number, ...parts: readonly Uint8Array[]): Buffer {
 }
 
 /** Encodes the same text in every string type that certificates may use. */
-export function spelled(text: string): Readonly<Record<string, Buffer>> {
+export function inAllStringTypes(text: string): Readonly<Record<string, Buffer>> {
   const bytes = Buffer.from(text);
   const wide = Buffer.concat([...bytes].map((byte) => Buffer.from([0, 0, 0, byte])));
   return {

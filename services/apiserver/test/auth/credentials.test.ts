@@ -11,22 +11,24 @@ import type { ApiCall } from '../../src/request/contract.js';
 import { serveHttps } from '../../src/transport/https.adapter.js';
 import { readyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
-import { account, sendRequest, tokenOf, whoami } from './token-support.js';
+import { createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
 
 t.test('apiservers accept tokens of each other, and those of a previous key', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const first = await readyServer(store, 'apiserver-0');
   t.teardown(() => first.stop());
   const keyPem = generateSigningKeyPem();
-  const former = String(first.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
-  const rotated = { ...first.tokens, keys: serviceAccountKeys(keyPem, former) };
+  const previousPublicKey = String(
+    first.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }),
+  );
+  const rotated = { ...first.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
   const second = await readyServer(store, 'apiserver-1', rotated);
   t.teardown(() => second.stop());
-  await account(first, 'robot');
-  const [ofFirst, ofSecond] = [await tokenOf(first, 'robot'), await tokenOf(second, 'robot')];
-  t.equal((await whoami(second, ofFirst)).code, 201, 'a token of the previous key is accepted');
-  t.equal((await whoami(second, ofSecond)).code, 201);
-  t.equal((await whoami(first, ofSecond)).code, 401, 'an apiserver without the new key rejects it');
+  await createServiceAccount(first, 'robot');
+  const [firstToken, secondToken] = [await requestToken(first, 'robot'), await requestToken(second, 'robot')];
+  t.equal((await whoami(second, firstToken)).code, 201, 'a token of the previous key is accepted');
+  t.equal((await whoami(second, secondToken)).code, 201);
+  t.equal((await whoami(first, secondToken)).code, 401, 'an apiserver without the new key rejects it');
 });
 
 t.test('a cluster may use RSA keys', async (t) => {
@@ -37,8 +39,8 @@ t.test('a cluster may use RSA keys', async (t) => {
     keys: serviceAccountKeys(pem, ''),
   });
   t.teardown(() => server.stop());
-  await account(server, 'robot');
-  const token = await tokenOf(server, 'robot');
+  await createServiceAccount(server, 'robot');
+  const token = await requestToken(server, 'robot');
   t.match(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString(), /"alg":"RS256"/);
   t.equal((await whoami(server, token)).code, 201);
 });
@@ -89,7 +91,7 @@ t.test('a token is not passed on beyond the transport', async (t) => {
     },
   });
   t.teardown(() => https.close());
-  const heard = await sendRequest(
+  const response = await sendRequest(
     { ...server, apiserver: { ...server.apiserver, secureAddress: https.address } },
     '/x',
     {
@@ -97,7 +99,7 @@ t.test('a token is not passed on beyond the transport', async (t) => {
       headers: { 'x-other': 'shown' },
     },
   );
-  t.equal(heard.code, 200);
+  t.equal(response.code, 200);
   t.equal(seen[0]?.headers['x-other'], 'shown');
   const { signal: _signal, ...sent } = seen[0] ?? {};
   t.notMatch(JSON.stringify(sent), /very-secret/);

@@ -2,8 +2,8 @@ import { X509Certificate } from 'node:crypto';
 import { timestamp } from '@kubelab/api';
 import { createAuthority, signRequest } from '@kubelab/pki';
 import t from 'tap';
-import { ruleOf } from '../../src/auth/roles/rules.js';
-import { serverOf } from '../harness.js';
+import { parseRule } from '../../src/auth/roles/rules.js';
+import { readyServerWithVersion } from '../harness.js';
 import { commonName, requestFor } from './certificate-requests.js';
 
 const core = '/api/v1/namespaces/default';
@@ -12,7 +12,7 @@ const signerName = 'example.com/pods';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
-  const server = await serverOf();
+  const server = await readyServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
   const nowMs = server.world.clock.nowMs();
@@ -26,7 +26,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   };
   const userWith = async (name: string, ...rules: string[]) => {
     const rbac = '/apis/rbac.authorization.k8s.io/v1';
-    await create(`${rbac}/clusterroles`, name, { rules: rules.map(ruleOf) });
+    await create(`${rbac}/clusterroles`, name, { rules: rules.map(parseRule) });
     await create(`${rbac}/clusterrolebindings`, name, {
       roleRef: { kind: 'ClusterRole', name },
       subjects: [{ kind: 'User', name }],

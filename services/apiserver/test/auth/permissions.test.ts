@@ -189,11 +189,11 @@ const rows: Row[] = table
   .flatMap((line) => {
     const match = /^(\w+): ([\w ]+): (.+): (yes|no)$/.exec(line);
     if (match === null) throw new Error(`not a line of the table: ${line}`);
-    const [, who = '', verbs = '', resources = '', answer] = match;
+    const [, who = '', verbs = '', resources = '', expected] = match;
     return verbs
       .split(' ')
       .flatMap((verb) =>
-        resources.split(' ').map((what) => ({ who, verb, what, allowed: answer === 'yes' })),
+        resources.split(' ').map((what) => ({ who, verb, what, allowed: expected === 'yes' })),
       );
   });
 
@@ -231,9 +231,9 @@ t.test('permissions in a new cluster', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const post = async (path: string, body: object) => {
-    const answer = await call('POST', path, { body });
-    if (answer.code !== 201) throw new Error(`${path}: ${answer.text}`);
-    return answer;
+    const response = await call('POST', path, { body });
+    if (response.code !== 201) throw new Error(`${path}: ${response.text}`);
+    return response;
   };
   const inTeam = (resource: string) => `/api/v1/namespaces/team/${resource}`;
   await post('/api/v1/namespaces', { metadata: { name: 'team' } });
@@ -281,36 +281,36 @@ t.test('permissions in a new cluster', async (t) => {
     const spec = { ...identities[who], ...specOf(verb, what) };
     return post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
-  const settled = { who: 'node1', verb: 'get', what: '-/secrets@team#volume-secret' };
+  const nodeProbe = { who: 'node1', verb: 'get', what: '-/secrets@team#volume-secret' };
   await eventually(
     'the objects are known',
-    async () => (await authorize(settled)).at('status.allowed') === true,
+    async () => (await authorize(nodeProbe)).at('status.allowed') === true,
   );
-  const admitted = { who: 'admin', verb: 'create', what: '-/secrets@team' };
+  const bindingProbe = { who: 'admin', verb: 'create', what: '-/secrets@team' };
   await eventually(
     'the bindings are known',
-    async () => (await authorize(admitted)).at('status.allowed') === true,
+    async () => (await authorize(bindingProbe)).at('status.allowed') === true,
   );
 
   t.ok(rows.length >= 400, `${rows.length} rows`);
   for (const row of rows) {
-    const answer = await authorize(row);
+    const response = await authorize(row);
     t.equal(
-      answer.at('status.allowed'),
+      response.at('status.allowed'),
       row.allowed,
-      `${row.who} ${row.verb} ${row.what}: ${answer.at('status.reason') ?? ''}`,
+      `${row.who} ${row.verb} ${row.what}: ${response.at('status.reason') ?? ''}`,
     );
   }
 });
 
 t.test('no component is cluster-admin, or in such a group', (t) => {
-  const everything = bootstrapRoles({})
+  const wildcardRoles = bootstrapRoles({})
     .filter((role) =>
       (role.rules ?? []).some((rule) => rule.verbs.includes('*') && rule.resources?.includes('*')),
     )
     .map((role) => role.metadata.name);
-  t.same(everything, ['cluster-admin']);
-  const bound = bootstrapBindings({}).filter((binding) => everything.includes(binding.roleRef.name));
+  t.same(wildcardRoles, ['cluster-admin']);
+  const bound = bootstrapBindings({}).filter((binding) => wildcardRoles.includes(binding.roleRef.name));
   t.same(
     bound.flatMap((binding) => binding.subjects?.map((subject) => subject.name)),
     ['system:masters'],

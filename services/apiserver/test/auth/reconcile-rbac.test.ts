@@ -2,7 +2,7 @@ import type { ClusterRole, ClusterRoleBinding } from '@kubelab/api';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { bootstrapRoles } from '../../src/auth/bootstrap.js';
-import { ruleOf } from '../../src/auth/roles/rules.js';
+import { parseRule } from '../../src/auth/roles/rules.js';
 import { reconciledBinding, reconciledRole } from '../../src/objects/reconcile-rbac.js';
 import { eventually, readyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
@@ -14,7 +14,7 @@ const role = (lines: readonly string[], annotations: Record<string, string> = {}
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'ClusterRole',
   metadata: { name: 'r', labels: {}, annotations },
-  rules: lines.map(ruleOf),
+  rules: lines.map(parseRule),
 });
 
 const binding = (name: string, users: readonly string[], annotations: Record<string, string> = {}) =>
@@ -27,18 +27,18 @@ const binding = (name: string, users: readonly string[], annotations: Record<str
   }) satisfies ClusterRoleBinding;
 
 t.test('a line of a role table is parsed into a rule', (t) => {
-  t.same(ruleOf('read | - | pods pods/log'), {
+  t.same(parseRule('read | - | pods pods/log'), {
     apiGroups: [''],
     resources: ['pods', 'pods/log'],
     verbs: ['get', 'list', 'watch'],
   });
-  t.same(ruleOf('get update | coordination.k8s.io | leases | me'), {
+  t.same(parseRule('get update | coordination.k8s.io | leases | me'), {
     apiGroups: ['coordination.k8s.io'],
     resources: ['leases'],
     resourceNames: ['me'],
     verbs: ['get', 'update'],
   });
-  t.same(ruleOf('get | /version /api/*'), { nonResourceURLs: ['/api/*', '/version'], verbs: ['get'] });
+  t.same(parseRule('get | /version /api/*'), { nonResourceURLs: ['/api/*', '/version'], verbs: ['get'] });
   t.end();
 });
 
@@ -69,8 +69,11 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
 t.test('permissions that an earlier release granted are revoked, and no others', async (t) => {
   const old = role(['create get update | a | b', 'get | - | secrets']);
   const wanted = role(['create | a | b']);
-  const withdrawn = ['create get update | a | b'].map(ruleOf);
-  t.same(reconciledRole(old, wanted, withdrawn).rules, ['get | - | secrets', 'create | a | b'].map(ruleOf));
+  const withdrawn = ['create get update | a | b'].map(parseRule);
+  t.same(
+    reconciledRole(old, wanted, withdrawn).rules,
+    ['get | - | secrets', 'create | a | b'].map(parseRule),
+  );
   const guarded = role(['create get update | a | b'], { [autoupdate]: 'false' });
   t.equal(reconciledRole(guarded, wanted, withdrawn), guarded);
 

@@ -1,7 +1,7 @@
 import { request } from 'node:https';
 import { pick, type TestServer } from '../harness.js';
 
-interface Heard {
+interface HttpsResponse {
   readonly code: number;
   at(path: string): unknown;
 }
@@ -11,7 +11,7 @@ export function sendRequest(
   server: TestServer,
   path: string,
   options: { token?: string; method?: string; body?: object; headers?: Record<string, string> } = {},
-): Promise<Heard> {
+): Promise<HttpsResponse> {
   const { token, method = 'GET', body, headers = {} } = options;
   const { port } = server.apiserver.secureAddress;
   return new Promise((resolve, reject) => {
@@ -36,7 +36,7 @@ export function sendRequest(
         const isJson = text.startsWith('{');
         resolve({
           code: response.statusCode ?? 0,
-          at: (inside) => pick(isJson ? JSON.parse(text) : {}, inside),
+          at: (fieldPath) => pick(isJson ? JSON.parse(text) : {}, fieldPath),
         });
       },
     );
@@ -50,13 +50,13 @@ export const whoami = (server: TestServer, token?: string) =>
   sendRequest(server, whoamiPath, { method: 'POST', body: {}, ...(token === undefined ? {} : { token }) });
 export const accounts = '/api/v1/namespaces/default/serviceaccounts';
 
-export async function account(server: TestServer, name: string): Promise<string> {
-  const made = await server.call('POST', accounts, { body: { metadata: { name } } });
-  return String(made.at('metadata.uid'));
+export async function createServiceAccount(server: TestServer, name: string): Promise<string> {
+  const created = await server.call('POST', accounts, { body: { metadata: { name } } });
+  return String(created.at('metadata.uid'));
 }
 
-export async function tokenOf(server: TestServer, name: string, spec: object = {}): Promise<string> {
-  const made = await server.call('POST', `${accounts}/${name}/token`, { body: { spec } });
-  if (made.code !== 201) throw new Error(made.text);
-  return String(made.at('status.token'));
+export async function requestToken(server: TestServer, name: string, spec: object = {}): Promise<string> {
+  const created = await server.call('POST', `${accounts}/${name}/token`, { body: { spec } });
+  if (created.code !== 201) throw new Error(created.text);
+  return String(created.at('status.token'));
 }

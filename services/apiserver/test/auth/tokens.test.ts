@@ -8,28 +8,28 @@ import {
 } from '@kubelab/pki/tokens';
 import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
-import { account, accounts, sendRequest, tokenOf, whoami } from './token-support.js';
+import { accounts, createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
 
 t.test('tokens of service accounts', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const uid = await account(server, 'robot');
+  const uid = await createServiceAccount(server, 'robot');
 
   t.test('TokenRequest returns a token for the account that is valid for this API', async (t) => {
-    const made = await call('POST', `${accounts}/robot/token`, {
+    const created = await call('POST', `${accounts}/robot/token`, {
       body: { spec: { expirationSeconds: 1200 } },
     });
-    t.equal(made.code, 201);
-    t.match(made.json, {
+    t.equal(created.code, 201);
+    t.match(created.json, {
       kind: 'TokenRequest',
       apiVersion: 'authentication.k8s.io/v1',
       metadata: { name: 'robot', namespace: 'default' },
       spec: { audiences: ['https://kubernetes.default.svc.cluster.local'], expirationSeconds: 1200 },
     });
-    const leftMs = Date.parse(String(made.at('status.expirationTimestamp'))) - Date.now();
+    const leftMs = Date.parse(String(created.at('status.expirationTimestamp'))) - Date.now();
     t.ok(leftMs > 1_100_000 && leftMs <= 1_200_000, `${leftMs} ms`);
-    const token = String(made.at('status.token'));
+    const token = String(created.at('status.token'));
     const claims: unknown = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
     t.match(claims, {
       iss: 'https://kubernetes.default.svc.cluster.local',
@@ -90,13 +90,13 @@ t.test('tokens of service accounts', async (t) => {
     const pods = '/api/v1/namespaces/default/pods';
     const spec = { serviceAccountName: 'robot', containers: [{ name: 'c', image: 'nginx' }] };
     const makePod = async () => {
-      const made = await call('POST', pods, { body: { metadata: { name: 'p' }, spec } });
-      return String(made.at('metadata.uid'));
+      const created = await call('POST', pods, { body: { metadata: { name: 'p' }, spec } });
+      return String(created.at('metadata.uid'));
     };
     const podUid = await makePod();
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' } } });
     await call('POST', `${pods}/p/binding`, { body: { target: { kind: 'Node', name: 'n' } } });
-    const token = await tokenOf(server, 'robot', {
+    const token = await requestToken(server, 'robot', {
       expirationSeconds: 3607,
       boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: podUid },
     });
@@ -108,7 +108,7 @@ t.test('tokens of service accounts', async (t) => {
     const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
     t.equal(claims.exp - claims.iat, 365 * 86_400, 'extended for clients that never reload the token');
     t.equal(claims['kubernetes.io'].warnafter - claims.iat, 3607);
-    await account(server, 'second');
+    await createServiceAccount(server, 'second');
     const other = await call('POST', `${accounts}/second/token`, {
       body: { spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'p' } } },
     });
@@ -123,25 +123,25 @@ t.test('tokens of service accounts', async (t) => {
   });
 
   t.test('a token becomes invalid with its Secret, node or account', async (t) => {
-    await account(server, 'passing');
+    await createServiceAccount(server, 'passing');
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'leash' } } });
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'short' } } });
     const bound = (kind: string, name: string) =>
-      tokenOf(server, 'passing', { boundObjectRef: { apiVersion: 'v1', kind, name } });
-    const [secret, node, own] = [
+      requestToken(server, 'passing', { boundObjectRef: { apiVersion: 'v1', kind, name } });
+    const [secret, node, unbound] = [
       await bound('Secret', 'leash'),
       await bound('Node', 'short'),
-      await tokenOf(server, 'passing'),
+      await requestToken(server, 'passing'),
     ];
-    for (const token of [secret, node, own]) t.equal((await whoami(server, token)).code, 201);
+    for (const token of [secret, node, unbound]) t.equal((await whoami(server, token)).code, 201);
     await call('DELETE', '/api/v1/namespaces/default/secrets/leash');
     await eventually('the secret is gone', async () => (await whoami(server, secret)).code === 401);
     await call('DELETE', '/api/v1/nodes/short');
     await eventually('the node is gone', async () => (await whoami(server, node)).code === 401);
     await call('DELETE', `${accounts}/passing`);
-    await eventually('the account is gone', async () => (await whoami(server, own)).code === 401);
-    await account(server, 'passing');
-    t.equal((await whoami(server, own)).code, 401, 'a new account does not revive the token');
+    await eventually('the account is gone', async () => (await whoami(server, unbound)).code === 401);
+    await createServiceAccount(server, 'passing');
+    t.equal((await whoami(server, unbound)).code, 401, 'a new account does not revive the token');
   });
 
   t.test('a token needs a signature of the cluster', async (t) => {
@@ -197,7 +197,7 @@ t.test('tokens of service accounts', async (t) => {
       const response = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { body: { spec } });
       return { code: response.code, status: response.at('status'), message: response.at('message') };
     };
-    const token = await tokenOf(server, 'robot');
+    const token = await requestToken(server, 'robot');
     const { code, status } = await review({ token });
     t.equal(code, 201);
     t.match(status, {
@@ -205,7 +205,7 @@ t.test('tokens of service accounts', async (t) => {
       user: { username: 'system:serviceaccount:default:robot', uid },
       audiences: server.tokens.audiences,
     });
-    const forVault = await tokenOf(server, 'robot', { audiences: ['vault', 'db'] });
+    const forVault = await requestToken(server, 'robot', { audiences: ['vault', 'db'] });
     t.equal((await whoami(server, forVault)).code, 401, 'the token is for other audiences');
     t.match((await review({ token: forVault, audiences: ['db', 'x'] })).status, {
       authenticated: true,
@@ -222,7 +222,7 @@ t.test('tokens of service accounts', async (t) => {
   });
 
   t.test('a token from a Secret is valid as long as the Secret contains it', async (t) => {
-    const legacyUid = await account(server, 'old');
+    const legacyUid = await createServiceAccount(server, 'old');
     const secrets = '/api/v1/namespaces/default/secrets';
     const serviceAccount = { name: 'old', uid: legacyUid };
     const token = signLegacyToken(server.tokens.keys.signingKey, {
@@ -249,7 +249,7 @@ t.test('tokens of service accounts', async (t) => {
 
   t.test('a bootstrap token is a Secret in kube-system', async (t) => {
     const secrets = '/api/v1/namespaces/kube-system/secrets';
-    const make = (id: string, more: Record<string, string> = {}) =>
+    const createBootstrapToken = (id: string, more: Record<string, string> = {}) =>
       call('POST', secrets, {
         body: {
           metadata: { name: `bootstrap-token-${id}` },
@@ -262,21 +262,22 @@ t.test('tokens of service accounts', async (t) => {
           },
         },
       });
-    await make('abc001', { 'auth-extra-groups': 'system:bootstrappers:workers' });
-    await make('abc002', { expiration: '2020-01-01T00:00:00Z' });
-    await make('abc003', { 'usage-bootstrap-authentication': 'false' });
-    await make('abc004', { 'auth-extra-groups': 'system:masters' });
-    const as = (id: string, secret = '0123456789abcdef') => whoami(server, `${id}.${secret}`);
-    t.same((await as('abc001')).at('status.userInfo'), {
+    await createBootstrapToken('abc001', { 'auth-extra-groups': 'system:bootstrappers:workers' });
+    await createBootstrapToken('abc002', { expiration: '2020-01-01T00:00:00Z' });
+    await createBootstrapToken('abc003', { 'usage-bootstrap-authentication': 'false' });
+    await createBootstrapToken('abc004', { 'auth-extra-groups': 'system:masters' });
+    const authenticateAs = (id: string, secret = '0123456789abcdef') => whoami(server, `${id}.${secret}`);
+    t.same((await authenticateAs('abc001')).at('status.userInfo'), {
       username: 'system:bootstrap:abc001',
       groups: ['system:bootstrappers', 'system:bootstrappers:workers', 'system:authenticated'],
     });
-    t.equal((await as('abc001', '0123456789abcdee')).code, 401);
-    for (const id of ['abc002', 'abc003', 'abc004', 'abc005']) t.equal((await as(id)).code, 401, id);
+    t.equal((await authenticateAs('abc001', '0123456789abcdee')).code, 401);
+    for (const id of ['abc002', 'abc003', 'abc004', 'abc005'])
+      t.equal((await authenticateAs(id)).code, 401, id);
   });
 
   t.test('others can verify tokens with the published keys', async (t) => {
-    const token = await tokenOf(server, 'robot');
+    const token = await requestToken(server, 'robot');
     const configuration = await sendRequest(server, '/.well-known/openid-configuration', { token });
     t.equal(configuration.code, 200);
     t.equal(configuration.at('issuer'), 'https://kubernetes.default.svc.cluster.local');

@@ -52,8 +52,8 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   t.equal((await send('POST', path, 'application/yaml', yaml)).code, 201);
   const forms = ['application/json', 'application/yaml', 'application/json;as=Table;v=v1;g=meta.k8s.io'];
   for (const accept of forms)
-    for (const of of [`${path}/a`, path])
-      t.match((await server.call('GET', of, { headers: { accept } })).text, large, `${of} as ${accept}`);
+    for (const url of [`${path}/a`, path])
+      t.match((await server.call('GET', url, { headers: { accept } })).text, large, `${url} as ${accept}`);
   const fieldSelector = 'metadata.name=a';
   const query = { watch: 'true', resourceVersion: '0', timeoutSeconds: '1', fieldSelector };
   t.match(
@@ -109,10 +109,10 @@ t.test('built-in kinds accept integers above 2^53', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const text = `{"metadata":{"name":"c","generation":${large}},"data":{"a":"${large}"}}`;
-  const made = await server.call('POST', '/api/v1/namespaces/default/configmaps', {
+  const created = await server.call('POST', '/api/v1/namespaces/default/configmaps', {
     body: Buffer.from(text),
     headers: { 'content-type': 'application/json' },
   });
-  t.equal(made.code, 201, made.text);
-  t.equal(made.at('data.a'), large);
+  t.equal(created.code, 201, created.text);
+  t.equal(created.at('data.a'), large);
 });

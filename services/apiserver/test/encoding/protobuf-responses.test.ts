@@ -1,6 +1,6 @@
 import {
+  crdKind,
   decodeObject,
-  definitionKind,
   groupVersionOf,
   isObject,
   type KindInfo,
@@ -14,7 +14,7 @@ import { createInProcessTransport } from '../../src/index.js';
 import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeMessage, encodeProtobuf } from '../../src/protobuf/encode.js';
 import { rawFields } from '../../src/protobuf/raw-fields.js';
-import { admin, eventually, pick, serverOf } from '../harness.js';
+import { admin, eventually, pick, readyServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 
 const type = 'application/vnd.kubernetes.protobuf';
@@ -23,7 +23,7 @@ const accept = `${type},application/json`;
 const asMetadata = 'as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
-const text = (value: string) => Buffer.from(value).toString('hex');
+const hexOfText = (value: string) => Buffer.from(value).toString('hex');
 
 /** Removes fields with Go's zero values and empty objects, which mean the same as missing fields. */
 function withoutZeros(value: unknown): unknown {
@@ -102,8 +102,8 @@ t.test('a protobuf body is a prefix and an Unknown with empty encoding and type'
     status: 'Success',
     code: 200,
   });
-  const raw = `0a060a0012001a001207${text('Success')}1a00220030c801`;
-  const typeMeta = `0a02${text('v1')}1206${text('Status')}`;
+  const raw = `0a060a0012001a001207${hexOfText('Success')}1a00220030c801`;
+  const typeMeta = `0a02${hexOfText('v1')}1206${hexOfText('Status')}`;
   t.equal(hex(bytes), `6b3873000a0c${typeMeta}12${(raw.length / 2).toString(16)}${raw}1a002200`);
 });
 
@@ -119,12 +119,12 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
       ],
     },
   };
-  const through = decodeProtobuf(encodeProtobuf(service));
-  t.same(pick(through, 'spec.ports'), service.spec.ports);
+  const roundTripped = decodeProtobuf(encodeProtobuf(service));
+  t.same(pick(roundTripped, 'spec.ports'), service.spec.ports);
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { empty: '', full: 'AQID' } };
   t.same(decodeProtobuf(encodeProtobuf(secret)).data, secret.data);
-  const nothing = { apiVersion: 'v1', kind: 'Secret', metadata: { labels: null }, data: null };
-  t.same(pick(decodeProtobuf(encodeProtobuf(nothing)), 'data'), undefined);
+  const withNulls = { apiVersion: 'v1', kind: 'Secret', metadata: { labels: null }, data: null };
+  t.same(pick(decodeProtobuf(encodeProtobuf(withNulls)), 'data'), undefined);
   const revision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
@@ -133,8 +133,13 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
     revision: 3,
   };
   t.same(decodeProtobuf(encodeProtobuf(revision)).data, revision.data);
-  const own = { apiVersion: 'v1', kind: 'ConfigMap', metadata: {}, data: JSON.parse('{"__proto__":"x"}') };
-  t.same(Object.keys(propertiesOf(decodeProtobuf(encodeProtobuf(own)).data)), ['__proto__']);
+  const withProtoKey = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: {},
+    data: JSON.parse('{"__proto__":"x"}'),
+  };
+  t.same(Object.keys(propertiesOf(decodeProtobuf(encodeProtobuf(withProtoKey)).data)), ['__proto__']);
 });
 
 t.test(
@@ -152,9 +157,9 @@ t.test('the sample of every kind keeps all fields', async (t) => {
   for (const kind of kinds) {
     const { object } = decodeObject(kind, sampleOf(kind));
     const bytes = encodeProtobuf(object);
-    const through = decodeProtobuf(bytes);
-    t.same(withoutZeros(through), withoutZeros(object), `${groupVersionOf(kind)} ${kind.kind}`);
-    t.equal(hex(encodeProtobuf(through)), hex(bytes), `${kind.kind} again`);
+    const roundTripped = decodeProtobuf(bytes);
+    t.same(withoutZeros(roundTripped), withoutZeros(object), `${groupVersionOf(kind)} ${kind.kind}`);
+    t.equal(hex(encodeProtobuf(roundTripped)), hex(bytes), `${kind.kind} again`);
   }
 });
 
@@ -169,24 +174,24 @@ async function* frames(stream: AsyncIterable<{ readonly bytes: Uint8Array }>) {
         [...rawFields(rest.subarray(4, 4 + size))].map((field) => [field.number, field.value]),
       );
       const object = new Map(
-        [...rawFields(bytesIn(fields.get(2)))].map((field) => [field.number, field.value]),
+        [...rawFields(asBytes(fields.get(2)))].map((field) => [field.number, field.value]),
       );
       yield {
-        type: Buffer.from(bytesIn(fields.get(1))).toString(),
-        object: decodeProtobuf(bytesIn(object.get(1))),
+        type: Buffer.from(asBytes(fields.get(1))).toString(),
+        object: decodeProtobuf(asBytes(object.get(1))),
       };
       rest = rest.subarray(4 + size);
     }
   }
 }
 
-function bytesIn(value: unknown): Uint8Array {
+function asBytes(value: unknown): Uint8Array {
   if (value instanceof Uint8Array) return value;
   throw new Error('no bytes');
 }
 
 t.test('a server responds in protobuf', async (t) => {
-  const server = await serverOf();
+  const server = await readyServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';
@@ -216,7 +221,7 @@ t.test('a server responds in protobuf', async (t) => {
       t.same(decodeProtobuf(patched.bytes).data, { x: '2', y: '3' });
       const list = await call('GET', maps, { headers });
       t.equal(list.headers['content-type'], type);
-      const items = listed(list.bytes);
+      const items = decodeList(list.bytes);
       // The server writes objects of its own meanwhile, which raise the revision.
       const query = { resourceVersion: String(items.resourceVersion), resourceVersionMatch: 'Exact' };
       const inJson = await call('GET', maps, { query });
@@ -264,7 +269,7 @@ t.test('a server responds in protobuf', async (t) => {
     t.notOk('data' in object);
     for (const version of ['v1', 'v1beta1']) {
       const wanted = `${type};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
-      const list = listed(
+      const list = decodeList(
         (await call('GET', maps, { headers: { accept: wanted } })).bytes,
         version === 'v1' ? 2 : 1,
       );
@@ -274,7 +279,7 @@ t.test('a server responds in protobuf', async (t) => {
   });
 
   await t.test('a watch sends one frame per event', async (t) => {
-    const pods = '/api/v1/namespaces/default/configmaps';
+    const configMaps = '/api/v1/namespaces/default/configmaps';
     const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
     const stop = new AbortController();
     const query = {
@@ -283,11 +288,11 @@ t.test('a server responds in protobuf', async (t) => {
       allowWatchBookmarks: 'true',
       timeoutSeconds: '5',
     };
-    const from = await call('GET', pods);
+    const from = await call('GET', configMaps);
     const resourceVersion = String(from.at('metadata.resourceVersion'));
     const head = await server.apiserver.handler({
       method: 'GET',
-      path: pods,
+      path: configMaps,
       query: { watch: ['true'], timeoutSeconds: ['1'] },
       headers,
       body: new Uint8Array(0),
@@ -298,14 +303,14 @@ t.test('a server responds in protobuf', async (t) => {
     t.equal(head.headers['content-type'], `${type};stream=watch`);
     const stream = await transport.stream({
       method: 'GET',
-      path: pods,
+      path: configMaps,
       query: { ...query, resourceVersion },
       headers,
       signal: stop.signal,
     });
-    await call('POST', pods, { body: body('w', { x: '1' }) });
-    await call('PUT', `${pods}/w`, { body: body('w', { x: '2' }) });
-    await call('DELETE', `${pods}/w`);
+    await call('POST', configMaps, { body: body('w', { x: '1' }) });
+    await call('PUT', `${configMaps}/w`, { body: body('w', { x: '2' }) });
+    await call('DELETE', `${configMaps}/w`);
     const seen: unknown[][] = [];
     for await (const { type: event, object } of frames(stream)) {
       seen.push([event, object.kind, pick(object, 'data.x')]);
@@ -318,7 +323,7 @@ t.test('a server responds in protobuf', async (t) => {
     ]);
     const late = await transport.stream({
       method: 'GET',
-      path: pods,
+      path: configMaps,
       query: {
         watch: 'true',
         sendInitialEvents: 'true',
@@ -344,11 +349,11 @@ t.test('a server responds in protobuf', async (t) => {
     const response = await call('GET', namespaced, { headers });
     const json = await call('GET', namespaced);
     t.ok(response.bytes.byteLength > 300_000);
-    t.equal(listed(response.bytes).messages.length, propertiesOf(json.at('items')).length);
+    t.equal(decodeList(response.bytes).messages.length, propertiesOf(json.at('items')).length);
   });
 
   await t.test('custom resources must be JSON; their metadata may be protobuf', async (t) => {
-    const path = objectPath(definitionKind);
+    const path = objectPath(crdKind);
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
     const definition = {
       apiVersion: 'apiextensions.k8s.io/v1',
@@ -367,36 +372,38 @@ t.test('a server responds in protobuf', async (t) => {
       },
     };
     t.equal((await call('POST', path, { body: definition })).code, 201);
-    const mine = '/apis/apps.example.com/v1/namespaces/default/deployments';
-    await eventually('served', async () => (await call('GET', mine)).code === 200);
+    const customPath = '/apis/apps.example.com/v1/namespaces/default/deployments';
+    await eventually('served', async () => (await call('GET', customPath)).code === 200);
     const object = {
       apiVersion: 'apps.example.com/v1',
       kind: 'Deployment',
       metadata: { name: 'x' },
       anything: 1,
     };
-    const made = await call('POST', mine, { body: object, headers });
+    const made = await call('POST', customPath, { body: object, headers });
     t.same([made.code, made.headers['content-type']], [201, 'application/json']);
-    t.equal((await call('GET', mine, { headers: { accept: type } })).code, 406);
+    t.equal((await call('GET', customPath, { headers: { accept: type } })).code, 406);
     const sent = { 'content-type': type };
-    t.equal((await call('POST', mine, { body: encodeProtobuf(object), headers: sent })).code, 415);
-    const metadata = await call('GET', `${mine}/x`, { headers: { accept: `${type};${asMetadata}` } });
+    t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: sent })).code, 415);
+    const metadata = await call('GET', `${customPath}/x`, { headers: { accept: `${type};${asMetadata}` } });
     t.equal(pick(decodeProtobuf(metadata.bytes), 'metadata.name'), 'x');
   });
 });
 
 /** Decodes the parts of a list. */
-function listed(body: Uint8Array, itemsAt = 2) {
+function decodeList(body: Uint8Array, itemsFieldNumber = 2) {
   const unknown = new Map([...rawFields(body.subarray(4))].map((field) => [field.number, field.value]));
-  const typeMeta = [...rawFields(bytesIn(unknown.get(1)))].map((field) =>
-    Buffer.from(bytesIn(field.value)).toString(),
+  const typeMeta = [...rawFields(asBytes(unknown.get(1)))].map((field) =>
+    Buffer.from(asBytes(field.value)).toString(),
   );
-  const fields = [...rawFields(bytesIn(unknown.get(2)))];
-  const metadata = fields.find((field) => field.number === 3 - itemsAt)?.value;
-  const version = [...rawFields(bytesIn(metadata))].find((field) => field.number === 2)?.value;
+  const fields = [...rawFields(asBytes(unknown.get(2)))];
+  const metadata = fields.find((field) => field.number === 3 - itemsFieldNumber)?.value;
+  const version = [...rawFields(asBytes(metadata))].find((field) => field.number === 2)?.value;
   return {
     typeMeta: { apiVersion: typeMeta[0], kind: typeMeta[1] },
-    resourceVersion: Buffer.from(bytesIn(version)).toString(),
-    messages: fields.filter((field) => field.number === itemsAt).map((field) => hex(bytesIn(field.value))),
+    resourceVersion: Buffer.from(asBytes(version)).toString(),
+    messages: fields
+      .filter((field) => field.number === itemsFieldNumber)
+      .map((field) => hex(asBytes(field.value))),
   };
 }

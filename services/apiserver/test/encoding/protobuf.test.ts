@@ -97,20 +97,20 @@ function fieldsOf(key: string): Map<string, string> {
   return new Map(
     fields.flatMap(([, name = '', type = '']) => {
       const plain = type.replace(/[*[\]{}]/g, '');
-      return name === '^' ? [...fieldsOf(find(plain, scope) ?? '')] : [[name, plain] as const];
+      return name === '^' ? [...fieldsOf(findMessageKey(plain, scope) ?? '')] : [[name, plain] as const];
     }),
   );
 }
 
-function find(type: string, scope: string): string | undefined {
+function findMessageKey(type: string, scope: string): string | undefined {
   return [scope, 'meta/v1', 'core/v1']
     .map((scope) => `${scope}.${type}`)
     .find((key) => messages[key] !== undefined);
 }
 
-function objectIn(type: FieldType): string | undefined {
+function objectTypeName(type: FieldType): string | undefined {
   if (type.is === 'object') return type.name;
-  return type.is === 'scalar' ? undefined : objectIn(type.of);
+  return type.is === 'scalar' ? undefined : objectTypeName(type.of);
 }
 
 t.test('protobuf messages have the fields of their JSON at all levels', async (t) => {
@@ -123,10 +123,10 @@ t.test('protobuf messages have the fields of their JSON at all levels', async (t
     for (const [name, { type }] of objectType(schema)) {
       const found = fields.get(name);
       const isTypeMeta = found === undefined && ['apiVersion', 'kind'].includes(name);
-      const inner = objectIn(type);
+      const inner = objectTypeName(type);
       if (found === undefined && !isTypeMeta) wrong.push(`${schema} has ${name}, ${key} has not`);
       if (found !== undefined && inner !== undefined)
-        walk(inner, find(found, key.split('.')[0] ?? '') ?? `no message ${found}`);
+        walk(inner, findMessageKey(found, key.split('.')[0] ?? '') ?? `no message ${found}`);
     }
     for (const name of fields.keys())
       if (!objectType(schema).has(name)) wrong.push(`${key} has ${name}, ${schema} has not`);

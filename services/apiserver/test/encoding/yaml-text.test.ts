@@ -2,7 +2,7 @@ import { yamlText } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
 import { parse } from 'yaml';
-import { holds } from '../fuzz/fuzz-support.js';
+import { checkProperty } from '../fuzz/fuzz-support.js';
 
 t.test('objects are displayed as in Kubernetes', async (t) => {
   const pod = {
@@ -134,7 +134,7 @@ t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1
       if (JSON.stringify(sorted(parse(yamlText(plain), { version }))) !== JSON.stringify(sorted(plain)))
         throw new Error(yamlText(plain));
   });
-  await holds(t, 'a value', property, 400);
+  await checkProperty(t, 'a value', property, 400);
 });
 
 function sorted(value: unknown): unknown {

@@ -1,31 +1,31 @@
 import t from 'tap';
 import { type ApiResult, readyServer } from '../harness.js';
 
-const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
+const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
 t.test('component statuses and bindings', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call, world } = server;
   const statuses = '/api/v1/componentstatuses';
-  const of = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
+  const conditionOf = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
 
   t.test('component statuses show the leaders, and whether the store responds', async (t) => {
-    t.match(await of('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
-    t.match(await of('scheduler'), { status: 'Unknown', error: 'nobody leads' });
+    t.match(await conditionOf('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
+    t.match(await conditionOf('scheduler'), { status: 'Unknown', error: 'nobody leads' });
     const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
     const lease = (name: string, more: object) => ({
       metadata: { name },
       spec: { holderIdentity: `${name}-0`, leaseDurationSeconds: 600, renewTime, ...more },
     });
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
-    const late = { renewTime: '2020-01-01T00:00:00.000000Z' };
-    for (const body of [lease('kube-scheduler', {}), lease('kube-controller-manager', late)]) {
+    const expired = { renewTime: '2020-01-01T00:00:00.000000Z' };
+    for (const body of [lease('kube-scheduler', {}), lease('kube-controller-manager', expired)]) {
       const made = await call('POST', leases, { body });
-      t.equal(made.code, 201, failed(made));
+      t.equal(made.code, 201, codeAndMessage(made));
     }
-    t.match(await of('scheduler'), { status: 'True', message: 'ok' });
-    t.match(await of('controller-manager'), {
+    t.match(await conditionOf('scheduler'), { status: 'True', message: 'ok' });
+    t.match(await conditionOf('controller-manager'), {
       status: 'Unknown',
       error: /^the lease of kube-controller-manager-0 ran out \d+ s ago$/,
     });
@@ -70,14 +70,14 @@ t.test('component statuses and bindings', async (t) => {
     const bindings = '/api/v1/namespaces/default/bindings';
     const target = { kind: 'Node', name: 'node-1' };
     const nameless = await call('POST', bindings, { body: { target } });
-    t.equal(nameless.code, 400, failed(nameless));
+    t.equal(nameless.code, 400, codeAndMessage(nameless));
     const bound = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
-    t.equal(bound.code, 201, failed(bound));
+    t.equal(bound.code, 201, codeAndMessage(bound));
     t.equal((await call('GET', `${pods}/p`)).at('spec.nodeName'), 'node-1');
     const again = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
-    t.match(failed(again), /^409 .*pod p is already assigned to node "node-1"/);
+    t.match(codeAndMessage(again), /^409 .*pod p is already assigned to node "node-1"/);
     const other = await call('POST', `${pods}/p/binding`, { body: { metadata: { name: 'q' }, target } });
-    t.match(failed(other), /^400 .*name in URL does not match name in Binding object/);
+    t.match(codeAndMessage(other), /^400 .*name in URL does not match name in Binding object/);
     t.equal((await call('GET', bindings)).code, 405);
   });
 });

@@ -2,7 +2,7 @@
  * All stable resources in Kubernetes' published OpenAPI (1.36): group and version, name, scope, kind, and the
  * verbs from the x-kubernetes-action fields.
  */
-export const discoveryFacts: readonly string[] = [
+export const publishedResources: readonly string[] = [
   'admissionregistration.k8s.io/v1 mutatingadmissionpolicies cluster MutatingAdmissionPolicy create,delete,deletecollection,get,list,patch,update,watch',
   'admissionregistration.k8s.io/v1 mutatingadmissionpolicybindings cluster MutatingAdmissionPolicyBinding create,delete,deletecollection,get,list,patch,update,watch',
   'admissionregistration.k8s.io/v1 mutatingwebhookconfigurations cluster MutatingWebhookConfiguration create,delete,deletecollection,get,list,patch,update,watch',

@@ -2,16 +2,16 @@ import { groupVersionOf, groupVersions } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { type ApiResult, pick, readyServer } from '../harness.js';
-import { discoveryFacts } from './discovery-facts.js';
+import { publishedResources } from './discovery-facts.js';
 
 const aggregated = (version: string) =>
   `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
 
-function list(value: unknown): readonly unknown[] {
+function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-function found(response: ApiResult, ...path: readonly string[]): unknown {
+function fieldAt(response: ApiResult, ...path: readonly string[]): unknown {
   return valueAt(response.json, ...path);
 }
 
@@ -22,7 +22,7 @@ t.test('discovery and schema', async (t) => {
 
   t.test('resources are sorted; an Accept header may have its parameters in any order', async (t) => {
     for (const path of ['/api/v1', '/apis/apps/v1']) {
-      const names = list((await call('GET', path)).at('resources')).map((resource) =>
+      const names = asArray((await call('GET', path)).at('resources')).map((resource) =>
         String(pick(resource, 'name')),
       );
       t.same(names, [...names].sort(), path);
@@ -32,22 +32,25 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('every resource agrees with the published OpenAPI', async (t) => {
-    const facts: string[] = [];
+    const discovered: string[] = [];
     for (const served of groupVersions({})) {
       const groupVersion = groupVersionOf(served);
       const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
-      for (const resource of list((await call('GET', path)).at('resources'))) {
+      for (const resource of asArray((await call('GET', path)).at('resources'))) {
         const name = String(pick(resource, 'name'));
         const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
-        const verbs = list(pick(resource, 'verbs')).map(String);
+        const verbs = asArray(pick(resource, 'verbs')).map(String);
         t.same(verbs, [...verbs].sort(), `${name}: in order`);
-        facts.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
+        discovered.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
       }
     }
     // packages/api/test/kinds.test.ts covers kinds that are newer than this record.
-    const resourceOf = (fact: string) => /^\S+ \w+/.exec(fact)?.[0];
-    const recorded = new Set(discoveryFacts.map(resourceOf));
-    t.same(facts.filter((fact) => recorded.has(resourceOf(fact))).sort(), discoveryFacts.toSorted());
+    const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
+    const recorded = new Set(publishedResources.map(resourceOf));
+    t.same(
+      discovered.filter((entry) => recorded.has(resourceOf(entry))).sort(),
+      publishedResources.toSorted(),
+    );
   });
 
   t.test('a client with a current document gets 304, by its ETag', async (t) => {
@@ -73,7 +76,7 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('storage versions are hashed as in Kubernetes', async (t) => {
-    const pods = list((await call('GET', '/api/v1')).at('resources')).find(
+    const pods = asArray((await call('GET', '/api/v1')).at('resources')).find(
       (resource) => pick(resource, 'name') === 'pods',
     );
     t.equal(pick(pods, 'storageVersionHash'), 'xPOwRZ+Yhw8=');
@@ -81,7 +84,7 @@ t.test('discovery and schema', async (t) => {
 
   t.test('a document with its hash in the URL may be cached forever', async (t) => {
     const index = await call('GET', '/openapi/v3');
-    const url = String(pick(found(index, 'paths', 'apis/apps/v1'), 'serverRelativeURL'));
+    const url = String(pick(fieldAt(index, 'paths', 'apis/apps/v1'), 'serverRelativeURL'));
     const [path = '', hash = ''] = url.split('?hash=');
     const document = await call('GET', path, { query: { hash } });
     t.equal(document.headers['cache-control'], 'public, immutable');
@@ -118,13 +121,15 @@ t.test('discovery and schema', async (t) => {
         }
       }
     }
-    const patch = found(v2, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
+    const patch = fieldAt(v2, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
     t.same(pick(patch, 'x-kubernetes-group-version-kind'), {
       group: 'apps',
       version: 'v1',
       kind: 'Deployment',
     });
-    t.ok(list(pick(patch, 'parameters')).some((parameter) => pick(parameter, 'name') === 'fieldValidation'));
+    t.ok(
+      asArray(pick(patch, 'parameters')).some((parameter) => pick(parameter, 'name') === 'fieldValidation'),
+    );
   });
 
   t.test('all references exist', async (t) => {
@@ -199,7 +204,7 @@ t.test('discovery and schema', async (t) => {
   });
 
   t.test('the root page lists all paths', async (t) => {
-    const paths = list((await call('GET', '/')).at('paths'));
+    const paths = asArray((await call('GET', '/')).at('paths'));
     for (const path of [
       '/api',
       '/api/v1',

@@ -21,15 +21,15 @@ t.test('a server counts decisions by authorizer, and measures admission plugins'
   const node = { name: 'system:node:n', groups: ['system:nodes', 'system:authenticated'] };
   t.equal((await call('GET', '/apis/node.k8s.io/v1/runtimeclasses', { user: node })).code, 200);
   t.equal((await call('POST', maps, { body: { metadata: { name: 'a' } } })).code, 201);
-  const gone = '/api/v1/namespaces/none/configmaps';
-  t.equal((await call('POST', gone, { body: { metadata: { name: 'a' } } })).code, 404);
+  const inMissingNamespace = '/api/v1/namespaces/none/configmaps';
+  t.equal((await call('POST', inMissingNamespace, { body: { metadata: { name: 'a' } } })).code, 404);
   const { text } = await call('GET', '/metrics');
   t.match(text, 'apiserver_authorization_decisions_total{type="Node",name="node",decision="allowed"} ');
-  const of = (rejected: boolean) =>
+  const admissionSeries = (rejected: boolean) =>
     `apiserver_admission_controller_admission_duration_seconds_count{name="NamespaceLifecycle",type="admit",operation="CREATE",rejected="${rejected}"} `;
-  t.match(text, of(false));
-  t.match(text, of(true));
-  const quota =
+  t.match(text, admissionSeries(false));
+  t.match(text, admissionSeries(true));
+  const limitRangerSeries =
     'apiserver_admission_controller_admission_duration_seconds_count{name="LimitRanger",type="admit"';
-  t.match(text, quota);
+  t.match(text, limitRangerSeries);
 });

@@ -6,7 +6,7 @@ import { type ApiResult, eventually, readyServer, type TestServer } from '../har
 const services = '/api/v1/namespaces/default/services';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const selector = { app: 'a' };
-const none = { clusterIP: 'None' };
+const headless = { clusterIP: 'None' };
 const external = { type: 'ExternalName', externalName: 'a.b' };
 
 /**
@@ -30,11 +30,11 @@ const singleStack: readonly Row[] = [
     { selector, clusterIP: 'fd00::5' },
     'spec.clusterIPs[0]: Invalid value: ["fd00::5"]: IPv6 is not configured on this cluster',
   ],
-  [{ selector, ...none }, ['SingleStack', ['IPv4'], 1]],
+  [{ selector, ...headless }, ['SingleStack', ['IPv4'], 1]],
   // A headless Service without a selector may have both families, because the user writes its endpoints.
-  [none, ['RequireDualStack', ['IPv4', 'IPv6'], 1]],
-  [{ ...none, ipFamilyPolicy: 'SingleStack' }, ['SingleStack', ['IPv4'], 1]],
-  [{ ...none, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
+  [headless, ['RequireDualStack', ['IPv4', 'IPv6'], 1]],
+  [{ ...headless, ipFamilyPolicy: 'SingleStack' }, ['SingleStack', ['IPv4'], 1]],
+  [{ ...headless, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
 ];
 
 const dualStack: readonly Row[] = [
@@ -50,7 +50,7 @@ const dualStack: readonly Row[] = [
     { selector, ipFamilyPolicy: 'PreferDualStack', clusterIP: 'fd00:96::5' },
     ['PreferDualStack', ['IPv6', 'IPv4'], 2],
   ],
-  [{ selector, ...none, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 1]],
+  [{ selector, ...headless, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 1]],
   [
     { selector, ipFamilies: ['IPv4', 'IPv6'] },
     `spec.ipFamilyPolicy: Invalid value: "SingleStack": must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified`,
@@ -104,7 +104,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
 
   await t.test('a stored Service with only `clusterIP` keeps its address', async (t) => {
     const { call, store } = server;
-    const made = await call('POST', services, {
+    const created = await call('POST', services, {
       body: { metadata: { name: 'old' }, spec: { ports: [{ port: 80 }] } },
     });
     const key = objectKey(serviceKind, 'default', 'old');
@@ -115,7 +115,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
     await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
     const body = { metadata: { labels: { a: 'b' } } };
     const changed = await call('PATCH', `${services}/old`, { body, headers: merge });
-    t.equal(changed.at('spec.clusterIP'), made.at('spec.clusterIP'), changed.text);
+    t.equal(changed.at('spec.clusterIP'), created.at('spec.clusterIP'), changed.text);
   });
 });
 
@@ -134,8 +134,8 @@ t.test('with two service ranges, Services', async (t) => {
   await t.test('get the families that they request', (t) => check(t, server, dualStack));
 
   await t.test('get and release the second address with their policy', async (t) => {
-    const made = await create('one', {});
-    const first = made.at('spec.clusterIP');
+    const created = await create('one', {});
+    const first = created.at('spec.clusterIP');
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
     t.same(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
     t.equal(dual.at('spec.clusterIP'), first);

@@ -1,7 +1,14 @@
-import { definitionKind, groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@kubelab/api';
+import { crdKind, groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@kubelab/api';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
-import { type ApiResult, admin, eventually, pick, serverOf, type TestServer } from '../harness.js';
+import {
+  type ApiResult,
+  admin,
+  eventually,
+  pick,
+  readyServerWithVersion,
+  type TestServer,
+} from '../harness.js';
 import { samples } from '../samples.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
@@ -30,7 +37,7 @@ function isTable(value: unknown): value is TableResponse {
 /**
  * Watches an object from a revision until it is deleted, and returns the types and versions of its events.
  */
-async function lifeOf(server: TestServer, path: string, resourceVersion: string, name: string) {
+async function watchUntilDeleted(server: TestServer, path: string, resourceVersion: string, name: string) {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const stop = new AbortController();
   const query = { watch: 'true', resourceVersion, fieldSelector: `metadata.name=${name}` };
@@ -48,7 +55,7 @@ async function lifeOf(server: TestServer, path: string, resourceVersion: string,
 }
 
 t.test('every kind', async (t) => {
-  const server = await serverOf();
+  const server = await readyServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
 
@@ -62,21 +69,21 @@ t.test('every kind', async (t) => {
       const path = objectPath(kind, namespace, name);
 
       const before = String((await call('GET', collection)).at('metadata.resourceVersion'));
-      const made = await call('POST', collection, {
+      const created = await call('POST', collection, {
         body: { metadata: { name }, ...body },
         query: { fieldValidation: 'Strict' },
       });
-      t.equal(failure(made), '', 'create');
-      t.match(made.json, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name } });
+      t.equal(failure(created), '', 'create');
+      t.match(created.json, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name } });
       t.match(
-        made.at('metadata.generation'),
+        created.at('metadata.generation'),
         kind.hasGeneration || kind.group === 'autoscaling' ? 1 : undefined,
       );
       const reported = reportedByServer[kind.kind];
       if (reported !== undefined)
         await eventually(reported, async () => (await call('GET', path)).text.includes(reported));
       const got = await call('GET', path);
-      if (reported === undefined) t.same(got.json, made.json, 'a read equals the response to the create');
+      if (reported === undefined) t.same(got.json, created.json, 'a read equals the response to the create');
 
       const put = await call('PUT', path, { body: got.json });
       t.equal(failure(put), '', 'update');
@@ -99,7 +106,7 @@ t.test('every kind', async (t) => {
       t.equal(failure(applied), '', 'apply');
       t.equal(
         applied.at('metadata.generation'),
-        ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : made.at('metadata.generation'),
+        ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : created.at('metadata.generation'),
         'a new generation only for the annotations of a Deployment or the labels of an EndpointSlice',
       );
 
@@ -125,23 +132,25 @@ t.test('every kind', async (t) => {
         ...column,
         name: column.name.replaceAll(' ', '-'),
       }));
-      const of = (wide: boolean) =>
+      const columnNames = (wide: boolean) =>
         columns.filter((column) => column.priority > 0 === wide).map((column) => column.name);
-      const text = [of(false).join(' '), of(true).join(' ')].filter((part) => part !== '').join(' | ');
+      const text = [columnNames(false).join(' '), columnNames(true).join(' ')]
+        .filter((part) => part !== '')
+        .join(' | ');
       t.equal(text, headers);
       for (const cell of printed.rows[0]?.cells ?? [undefined])
         t.match(typeof cell, /^(string|number|boolean)$/, `a cell of ${kind.kind}`);
       if (cells !== undefined) t.match(printed.rows[0]?.cells, cells, 'cells');
 
-      const gone = await call('DELETE', path, { body: { propagationPolicy: 'Background' } });
-      t.equal(failure(gone), '', 'delete');
+      const deleted = await call('DELETE', path, { body: { propagationPolicy: 'Background' } });
+      t.equal(failure(deleted), '', 'delete');
       if (kind.kind === 'Namespace') {
         const { code } = await call('PUT', `${path}/finalize`, {
           body: { metadata: { name }, spec: { finalizers: [] } },
         });
         t.equal(code, 200, 'a namespace waits for its controller');
       }
-      if (kind === definitionKind)
+      if (kind === crdKind)
         await eventually('cleaned up', async () => (await call('GET', path)).code === 404);
       if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
@@ -150,7 +159,7 @@ t.test('every kind', async (t) => {
       }
       t.equal((await call('GET', path)).code, 404);
       t.same(
-        await lifeOf(server, collection, before, name),
+        await watchUntilDeleted(server, collection, before, name),
         { types: ['ADDED', 'MODIFIED', 'DELETED'], versions: [groupVersionOf(kind)] },
         'watch',
       );

@@ -23,7 +23,7 @@ const service = (name: string, spec: object = {}) => ({
   metadata: { name },
   spec: { ports: [{ port: 80 }], ...spec },
 });
-const failed = (response: ApiResult) => ({
+const statusOf = (response: ApiResult) => ({
   code: response.code,
   reason: response.at('reason'),
   message: response.at('message'),
@@ -36,18 +36,22 @@ t.test('objects', async (t) => {
   const merge = { 'content-type': 'application/merge-patch+json' };
 
   t.test('create sets the fields of the server, and refuses an existing name', async (t) => {
-    const made = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
-    t.equal(made.code, 201);
-    t.match(made.json, {
+    const created = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
+    t.equal(created.code, 201);
+    t.match(created.json, {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { namespace: 'default', name: 'a' },
     });
-    t.match(made.at('metadata.uid'), /^[0-9a-f-]{36}$/);
-    t.match(made.at('metadata.creationTimestamp'), /Z$/);
-    t.match(made.at('metadata.resourceVersion'), /^\d+$/);
+    t.match(created.at('metadata.uid'), /^[0-9a-f-]{36}$/);
+    t.match(created.at('metadata.creationTimestamp'), /Z$/);
+    t.match(created.at('metadata.resourceVersion'), /^\d+$/);
     const again = await call('POST', configMaps, { body: { metadata: { name: 'a' } } });
-    t.match(failed(again), { code: 409, reason: 'AlreadyExists', message: 'configmaps "a" already exists' });
+    t.match(statusOf(again), {
+      code: 409,
+      reason: 'AlreadyExists',
+      message: 'configmaps "a" already exists',
+    });
     const generated = await call('POST', configMaps, { body: { metadata: { generateName: 'gen-' } } });
     t.match(generated.at('metadata.name'), /^gen-[a-z0-9]{5}$/);
   });
@@ -66,11 +70,11 @@ t.test('objects', async (t) => {
   t.test('a write with an old resourceVersion is a conflict; without one it always succeeds', async (t) => {
     const body = { metadata: { name: 'a', resourceVersion: '1' }, data: { x: '2' } };
     const old = await call('PUT', `${configMaps}/a`, { body });
-    t.match(failed(old), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
-    const free = await call('PUT', `${configMaps}/a`, {
+    t.match(statusOf(old), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
+    const unconditional = await call('PUT', `${configMaps}/a`, {
       body: { metadata: { name: 'a' }, data: { x: '2' } },
     });
-    t.equal(free.at('data.x'), '2');
+    t.equal(unconditional.at('data.x'), '2');
   });
 
   t.test('a patch that conflicts with another write is applied again to its result', async (t) => {
@@ -89,9 +93,9 @@ t.test('objects', async (t) => {
 
   t.test('dryRun does everything except the write', async (t) => {
     const query = { dryRun: 'All' };
-    const made = await call('POST', configMaps, { body: { metadata: { name: 'dry' } }, query });
-    t.equal(made.code, 201);
-    t.match(made.at('metadata.uid'), /./);
+    const created = await call('POST', configMaps, { body: { metadata: { name: 'dry' } }, query });
+    t.equal(created.code, 201);
+    t.match(created.at('metadata.uid'), /./);
     t.equal((await call('GET', `${configMaps}/dry`)).code, 404);
   });
 
@@ -129,7 +133,7 @@ t.test('objects', async (t) => {
   t.test('propagation policies become finalizers, and preconditions are enforced', async (t) => {
     await call('POST', configMaps, { body: { metadata: { name: 'owner' } } });
     const wrong = await call('DELETE', `${configMaps}/owner`, { body: { preconditions: { uid: 'other' } } });
-    t.match(failed(wrong), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
+    t.match(statusOf(wrong), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
     const deleted = await call('DELETE', `${configMaps}/owner`, {
       body: { propagationPolicy: 'Foreground' },
     });
@@ -155,9 +159,9 @@ t.test('objects', async (t) => {
   });
 
   t.test('admission: tolerations, priority, service account, namespaces', async (t) => {
-    const made = await call('POST', pods, { body: pod('admitted') });
-    t.match(made.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
-    t.match(made.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
+    const created = await call('POST', pods, { body: pod('admitted') });
+    t.match(created.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
+    t.match(created.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
     const toleration = { key: 'x', operator: 'Exists' };
     for (const code of [201, 200]) {
       const applied = await call('PATCH', `${pods}/applied`, {
@@ -174,20 +178,20 @@ t.test('objects', async (t) => {
       t.match(applied.at('spec.tolerations'), [toleration, {}, { key: 'node.kubernetes.io/unreachable' }]);
     }
     const absent = await call('POST', '/api/v1/namespaces/absent/pods', { body: pod('x') });
-    t.match(failed(absent), { code: 404, message: 'namespaces "absent" not found' });
+    t.match(statusOf(absent), { code: 404, message: 'namespaces "absent" not found' });
     t.equal((await call('DELETE', '/api/v1/namespaces/default')).code, 403);
   });
 
   t.test('addresses and node ports are unique, kept by updates and released by deletions', async (t) => {
-    const made = await call('POST', services, { body: service('one', { type: 'NodePort' }) });
-    const [ip, port] = [made.at('spec.clusterIP'), made.at('spec.ports.0.nodePort')];
+    const created = await call('POST', services, { body: service('one', { type: 'NodePort' }) });
+    const [ip, port] = [created.at('spec.clusterIP'), created.at('spec.ports.0.nodePort')];
     t.match(ip, /^127\.96\./);
     const same = await call('POST', services, { body: service('two', { clusterIP: ip }) });
-    t.match(failed(same), { code: 422, message: /provided IP is already allocated/ });
+    t.match(statusOf(same), { code: 422, message: /provided IP is already allocated/ });
     const dryRun = (spec: unknown) =>
       call('POST', services, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
     t.equal((await dryRun({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
-    t.match(failed(await dryRun(made.at('spec'))), {
+    t.match(statusOf(await dryRun(created.at('spec'))), {
       code: 422,
       message: /provided port is already allocated/,
     });
@@ -206,23 +210,23 @@ t.test('objects', async (t) => {
       { name: 'b', port: 53 },
     ];
     const body = service('dns', { type: 'NodePort', ports });
-    const made = await call('POST', services, { body });
-    const number = made.at('spec.ports.0.nodePort');
-    t.equal(made.code, 201, made.text);
-    t.equal(made.at('spec.ports.1.nodePort'), number, 'both protocols get the same node port');
+    const created = await call('POST', services, { body });
+    const number = created.at('spec.ports.0.nodePort');
+    t.equal(created.code, 201, created.text);
+    t.equal(created.at('spec.ports.1.nodePort'), number, 'both protocols get the same node port');
     const merge = { 'content-type': 'application/merge-patch+json' };
-    const inner = await call('PATCH', `${services}/dns`, {
+    const asClusterIp = await call('PATCH', `${services}/dns`, {
       body: { spec: { type: 'ClusterIP' } },
       headers: merge,
     });
-    t.equal(inner.code, 200, inner.text);
+    t.equal(asClusterIp.code, 200, asClusterIp.text);
     t.same(
-      [inner.at('spec.ports.0.nodePort'), inner.at('spec.externalTrafficPolicy')],
+      [asClusterIp.at('spec.ports.0.nodePort'), asClusterIp.at('spec.externalTrafficPolicy')],
       [undefined, undefined],
     );
     const spec = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false };
-    const balanced = await call('POST', services, { body: service('balanced', spec) });
-    t.equal(balanced.at('spec.ports.0.nodePort'), undefined);
+    const loadBalancer = await call('POST', services, { body: service('balanced', spec) });
+    t.equal(loadBalancer.at('spec.ports.0.nodePort'), undefined);
     const policy = (externalTrafficPolicy: string, more = {}) => ({
       body: { spec: { externalTrafficPolicy, ...more } },
       headers: merge,
@@ -231,49 +235,55 @@ t.test('objects', async (t) => {
     const health = Number(local.at('spec.healthCheckNodePort'));
     t.ok(health >= 30_000 && health <= 32_767, 'the policy Local allocates a healthCheckNodePort');
     t.match(
-      failed(await call('PATCH', `${services}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
+      statusOf(await call('PATCH', `${services}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
     );
     const taken = service('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: health }] });
-    t.match(failed(await call('POST', services, { body: taken })), { message: /already allocated/ });
-    const everywhere = await call('PATCH', `${services}/balanced`, policy('Cluster'));
-    t.equal(everywhere.at('spec.healthCheckNodePort'), undefined);
+    t.match(statusOf(await call('POST', services, { body: taken })), { message: /already allocated/ });
+    const clusterPolicy = await call('PATCH', `${services}/balanced`, policy('Cluster'));
+    t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
     t.equal((await call('POST', services, { body: taken })).code, 201, 'the port is free again');
     const external = { spec: { type: 'ExternalName', externalName: 'a.b' } };
     const named = await call('PATCH', `${services}/balanced`, { body: external, headers: merge });
     t.equal(named.code, 200, named.text);
     t.match(
-      failed(await call('POST', services, { body: service('dual', { ipFamilyPolicy: 'RequireDualStack' }) })),
+      statusOf(
+        await call('POST', services, { body: service('dual', { ipFamilyPolicy: 'RequireDualStack' }) }),
+      ),
       { code: 422, message: /spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not/ },
     );
   });
 
   t.test('a new Node keeps its status; an object can have only one controller', async (t) => {
     const node = { metadata: { name: 'n' }, status: { capacity: { memory: '1.1Gi' } } };
-    const made = await call('POST', '/api/v1/nodes', { body: node });
-    t.equal(made.at('status.capacity.memory'), '1181116006400m');
+    const created = await call('POST', '/api/v1/nodes', { body: node });
+    t.equal(created.at('status.capacity.memory'), '1181116006400m');
     await call('DELETE', '/api/v1/nodes/n');
     const owner = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
     const metadata = { name: 'owned', ownerReferences: [owner('a'), owner('b')] };
-    t.match(failed(await call('POST', configMaps, { body: { metadata } })), {
+    t.match(statusOf(await call('POST', configMaps, { body: { metadata } })), {
       code: 422,
       message: /Found "true" in references for K\/a and K\/b$/,
     });
     const headers = { 'content-type': 'application/json' };
     const text = await call('POST', configMaps, { body: new TextEncoder().encode('hi'), headers });
-    t.match(failed(text), {
+    t.match(statusOf(text), {
       code: 400,
       message: /^the object provided is unrecognized \(must be of type ConfigMap\): .* \(6869\)$/,
     });
-    const menu = Buffer.from(
+    const latin1Body = Buffer.from(
       JSON.stringify({ metadata: { name: 'menu' }, data: { a: 'Crème brûlée' } }),
       'latin1',
     );
     for (const type of ['application/json', 'application/yaml'])
-      t.match(failed(await call('POST', configMaps, { body: menu, headers: { 'content-type': type } })), {
-        code: 400,
-        message: /the text is not valid UTF-8: it may be saved as Windows-1252 or Latin-1; save it as UTF-8/,
-      });
+      t.match(
+        statusOf(await call('POST', configMaps, { body: latin1Body, headers: { 'content-type': type } })),
+        {
+          code: 400,
+          message:
+            /the text is not valid UTF-8: it may be saved as Windows-1252 or Latin-1; save it as UTF-8/,
+        },
+      );
   });
 
   t.test('an apply that changes nothing is not written', async (t) => {
@@ -303,7 +313,7 @@ t.test('objects', async (t) => {
     t.equal((await call('DELETE', '/api/v1/pods')).code, 405);
     t.equal((await call('GET', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews')).code, 405);
     t.equal((await call('GET', '/api/v1/namespaces/default/nodes')).code, 404);
-    t.match(failed(await call('GET', '/apis/apps/v2/deployments')), { code: 404, reason: 'NotFound' });
+    t.match(statusOf(await call('GET', '/apis/apps/v2/deployments')), { code: 404, reason: 'NotFound' });
     t.match(await call('GET', '/apis/none.example/v1/things'), { code: 404, text: '404 page not found\n' });
     t.equal((await call('GET', '/none')).text, '404 page not found\n');
     t.equal((await call('GET', pods, { headers: { accept: 'text/html' } })).code, 406);
@@ -348,7 +358,7 @@ t.test('objects', async (t) => {
   t.test('unknown fields cause an error, a warning or nothing, as requested', async (t) => {
     const body = { ...pod('strict'), spec: { ...pod('').spec, foo: 1 } };
     const strict = await call('POST', pods, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
-    t.match(failed(strict), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
+    t.match(statusOf(strict), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
     const warned = await call('POST', pods, { body, query: { dryRun: 'All' } });
     t.match(warned.headers.warning, '299 - "unknown field \\"spec.foo\\""');
   });

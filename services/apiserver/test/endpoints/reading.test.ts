@@ -17,7 +17,7 @@ interface Revisions {
 }
 
 type Query = Readonly<Record<string, string>>;
-type Filled = (revisions: Revisions) => Query;
+type QueryBuilder = (revisions: Revisions) => Query;
 /** The names in the list, or the error's code and text. */
 type Expected = readonly string[] | readonly [number, RegExp];
 
@@ -32,7 +32,7 @@ const invalid = (text: string): [number, RegExp] => [
 ];
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
-const lists: readonly (readonly [string, Filled, Expected])[] = [
+const lists: readonly (readonly [string, QueryBuilder, Expected])[] = [
   ['unset', () => ({}), all],
   ['unset, empty', () => ({ resourceVersion: '' }), all],
   ['0', () => ({ resourceVersion: '0' }), all],
@@ -156,7 +156,7 @@ const lists: readonly (readonly [string, Filled, Expected])[] = [
 ];
 
 /** Requests for a single object. */
-const gets: readonly (readonly [string, Filled, number | readonly [number, RegExp]])[] = [
+const gets: readonly (readonly [string, QueryBuilder, number | readonly [number, RegExp]])[] = [
   ['unset', () => ({}), 200],
   ['0', () => ({ resourceVersion: '0' }), 200],
   ['n', ({ old }) => ({ resourceVersion: old }), 200],
@@ -165,7 +165,7 @@ const gets: readonly (readonly [string, Filled, number | readonly [number, RegEx
 ];
 
 /** Watches that end after a second, with their expected events or error. */
-const watches: readonly (readonly [string, Filled, Expected])[] = [
+const watches: readonly (readonly [string, QueryBuilder, Expected])[] = [
   ['unset', () => ({}), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['0', () => ({ resourceVersion: '0' }), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['n', ({ old }) => ({ resourceVersion: old }), ['ADDED c3']],
@@ -243,7 +243,7 @@ function items(response: ApiResult, key = 'items'): readonly unknown[] {
 }
 
 /** Collects the events of a watch that ends after one second. */
-async function watched(
+async function collectWatch(
   server: TestServer,
   query: Query,
 ): Promise<{ code: number; lines: string[]; text: string }> {
@@ -315,7 +315,7 @@ t.test('reading', async (t) => {
   t.test('watches', async (t) => {
     await Promise.all(
       watches.map(async ([name, query, expected]) => {
-        const { code, lines, text } = await watched(server, query(revisions));
+        const { code, lines, text } = await collectWatch(server, query(revisions));
         if (!isFailure(expected)) return t.same(lines, expected, name);
         t.equal(code, expected[0], name);
         return t.match(String(pick(JSON.parse(text), 'message')), expected[1], name);

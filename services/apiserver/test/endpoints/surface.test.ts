@@ -7,12 +7,12 @@ import { type ApiResult, pick, readyServer } from '../harness.js';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
 const jobs = '/apis/batch/v1/namespaces/default/jobs';
-const once = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+const jobTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const autoscalers = (version: string) =>
   `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
-const failed = (response: ApiResult) => [response.code, response.at('message')];
+const codeAndMessage = (response: ApiResult) => [response.code, response.at('message')];
 
-function list(value: unknown): readonly unknown[] {
+function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
@@ -23,7 +23,7 @@ t.test('the API surface', async (t) => {
 
   t.test('discovery lists all kinds, in both formats, with the preferred version first', async (t) => {
     const plain: string[] = [];
-    const groups = list((await call('GET', '/apis')).at('groups'));
+    const groups = asArray((await call('GET', '/apis')).at('groups'));
     const named = groups.map((group) => pick(group, 'name'));
     t.equal(new Set(named).size, named.length, 'a group is listed once');
     const autoscaling = groups.find((group) => pick(group, 'name') === 'autoscaling');
@@ -35,21 +35,21 @@ t.test('the API surface', async (t) => {
     for (const served of [...groupVersions({}), { group: 'metrics.k8s.io', version: 'v1beta1' }]) {
       const groupVersion = groupVersionOf(served);
       const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
-      for (const resource of list((await call('GET', path)).at('resources')))
+      for (const resource of asArray((await call('GET', path)).at('resources')))
         plain.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
     }
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
     const aggregated: string[] = [];
     for (const root of ['/api', '/apis']) {
       const { json } = await call('GET', root, { headers: { accept } });
-      for (const item of list(pick(json, 'items')))
-        for (const version of list(pick(item, 'versions')))
-          for (const resource of list(pick(version, 'resources'))) {
+      for (const item of asArray(pick(json, 'items')))
+        for (const version of asArray(pick(item, 'versions')))
+          for (const resource of asArray(pick(version, 'resources'))) {
             const group = String(pick(item, 'metadata.name') ?? '');
             const head = groupVersionOf({ group, version: String(pick(version, 'version')) });
             const name = String(pick(resource, 'resource'));
             aggregated.push(`${head} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
-            for (const sub of list(pick(resource, 'subresources')))
+            for (const sub of asArray(pick(resource, 'subresources')))
               aggregated.push(
                 `${head} ${name}/${String(pick(sub, 'subresource'))} ${String(pick(sub, 'responseKind.kind'))}`,
               );
@@ -87,12 +87,12 @@ t.test('the API surface', async (t) => {
       maxReplicas: 3,
       targetCPUUtilizationPercentage: 60,
     };
-    const made = await call('POST', autoscalers('v1'), { body: { metadata: { name: 'h' }, spec } });
-    t.match(made.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, minReplicas: 1 } });
+    const created = await call('POST', autoscalers('v1'), { body: { metadata: { name: 'h' }, spec } });
+    t.match(created.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, minReplicas: 1 } });
     const v2 = await call('GET', `${autoscalers('v2')}/h`);
     t.match(v2.json, {
       apiVersion: 'autoscaling/v2',
-      metadata: { uid: made.at('metadata.uid') },
+      metadata: { uid: created.at('metadata.uid') },
       spec: { metrics: [{ resource: { name: 'cpu', target: { averageUtilization: 60 } } }] },
     });
     t.equal(v2.at('spec.targetCPUUtilizationPercentage'), undefined);
@@ -122,32 +122,34 @@ t.test('the API surface', async (t) => {
     await call('POST', events, {
       body: { metadata: { name: 'e' }, involvedObject, message: 'm', reason: 'R' },
     });
-    const others = '/apis/events.k8s.io/v1/namespaces/default/events';
-    const seen = await call('GET', others, { query: { fieldSelector: 'regarding.name=p' } });
+    const eventsV1 = '/apis/events.k8s.io/v1/namespaces/default/events';
+    const seen = await call('GET', eventsV1, { query: { fieldSelector: 'regarding.name=p' } });
     t.match(seen.at('items.0'), { note: 'm', regarding: involvedObject });
-    t.equal((await call('GET', others, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
+    t.equal((await call('GET', eventsV1, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
     t.equal((await call('GET', events, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
   });
 
   t.test('a Job selects its pods by its uid, and orphans them by default when it is deleted', async (t) => {
-    const made = await call('POST', jobs, { body: { metadata: { name: 'j' }, spec: { template: once } } });
-    const uid = made.at('metadata.uid');
+    const created = await call('POST', jobs, {
+      body: { metadata: { name: 'j' }, spec: { template: jobTemplate } },
+    });
+    const uid = created.at('metadata.uid');
     const jobLabels = { 'batch.kubernetes.io/controller-uid': uid };
-    t.same(made.at('spec.selector'), { matchLabels: jobLabels });
-    t.match(made.at('spec.template.metadata.labels'), {
+    t.same(created.at('spec.selector'), { matchLabels: jobLabels });
+    t.match(created.at('spec.template.metadata.labels'), {
       ...jobLabels,
       'batch.kubernetes.io/job-name': 'j',
       'job-name': 'j',
     });
-    t.match(made.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
+    t.match(created.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
     const changed = await call('PATCH', `${jobs}/j`, {
       body: { spec: { template: { spec: { schedulerName: 'x' } } } },
       headers: merge,
     });
-    t.match(failed(changed), [422, /spec.template: Invalid value: .*: field is immutable/]);
+    t.match(codeAndMessage(changed), [422, /spec.template: Invalid value: .*: field is immutable/]);
     const deleted = await call('DELETE', `${jobs}/j`);
     t.same(deleted.at('metadata.finalizers'), ['orphan']);
-    const manual = { template: { metadata: { labels: { a: 'b' } }, ...once }, manualSelector: true };
+    const manual = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
     const chosen = await call('POST', jobs, {
       body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },
     });
@@ -165,13 +167,13 @@ t.test('the API surface', async (t) => {
       groups: ['g'],
     };
     const user = { name: 'jane', groups: ['system:masters'], extra: { a: ['b'] } };
-    const made = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
-    t.match(made.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
+    const created = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
+    t.match(created.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
     const approved = { type: 'Approved', status: 'True', reason: 'Test' };
     const conditions = [approved, { type: 'Other', status: 'True' }];
     const certificate = btoa(server.caPem);
     const status = { conditions, certificate };
-    const body = { ...propertiesOf(made.json), spec: { ...spec, username: 'root' }, status };
+    const body = { ...propertiesOf(created.json), spec: { ...spec, username: 'root' }, status };
     const put = await call('PUT', `${path}/c/approval`, { body });
     t.equal(put.at('spec.username'), 'jane');
     t.match(put.at('status'), { conditions, certificate: undefined });
@@ -232,8 +234,8 @@ t.test('the API surface', async (t) => {
     });
     const names = { plural: 'things', kind: 'Thing' };
     const spec = { group: 'example.com', scope: 'Cluster', names, versions: [version('v1', true)] };
-    const made = await call('POST', path, { body: { metadata: { name: 'things.example.com' }, spec } });
-    t.match(made.json, {
+    const created = await call('POST', path, { body: { metadata: { name: 'things.example.com' }, spec } });
+    t.match(created.json, {
       spec: { names: { singular: 'thing', listKind: 'ThingList' }, conversion: { strategy: 'None' } },
       status: { storedVersions: ['v1'] },
     });
@@ -264,6 +266,6 @@ t.test('the API surface', async (t) => {
     const nobody = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
       body: { spec: {} },
     });
-    t.match(failed(nobody), [422, /at least one of user or group must be specified/]);
+    t.match(codeAndMessage(nobody), [422, /at least one of user or group must be specified/]);
   });
 });

@@ -1,6 +1,12 @@
 import { parseVersion } from '@kubelab/api';
 import t from 'tap';
-import { type ApiResult, type CallOptions, eventually, serverOf, startServer } from '../harness.js';
+import {
+  type ApiResult,
+  type CallOptions,
+  eventually,
+  readyServerWithVersion,
+  startServer,
+} from '../harness.js';
 import { samples } from '../samples.js';
 
 const core = '/api/v1/namespaces/default';
@@ -9,7 +15,7 @@ const containers = [{ name: 'c', image: 'i' }];
 
 t.test('several versions in one process', async (t) => {
   const servers = await Promise.all(
-    ['1.34', '1.36', '1.37-lenient'].map((text) => serverOf(parseVersion(text))),
+    ['1.34', '1.36', '1.37-lenient'].map((text) => readyServerWithVersion(parseVersion(text))),
   );
   t.teardown(() => Promise.all(servers.map((server) => server.stop())));
   const request = async (
@@ -130,11 +136,11 @@ t.test('several versions in one process', async (t) => {
 });
 
 t.test('a higher version takes over a store, and a lower one refuses it', async (t) => {
-  const old = await serverOf(parseVersion('1.34'));
+  const old = await readyServerWithVersion(parseVersion('1.34'));
   const made = await old.call('POST', `${core}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },
   });
-  const upgraded = await serverOf(parseVersion('1.37'), old.store);
+  const upgraded = await readyServerWithVersion(parseVersion('1.37'), old.store);
   const lower = await startServer(old.store);
   t.teardown(() => Promise.all([old, upgraded, lower].map((server) => server.stop())));
   t.same((await upgraded.call('PUT', `${core}/pods/a`, { body: made.json })).json, made.json);

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, pick, readyServer } from '../harness.js';
-import { configMaps, watching } from '../watching.js';
+import { configMaps, startWatch } from '../watching.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
 
@@ -63,7 +63,7 @@ t.test('lists and watches', async (t) => {
   t.test('a watch continues after a list without a gap, with the trace of each write', async (t) => {
     const resourceVersion = await revisionOf();
     const made = await create('w1');
-    const watch = await watching(server, { resourceVersion });
+    const watch = await startWatch(server, { resourceVersion });
     await label('w1', { x: 'y' });
     const labelled = await call('GET', `${configMaps}/w1`);
     await call('DELETE', `${configMaps}/w1`);
@@ -80,7 +80,7 @@ t.test('lists and watches', async (t) => {
     async (t) => {
       await create('s1', { tier: 'x' });
       const resourceVersion = await revisionOf();
-      const watch = await watching(server, { resourceVersion, labelSelector: 'tier=x' });
+      const watch = await startWatch(server, { resourceVersion, labelSelector: 'tier=x' });
       await create('unseen');
       await label('s1', { tier: 'y' });
       await label('s1', { tier: 'x' });
@@ -93,7 +93,7 @@ t.test('lists and watches', async (t) => {
 
   t.test('a watch as a Table sends the column definitions once', async (t) => {
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
-    const watch = await watching(server, { resourceVersion: await revisionOf() }, accept);
+    const watch = await startWatch(server, { resourceVersion: await revisionOf() }, accept);
     await create('t1');
     await create('t2');
     await eventually('two events', () => watch.events.length >= 2);
@@ -110,7 +110,7 @@ t.test('lists and watches', async (t) => {
       timeoutSeconds: '1',
       fieldSelector: 'metadata.name=t1',
     };
-    const watch = await watching(server, query);
+    const watch = await startWatch(server, query);
     await watch.ended;
     t.same(
       watch.events.map((event) => event.type),
@@ -121,13 +121,13 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test('a cache that missed events ends its watches, and recovers', async (t) => {
-    const watch = await watching(server, { resourceVersion: await revisionOf() });
+    const watch = await startWatch(server, { resourceVersion: await revisionOf() });
     store.breakWatches();
     await watch.ended;
     t.match(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
     await create('after');
     t.match((await call('GET', configMaps)).text, '"name":"after"');
-    const old = await watching(server, { resourceVersion: '2' });
+    const old = await startWatch(server, { resourceVersion: '2' });
     await old.ended;
     t.match(old.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
   });

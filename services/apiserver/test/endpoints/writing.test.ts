@@ -6,8 +6,8 @@ const pods = `${v1}/pods`;
 const maps = `${v1}/configmaps`;
 const merge = { 'content-type': 'application/merge-patch+json' };
 const json = { 'content-type': 'application/json-patch+json' };
-const all = { dryRun: 'All' };
-const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
+const dryRunAll = { dryRun: 'All' };
+const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const pod = (name: string, more: object = {}, labels: object = {}) => ({
   metadata: { name, labels },
   spec: {
@@ -19,35 +19,35 @@ t.test('writing', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const make = async (path: string, body: object) => {
+  const create = async (path: string, body: object) => {
     const response = await call('POST', path, { body });
-    t.equal(response.code, 201, failed(response));
+    t.equal(response.code, 201, codeAndMessage(response));
     return response;
   };
 
   t.test('a dry run writes nothing', async (t) => {
-    await make(maps, { metadata: { name: 'kept' }, data: { a: '1' } });
-    await make(pods, pod('kept'));
-    const before = async () => [
+    await create(maps, { metadata: { name: 'kept' }, data: { a: '1' } });
+    await create(pods, pod('kept'));
+    const readState = async () => [
       (await call('GET', `${maps}/kept`)).text,
       (await call('GET', `${pods}/kept`)).text,
       (await call('GET', maps)).at('items.length'),
     ];
-    const was = await before();
+    const initialState = await readState();
     const body = { metadata: { name: 'new' }, data: {} };
-    t.equal((await call('POST', maps, { body, query: all })).code, 201);
+    t.equal((await call('POST', maps, { body, query: dryRunAll })).code, 201);
     t.equal(
-      (await call('PUT', `${maps}/kept`, { body: { metadata: { name: 'kept' } }, query: all })).code,
+      (await call('PUT', `${maps}/kept`, { body: { metadata: { name: 'kept' } }, query: dryRunAll })).code,
       200,
     );
     const patch = { data: { a: '2' } };
-    const patched = await call('PATCH', `${maps}/kept`, { body: patch, headers: merge, query: all });
+    const patched = await call('PATCH', `${maps}/kept`, { body: patch, headers: merge, query: dryRunAll });
     t.match(patched.json, patch, 'the response shows the patched object');
     const apply = { 'content-type': 'application/apply-patch+yaml' };
     const intent = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { b: '1' } };
-    const query = { ...all, fieldManager: 'm' };
+    const query = { ...dryRunAll, fieldManager: 'm' };
     t.equal((await call('PATCH', `${maps}/kept`, { body: intent, headers: apply, query })).code, 200);
-    t.equal((await call('DELETE', `${maps}/kept`, { query: all })).code, 200);
+    t.equal((await call('DELETE', `${maps}/kept`, { query: dryRunAll })).code, 200);
     t.equal(
       (await call('DELETE', `${maps}/kept`, { body: { dryRun: ['All'] } })).code,
       200,
@@ -55,53 +55,59 @@ t.test('writing', async (t) => {
     );
     t.equal((await call('DELETE', maps, { body: { dryRun: ['All'] } })).code, 200);
     const binding = { metadata: { name: 'kept' }, target: { kind: 'Node', name: 'n' } };
-    t.equal((await call('POST', `${pods}/kept/binding`, { body: binding, query: all })).code, 201);
+    t.equal((await call('POST', `${pods}/kept/binding`, { body: binding, query: dryRunAll })).code, 201);
     t.equal(
-      (await call('POST', `${pods}/kept/eviction`, { body: { metadata: { name: 'kept' } }, query: all }))
-        .code,
+      (
+        await call('POST', `${pods}/kept/eviction`, {
+          body: { metadata: { name: 'kept' } },
+          query: dryRunAll,
+        })
+      ).code,
       201,
     );
     const status = { status: { phase: 'Running' } };
     t.equal(
-      (await call('PATCH', `${pods}/kept/status`, { body: status, headers: merge, query: all })).code,
+      (await call('PATCH', `${pods}/kept/status`, { body: status, headers: merge, query: dryRunAll })).code,
       200,
     );
-    t.same(await before(), was);
+    t.same(await readState(), initialState);
     const service = {
       metadata: { name: 's' },
       spec: { type: 'NodePort', ports: [{ port: 1, nodePort: 30_001 }] },
     };
-    t.equal((await call('POST', `${v1}/services`, { body: service, query: all })).code, 201);
+    t.equal((await call('POST', `${v1}/services`, { body: service, query: dryRunAll })).code, 201);
     t.equal(
       (await call('POST', `${v1}/services`, { body: service })).code,
       201,
       'the port was not allocated',
     );
     t.match(
-      failed(await call('POST', maps, { body, query: { dryRun: 'Some' } })),
+      codeAndMessage(await call('POST', maps, { body, query: { dryRun: 'Some' } })),
       /^422 CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: \["Some"\]: supported values: "All"$/,
     );
   });
 
   t.test('a write with a failed UID or resourceVersion precondition gets 409', async (t) => {
-    const made = await make(maps, { metadata: { name: 'p' } });
-    const uid = made.at('metadata.uid');
-    const wrong = (preconditions: object) => call('DELETE', `${maps}/p`, { body: { preconditions } });
+    const created = await create(maps, { metadata: { name: 'p' } });
+    const uid = created.at('metadata.uid');
+    const deleteWith = (preconditions: object) => call('DELETE', `${maps}/p`, { body: { preconditions } });
     t.equal(
-      failed(await wrong({ uid: 'other' })),
+      codeAndMessage(await deleteWith({ uid: 'other' })),
       '409 Operation cannot be fulfilled on ConfigMap "p": the UID in the precondition (other) does not match ' +
         `the UID in record (${uid}). The object might have been deleted and then recreated`,
     );
     t.match(
-      failed(await wrong({ resourceVersion: '1' })),
+      codeAndMessage(await deleteWith({ resourceVersion: '1' })),
       /^409 .*the ResourceVersion in the precondition \(1\) does not match .* in record \(\d+\)\. .* modified$/,
     );
     t.match(
-      failed(await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p', resourceVersion: '1' } } })),
+      codeAndMessage(
+        await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p', resourceVersion: '1' } } }),
+      ),
       /^409 .*the object has been modified; please apply your changes to the latest version and try again$/,
     );
     t.match(
-      failed(await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p', uid: 'other' } } })),
+      codeAndMessage(await call('PUT', `${maps}/p`, { body: { metadata: { name: 'p', uid: 'other' } } })),
       /^409 .*UID in precondition: other/,
     );
     t.equal(
@@ -114,32 +120,32 @@ t.test('writing', async (t) => {
   });
 
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {
-    await make(maps, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
+    await create(maps, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
     const gone = await call('DELETE', `${maps}/f`, { body: { propagationPolicy: 'Foreground' } });
     t.same(gone.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
     t.match(gone.at('metadata.deletionTimestamp'), /Z$/);
     t.equal(gone.at('metadata.deletionGracePeriodSeconds'), 0);
     const more = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
     t.match(
-      failed(await call('PATCH', `${maps}/f`, { body: more, headers: merge })),
+      codeAndMessage(await call('PATCH', `${maps}/f`, { body: more, headers: merge })),
       /^422 .*no new finalizers can be added if the object is being deleted, found new finalizers \[\]string\{"e.com\/y"\}/,
     );
     await call('PATCH', `${maps}/f`, { body: { metadata: { finalizers: null } }, headers: merge });
     t.equal((await call('GET', `${maps}/f`)).code, 404);
-    await make(maps, { metadata: { name: 'o' } });
+    await create(maps, { metadata: { name: 'o' } });
     const orphaned = await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Orphan' } });
     t.same(orphaned.at('metadata.finalizers'), ['orphan']);
-    await make(maps, { metadata: { name: 'older' } });
+    await create(maps, { metadata: { name: 'older' } });
     const older = await call('DELETE', `${maps}/older`, { body: { orphanDependents: true } });
     t.same(older.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
     t.match(
-      failed(await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Maybe' } })),
+      codeAndMessage(await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Maybe' } })),
       /propagationPolicy: Unsupported value: "Maybe"/,
     );
   });
 
   t.test('pods are deleted with a grace period; a collection is deleted by labels', async (t) => {
-    await make(pods, pod('bound'));
+    await create(pods, pod('bound'));
     await call('POST', `${pods}/bound/binding`, {
       body: { metadata: { name: 'bound' }, target: { name: 'n' } },
     });
@@ -147,18 +153,18 @@ t.test('writing', async (t) => {
       body: { metadata: { name: 'bound' }, target: { name: 'm' } },
     });
     t.equal(
-      failed(twice),
+      codeAndMessage(twice),
       '409 Operation cannot be fulfilled on pods/binding "bound": pod bound is already assigned to node "n"',
     );
-    const going = await call('DELETE', `${pods}/bound`);
-    t.equal(going.at('metadata.deletionGracePeriodSeconds'), 30);
+    const terminating = await call('DELETE', `${pods}/bound`);
+    t.equal(terminating.at('metadata.deletionGracePeriodSeconds'), 30);
     const sooner = await call('DELETE', `${pods}/bound`, { query: { gracePeriodSeconds: '5' } });
     t.equal(sooner.at('metadata.deletionGracePeriodSeconds'), 5);
     const later = await call('DELETE', `${pods}/bound`, { query: { gracePeriodSeconds: '50' } });
     t.equal(later.at('metadata.deletionGracePeriodSeconds'), 5, 'the grace period cannot be extended');
     t.equal((await call('DELETE', `${pods}/bound`, { query: { gracePeriodSeconds: '0' } })).code, 200);
     t.equal((await call('GET', `${pods}/bound`)).code, 404);
-    for (const color of ['red', 'blue']) await make(maps, { metadata: { name: color, labels: { color } } });
+    for (const color of ['red', 'blue']) await create(maps, { metadata: { name: color, labels: { color } } });
     await call('DELETE', maps, { query: { labelSelector: 'color=red' } });
     t.equal((await call('GET', `${maps}/red`)).code, 404);
     t.equal((await call('GET', `${maps}/blue`)).code, 200);
@@ -167,11 +173,11 @@ t.test('writing', async (t) => {
   t.test('generation counts changes of the spec, managedFields name the manager', async (t) => {
     const path = '/apis/apps/v1/namespaces/default/deployments';
     const template = { metadata: { labels: { a: 'b' } }, spec: pod('x').spec };
-    const made = await make(path, {
+    const created = await create(path, {
       metadata: { name: 'd' },
       spec: { selector: { matchLabels: { a: 'b' } }, template },
     });
-    t.equal(made.at('metadata.generation'), 1);
+    t.equal(created.at('metadata.generation'), 1);
     const labelled = await call('PATCH', `${path}/d`, {
       body: { metadata: { labels: { x: 'y' } } },
       headers: merge,
@@ -200,7 +206,7 @@ t.test('writing', async (t) => {
     t.ok(writers.some(([manager, sub]) => manager === 'controller' && sub === 'status'));
     t.ok(writers.some(([, sub]) => sub === 'scale'));
     t.match(
-      failed(
+      codeAndMessage(
         await call('PATCH', `${path}/d`, {
           body: { spec: { selector: { matchLabels: { a: 'c' } } } },
           headers: merge,
@@ -212,18 +218,18 @@ t.test('writing', async (t) => {
 
   t.test('evictions are granted one at a time, as the budget allows', async (t) => {
     const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
-    await make(budgets, {
+    await create(budgets, {
       metadata: { name: 'b' },
       spec: { minAvailable: 1, selector: { matchLabels: { app: 'a' } } },
     });
-    const running = async (name: string) => {
-      await make(pods, pod(name, {}, { app: 'a' }));
-      await make(`${pods}/${name}/binding`, { metadata: { name }, target: { kind: 'Node', name: 'n' } });
+    const createRunningPod = async (name: string) => {
+      await create(pods, pod(name, {}, { app: 'a' }));
+      await create(`${pods}/${name}/binding`, { metadata: { name }, target: { kind: 'Node', name: 'n' } });
       const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
       await call('PATCH', `${pods}/${name}/status`, { body: { status }, headers: merge });
     };
-    await running('one');
-    await running('two');
+    await createRunningPod('one');
+    await createRunningPod('two');
     const evict = (name: string) =>
       call('POST', `${pods}/${name}/eviction`, { body: { metadata: { name } } });
     await eventually('the budget is in effect', async () => (await evict('one')).code === 429);
@@ -258,7 +264,7 @@ t.test('writing', async (t) => {
       (await call('GET', `${pods}/${name}`)).at('status.conditions');
     const disrupted = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
     t.match(await conditionsOf('one'), [{ type: 'Ready' }, disrupted]);
-    t.match(failed(await evict('two')), '429 Cannot evict pod');
+    t.match(codeAndMessage(await evict('two')), '429 Cannot evict pod');
     t.match(await conditionsOf('two'), [{ type: 'Ready' }]);
     t.match(
       (await evict('two')).at('details.causes.0.message'),
@@ -271,7 +277,7 @@ t.test('writing', async (t) => {
   });
 
   t.test('subresources add containers to a running pod, and resize it', async (t) => {
-    await make(pods, pod('live'));
+    await create(pods, pod('live'));
     const debug = {
       spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
     };
@@ -280,15 +286,17 @@ t.test('writing', async (t) => {
       body: debug,
       headers: strategic,
     });
-    t.equal(added.code, 200, failed(added));
+    t.equal(added.code, 200, codeAndMessage(added));
     t.match(added.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
     const none = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
     t.match(
-      failed(await call('PATCH', `${pods}/live/ephemeralcontainers`, { body: none, headers: json })),
+      codeAndMessage(await call('PATCH', `${pods}/live/ephemeralcontainers`, { body: none, headers: json })),
       /^422 .*spec.ephemeralContainers: Forbidden: existing ephemeral containers "debug" may not be removed/,
     );
     t.match(
-      failed(await call('PATCH', `${pods}/live`, { body: { spec: { hostname: 'x' } }, headers: merge })),
+      codeAndMessage(
+        await call('PATCH', `${pods}/live`, { body: { spec: { hostname: 'x' } }, headers: merge }),
+      ),
       /^422 .*pod updates may not change fields other than/,
     );
     const resize = (resources: object) =>
@@ -297,15 +305,15 @@ t.test('writing', async (t) => {
         headers: strategic,
       });
     const resized = await resize({ requests: { cpu: '200m' } });
-    t.equal(resized.at('spec.containers.0.resources.requests.cpu'), '200m', failed(resized));
+    t.equal(resized.at('spec.containers.0.resources.requests.cpu'), '200m', codeAndMessage(resized));
     t.match(
-      failed(
+      codeAndMessage(
         await resize({ limits: { cpu: '200m', memory: '1Mi' }, requests: { cpu: '200m', memory: '1Mi' } }),
       ),
       /Pod QOS Class may not change as a result of resizing/,
     );
     t.match(
-      failed(await resize({ requests: { 'ephemeral-storage': '1' } })),
+      codeAndMessage(await resize({ requests: { 'ephemeral-storage': '1' } })),
       /only cpu and memory resources are mutable/,
     );
   });
@@ -314,10 +322,10 @@ t.test('writing', async (t) => {
 t.test('if a generated name exists, another one is generated', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const made = await Promise.all(
+  const created = await Promise.all(
     Array.from({ length: 20 }, () =>
       server.call('POST', maps, { body: { metadata: { generateName: 'g-' } } }),
     ),
   );
-  t.equal(new Set(made.map((response) => response.at('metadata.name'))).size, 20);
+  t.equal(new Set(created.map((response) => response.at('metadata.name'))).size, 20);
 });

@@ -9,17 +9,17 @@ import { createInProcessTransport } from '../../src/index.js';
 import { admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
 import { startExtension, type TestExtension } from './extension-server.js';
 
-const services = '/apis/apiregistration.k8s.io/v1/apiservices';
+const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
 const name = 'v1alpha1.wardle.example.com';
 const flunders = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders';
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
-function list(value: unknown): readonly unknown[] {
+function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-async function available({ call }: TestServer, which = name): Promise<string> {
-  const conditions = list((await call('GET', `${services}/${which}`)).at('status.conditions'));
+async function availabilityOf({ call }: TestServer, which = name): Promise<string> {
+  const conditions = asArray((await call('GET', `${apiServices}/${which}`)).at('status.conditions'));
   const [available] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
   return `${pick(available, 'status')} ${pick(available, 'reason')}`;
 }
@@ -44,19 +44,23 @@ t.test('an extension apiserver', async (t) => {
   const server = await readyServer();
   const { call, world } = server;
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-extension-'));
-  const trust = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
-  await eventually('the CA is published', async () => (await call('GET', trust)).code === 200);
-  const published = await call('GET', trust);
-  const caOf = (key: string) => String(propertiesOf(published.at('data'))[key]);
-  const extension: TestExtension = await startExtension(world, folder, caOf('requestheader-client-ca-file'));
+  const authConfigPath = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
+  await eventually('the CA is published', async () => (await call('GET', authConfigPath)).code === 200);
+  const published = await call('GET', authConfigPath);
+  const publishedValue = (key: string) => String(propertiesOf(published.at('data'))[key]);
+  const extension: TestExtension = await startExtension(
+    world,
+    folder,
+    publishedValue('requestheader-client-ca-file'),
+  );
   t.teardown(async () => {
     await extension.close();
     await server.stop();
     rmSync(folder, { recursive: true, force: true });
   });
-  t.equal(caOf('client-ca-file'), server.caPem);
-  t.equal(caOf('requestheader-username-headers'), '["X-Remote-User"]');
-  t.equal(caOf('requestheader-allowed-names'), '["apiserver-0"]');
+  t.equal(publishedValue('client-ca-file'), server.caPem);
+  t.equal(publishedValue('requestheader-username-headers'), '["X-Remote-User"]');
+  t.equal(publishedValue('requestheader-allowed-names'), '["apiserver-0"]');
 
   t.test('conditions explain why an API service is unavailable, until it is available', async (t) => {
     const reference = { name: 'wardle', namespace: 'default' };
@@ -68,24 +72,31 @@ t.test('an extension apiserver', async (t) => {
       versionPriority: 200,
       caBundle: extension.caBundle,
     };
-    await post(server, services, { metadata: { name }, spec });
-    await eventually('no Service', async () => (await available(server)) === 'False ServiceNotFound');
+    await post(server, apiServices, { metadata: { name }, spec });
+    await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
     const refused = await call('GET', flunders);
     t.same([refused.code, refused.text], [503, 'service unavailable\n']);
     await post(server, '/api/v1/namespaces/default/services', service);
-    await eventually('no slices', async () => (await available(server)) === 'False EndpointsNotFound');
+    await eventually('no slices', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     extension.discoveryCode = 500;
     const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
     await post(server, slices, { ...slice(extension.port), endpoints: [] });
-    await eventually('no endpoints', async () => (await available(server)) === 'False MissingEndpoints');
+    await eventually('no endpoints', async () => (await availabilityOf(server)) === 'False MissingEndpoints');
     await call('PUT', `${slices}/wardle`, { body: slice(extension.port) });
-    await eventually('bad answer', async () => (await available(server)) === 'False FailedDiscoveryCheck');
+    await eventually(
+      'bad answer',
+      async () => (await availabilityOf(server)) === 'False FailedDiscoveryCheck',
+    );
     extension.discoveryCode = 200;
-    await eventually('available', async () => (await available(server)) === 'True Passed');
-    const table = await call('GET', `${services}/${name}`, {
+    await eventually('available', async () => (await availabilityOf(server)) === 'True Passed');
+    const table = await call('GET', `${apiServices}/${name}`, {
       headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
-    t.same(list(pick(list(table.at('rows'))[0], 'cells')).slice(0, 3), [name, 'default/wardle', 'True']);
+    t.same(asArray(pick(asArray(table.at('rows'))[0], 'cells')).slice(0, 3), [
+      name,
+      'default/wardle',
+      'True',
+    ]);
   });
 
   t.test('an extension API gets requests with the identity of the user', async (t) => {
@@ -181,22 +192,22 @@ t.test('an extension apiserver', async (t) => {
     const { certPem: cert, keyPem: key } = server.identities.admin ?? {};
     const url = `wss://localhost:${server.apiserver.secureAddress.port}${flunders}/one/connect`;
     const socket = new WebSocket(url, { cert, key, ca: server.caPem });
-    const heard = await new Promise((resolve, reject) => {
+    const received = await new Promise((resolve, reject) => {
       socket.on('error', reject);
       socket.on('open', () => socket.send('hello'));
       socket.on('message', (data) => resolve(String(data)));
     });
     socket.terminate();
-    t.equal(heard, 'kubernetes-admin: hello');
+    t.equal(received, 'kubernetes-admin: hello');
   });
 
   t.test('discovery and OpenAPI include an extension API', async (t) => {
-    const groups = list((await call('GET', '/apis')).at('groups')).map((group) => pick(group, 'name'));
+    const groups = asArray((await call('GET', '/apis')).at('groups')).map((group) => pick(group, 'name'));
     t.ok(groups.includes('wardle.example.com'));
     t.equal((await call('GET', '/apis/wardle.example.com')).at('preferredVersion.version'), 'v1alpha1');
     t.equal((await call('GET', '/apis/wardle.example.com/v1alpha1')).at('kind'), 'APIResourceList');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const found = list(all.at('items')).find(
+    const found = asArray(all.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.match(pick(found, 'versions.0'), {
@@ -228,13 +239,13 @@ t.test('an extension apiserver', async (t) => {
   t.test('discovery marks a server that no longer responds as stale', async (t) => {
     await extension.close();
     await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
-    await eventually('unavailable', async () => (await available(server)) === 'False EndpointsNotFound');
+    await eventually('unavailable', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const found = list(all.at('items')).find(
+    const found = asArray(all.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.equal(pick(found, 'versions.0.freshness'), 'Stale');
-    t.equal((await call('DELETE', `${services}/${name}`)).code, 200);
+    t.equal((await call('DELETE', `${apiServices}/${name}`)).code, 200);
     await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });
 
@@ -248,11 +259,14 @@ t.test('an extension apiserver', async (t) => {
       subjects,
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
     });
-    t.equal((await call('GET', trust, { user })).code, 403);
+    t.equal((await call('GET', authConfigPath, { user })).code, 403);
     await post(server, `${rbac}/clusterrolebindings`, bind('ClusterRole', 'system:auth-delegator'));
     const reader = bind('Role', 'extension-apiserver-authentication-reader');
     await post(server, `${rbac}/namespaces/kube-system/rolebindings`, reader);
-    await eventually('access is granted', async () => (await call('GET', trust, { user })).code === 200);
+    await eventually(
+      'access is granted',
+      async () => (await call('GET', authConfigPath, { user })).code === 200,
+    );
     await post(server, '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'caller' } });
     const token = await call('POST', '/api/v1/namespaces/default/serviceaccounts/caller/token', { body: {} });
     const review = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
@@ -273,10 +287,13 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  await eventually('v1.apps is Local', async () => (await available(server, 'v1.apps')) === 'True Local');
-  t.equal((await call('GET', `${services}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
-  t.equal((await call('DELETE', `${services}/v1.apps`)).code, 200);
-  await eventually('again', async () => (await available(server, 'v1.apps')) === 'True Local');
+  await eventually(
+    'v1.apps is Local',
+    async () => (await availabilityOf(server, 'v1.apps')) === 'True Local',
+  );
+  t.equal((await call('GET', `${apiServices}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
+  t.equal((await call('DELETE', `${apiServices}/v1.apps`)).code, 200);
+  await eventually('again', async () => (await availabilityOf(server, 'v1.apps')) === 'True Local');
 
   const plural = 'lamps';
   const schema = { openAPIV3Schema: { type: 'object' } };
@@ -291,15 +308,15 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   });
   await eventually(
     'of a definition',
-    async () => (await available(server, 'v1.example.com')) === 'True Local',
+    async () => (await availabilityOf(server, 'v1.example.com')) === 'True Local',
   );
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
-  await eventually('removed', async () => (await call('GET', `${services}/v1.example.com`)).code === 404);
+  await eventually('removed', async () => (await call('GET', `${apiServices}/v1.example.com`)).code === 404);
 
   const metrics = { name: 'v1beta1.metrics.k8s.io' };
   const nodes = '/apis/metrics.k8s.io/v1beta1/nodes';
   t.equal((await call('GET', nodes)).at('kind'), 'NodeMetricsList');
-  await post(server, services, {
+  await post(server, apiServices, {
     metadata: metrics,
     spec: {
       group: 'metrics.k8s.io',
@@ -311,6 +328,6 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     },
   });
   await eventually('proxied to metrics-server', async () => (await call('GET', nodes)).code === 503);
-  await call('DELETE', `${services}/${metrics.name}`);
+  await call('DELETE', `${apiServices}/${metrics.name}`);
   await eventually('the built-in API is back', async () => (await call('GET', nodes)).code === 200);
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
-import { collection, cronTab, cronTabs, definition, text } from './cron-tabs.js';
+import { collection, crdOf, cronTab, cronTabs, text } from './cron-tabs.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
@@ -17,13 +17,13 @@ t.test('changing a CRD that has stored objects', async (t) => {
     call('PATCH', path, { headers: apply, query: { fieldManager }, body });
   let changes = 0;
   /** Applies the CRD with a new marker version, and waits until that version is served. */
-  const define = async (properties: object) => {
+  const applyCrd = async (properties: object) => {
     changes += 1;
     const schema = {
       openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
     };
     const marker = `v2alpha${changes}`;
-    const body = definition(
+    const body = crdOf(
       cronTabs,
       ['v1', marker].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
     );
@@ -41,11 +41,11 @@ t.test('changing a CRD that has stored objects', async (t) => {
   };
 
   await t.test('an empty patch stores new defaults and drops pruned fields', async (t) => {
-    await define({ a: text, b: text });
+    await applyCrd({ a: text, b: text });
     await create('forms', { a: 'old' });
-    await define({ b: { ...text, default: 'new' } });
+    await applyCrd({ b: { ...text, default: 'new' } });
     await patch('forms', {});
-    await define({ a: text, b: text });
+    await applyCrd({ a: text, b: text });
     t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
   });
 
@@ -57,7 +57,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
       storage: name === 'v1',
       schema: { openAPIV3Schema: { type: 'object', properties } },
     });
-    const body = definition(names, [version('v1', { a: text }), version('v2', { a: text, b: text })], 'a.io');
+    const body = crdOf(names, [version('v1', { a: text }), version('v2', { a: text, b: text })], 'a.io');
     await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
     const olds = '/apis/a.io/v2/namespaces/default/olds';
     await eventually('served', async () => (await call('GET', olds)).code === 200);
@@ -80,10 +80,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('unchanged values may break new rules', async (t) => {
-    await define({ tags: list });
+    await applyCrd({ tags: list });
     await create('rules', { tags: ['a', 'a'] });
     const items = { ...text, 'x-kubernetes-validations': [{ rule: "self != 'a'" }] };
-    await define({ tags: { ...list, items, 'x-kubernetes-list-type': 'set' } });
+    await applyCrd({ tags: { ...list, items, 'x-kubernetes-list-type': 'set' } });
     t.match(await patch('rules', { metadata: { labels: { a: 'b' } } }), {
       code: 200,
       headers: { warning: /tags\[1\].*failed rule/ },
@@ -94,7 +94,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
 
   await t.test('rules ignore the order of a set, and add to it without repetition', async (t) => {
     const rules = [{ rule: 'self == oldSelf' }, { rule: 'size(self + self) == size(self)' }];
-    await define({ tags: { ...list, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
+    await applyCrd({ tags: { ...list, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
     await create('order', { tags: ['a', 'b'] });
     t.equal((await patch('order', { spec: { tags: ['b', 'a'] } })).code, 200);
     t.equal((await patch('order', { spec: { tags: ['b', 'c'] } })).code, 422);
@@ -104,16 +104,16 @@ t.test('changing a CRD that has stored objects', async (t) => {
     const map = { type: 'object', additionalProperties: text };
     const set = (name: string) =>
       applyAs(name, `${collection}/owners`, cronTab('owners', { map: { [name]: '' } }));
-    await define({ map });
+    await applyCrd({ map });
     await set('a');
-    await define({ map: { ...map, 'x-kubernetes-map-type': 'atomic' } });
+    await applyCrd({ map: { ...map, 'x-kubernetes-map-type': 'atomic' } });
     t.equal((await set('b')).code, 409);
   });
 
   await t.test('an older CRD cannot take a name that a newer CRD holds', async (t) => {
     const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const definitionPath = `${definitions}/crontabs.stable.example.com`;
-    await call('POST', definitions, { body: definition({ plural: 'others', kind: 'Other' }) });
+    await call('POST', definitions, { body: crdOf({ plural: 'others', kind: 'Other' }) });
     await eventually(
       'served',
       async () => (await call('GET', collection.replace('crontabs', 'others'))).code === 200,
@@ -126,12 +126,14 @@ t.test('changing a CRD that has stored objects', async (t) => {
   });
 
   await t.test('formats, defaults and embedded objects are checked', async (t) => {
-    t.match((await define({ a: { ...text, format: 'colour' } })).headers.warning, 'unrecognized format');
-    const refused = await define({
+    t.match((await applyCrd({ a: { ...text, format: 'colour' } })).headers.warning, 'unrecognized format');
+    const refused = await applyCrd({
       a: { ...text, default: 'a', 'x-kubernetes-validations': [{ rule: "self != 'a'" }] },
     });
     t.match(refused.at('message'), /default: .*failed rule/);
-    await define({ a: { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { b: text } } });
+    await applyCrd({
+      a: { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { b: text } },
+    });
     t.equal((await create('new', { a: { apiVersion: 'v1', kind: 1 } })).code, 400);
     t.equal(
       (await create('new', { a: { apiVersion: 'v1', kind: 'A', metadata: { name: 'a/b' } } })).code,

@@ -7,7 +7,7 @@ import { type ApiResult, admin, eventually, pick, readyServer, type TestServer }
  * Tests use a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1
  * has `host: a` and `port: "1"`.
  */
-const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const group = 'stable.example.com';
 const v1 = `/apis/${group}/v1/namespaces/default/crontabs`;
 const beta = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
@@ -39,7 +39,7 @@ const versions = (stored: 'v1' | 'v1beta1') => [
   versionOf('v1beta1', stored === 'v1beta1', { hostPort: text, note: text }),
 ];
 
-function converted(object: Item, apiVersion: string): Item {
+function convertObject(object: Item, apiVersion: string): Item {
   const { hostPort = '', host = '', port = '', ...others } = object.spec;
   const [first = '', second = ''] = hostPort.split(':');
   const spec: Record<string, string> = apiVersion.endsWith('/v1')
@@ -49,11 +49,11 @@ function converted(object: Item, apiVersion: string): Item {
 }
 
 /** Starts an apiserver and a webhook. A test may replace how the webhook responds. */
-async function begin(test: { teardown(work: () => Promise<void>): void }) {
+async function startWithWebhook(test: { teardown(work: () => Promise<void>): void }) {
   const requests: Request[] = [];
   const well = ({ objects, desiredAPIVersion }: Request): object => ({
     result: { status: 'Success' },
-    convertedObjects: objects.map((object) => converted(object, desiredAPIVersion)),
+    convertedObjects: objects.map((object) => convertObject(object, desiredAPIVersion)),
   });
   const state = { well, respond: well, code: 200 };
   const hook = await startWebhook((body) => {
@@ -72,13 +72,13 @@ async function begin(test: { teardown(work: () => Promise<void>): void }) {
   const clientConfig = { url: `${hook.url}/convert`, caBundle: hook.caBundle };
   const names = { plural: 'crontabs', kind: 'CronTab' };
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
-  const made = await server.call('POST', definitions, {
+  const created = await server.call('POST', crds, {
     body: {
       metadata: { name: `crontabs.${group}` },
       spec: { group, scope: 'Namespaced', names, versions: versions('v1'), conversion },
     },
   });
-  if (made.code !== 201) throw new Error(made.text);
+  if (created.code !== 201) throw new Error(created.text);
   await eventually('served', async () => (await server.call('GET', v1)).code === 200);
   return { server, hook, state, requests, call: server.call };
 }
@@ -99,12 +99,16 @@ async function storedSpec({ store }: TestServer, name: string): Promise<unknown>
 }
 
 t.test('objects are converted for writes, reads and lists', async (t) => {
-  const { server, call, requests } = await begin(t);
-  const made = await call('POST', beta, { body: cronTab('a', 'x:1') });
-  t.equal(made.code, 201, outcome(made));
-  t.match(made.json, { apiVersion: `${group}/v1beta1`, metadata: { name: 'a' }, spec: { hostPort: 'x:1' } });
-  t.match(made.at('metadata.resourceVersion'), /^\d+$/);
-  t.same(made.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
+  const { server, call, requests } = await startWithWebhook(t);
+  const created = await call('POST', beta, { body: cronTab('a', 'x:1') });
+  t.equal(created.code, 201, outcome(created));
+  t.match(created.json, {
+    apiVersion: `${group}/v1beta1`,
+    metadata: { name: 'a' },
+    spec: { hostPort: 'x:1' },
+  });
+  t.match(created.at('metadata.resourceVersion'), /^\d+$/);
+  t.same(created.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
   t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
   t.same(
     requests.map(({ desiredAPIVersion, objects }) => [desiredAPIVersion, objects.length]),
@@ -146,7 +150,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 });
 
 t.test('scaling takes ownership of the replicas field, even if its name differs by version', async (t) => {
-  const { call, state } = await begin(t);
+  const { call, state } = await startWithWebhook(t);
   state.respond = ({ objects, desiredAPIVersion: apiVersion }) => ({
     result: { status: 'Success' },
     convertedObjects: objects.map(({ spec, ...object }) => ({
@@ -160,7 +164,7 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
     subresources: { scale: { specReplicasPath: `.spec.${field}`, statusReplicasPath: '.status.replicas' } },
   });
   const body = { spec: { versions: [scalable('v1', 'size'), scalable('v1beta1', 'count')] } };
-  await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge });
+  await call('PATCH', `${crds}/crontabs.${group}`, { body, headers: merge });
   await eventually('scalable', async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
   const apply = () =>
     call('PATCH', `${v1}/a`, {
@@ -175,7 +179,7 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
 });
 
 t.test('watches deliver converted objects in order', async (t) => {
-  const { server, call } = await begin(t);
+  const { server, call } = await startWithWebhook(t);
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const stop = new AbortController();
@@ -206,7 +210,7 @@ t.test('watches deliver converted objects in order', async (t) => {
 t.test(
   'a conversion webhook that does not respond affects only objects that need a conversion',
   async (t) => {
-    const { server, hook, call } = await begin(t);
+    const { server, hook, call } = await startWithWebhook(t);
     await call('POST', beta, { body: cronTab('a', 'x:1') });
     t.equal((await call('GET', beta)).code, 200);
     const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
@@ -223,9 +227,9 @@ t.test(
       return events;
     })();
     await hook.close();
-    const why =
+    const expectedError =
       /^500 conversion webhook for stable.example.com\/v1beta1, Kind=CronTab failed: Post "https:\/\/localhost:\d+\/convert\?timeout=30s": /;
-    t.match(outcome(await call('POST', beta, { body: cronTab('b', 'x:1') })), why);
+    t.match(outcome(await call('POST', beta, { body: cronTab('b', 'x:1') })), expectedError);
     t.match(
       outcome(await call('GET', `${beta}/a`)),
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
@@ -244,22 +248,22 @@ t.test(
 );
 
 t.test('without its conversion webhook, an object can be changed in its stored version', async (t) => {
-  const { hook, call } = await begin(t);
+  const { hook, call } = await startWithWebhook(t);
   await call('POST', beta, { body: cronTab('a', 'x:1'), query: { fieldManager: 'old' } });
   await hook.close();
   const query = { fieldManager: 'new' };
   const changed = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
   t.same([changed.code, changed.at('spec.port')], [200, '2'], outcome(changed));
-  const owners = changed.at('metadata.managedFields') as { manager: string }[];
-  t.same(owners.map(({ manager }) => manager).sort(), ['new', 'old']);
+  const managedFields = changed.at('metadata.managedFields') as { manager: string }[];
+  t.same(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
 
 t.test('objects that cannot be converted do not matter to other namespaces', async (t) => {
-  const { hook, call } = await begin(t);
+  const { hook, call } = await startWithWebhook(t);
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
   const body = { spec: { versions: versions('v1beta1') } };
-  t.equal((await call('PATCH', `${definitions}/crontabs.${group}`, { body, headers: merge })).code, 200);
+  t.equal((await call('PATCH', `${crds}/crontabs.${group}`, { body, headers: merge })).code, 200);
   await eventually('the conversion fails', async () => (await call('GET', beta)).code === 500);
   const elsewhere = await call('GET', beta.replace('/default/', '/kube-public/'));
   t.same([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
@@ -269,14 +273,14 @@ t.test('objects that cannot be converted do not matter to other namespaces', asy
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
-  const { state, call } = await begin(t);
+  const { state, call } = await startWithWebhook(t);
   await call('POST', v1, {
     body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });
   const change = (edit: (object: Item) => unknown) => {
     state.respond = ({ objects, desiredAPIVersion }) => ({
       result: { status: 'Success' },
-      convertedObjects: objects.map((object) => edit(converted(object, desiredAPIVersion))),
+      convertedObjects: objects.map((object) => edit(convertObject(object, desiredAPIVersion))),
     });
   };
   const get = () => call('GET', `${beta}/a`);
@@ -286,7 +290,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   t.match(read.json, { metadata: { labels: { is: 'new' }, annotations: { a: 'b' }, generation: 1 } });
   t.equal(read.at('metadata.finalizers'), undefined);
 
-  const about = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
+  const errorPrefix = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
   const wrong: [(object: Item) => unknown, string][] = [
     [
       (object) => ({ ...object, metadata: { ...object.metadata, name: 'b' } }),
@@ -307,7 +311,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   ];
   for (const [edit, message] of wrong) {
     change(edit);
-    t.equal(outcome(await get()), `${about} ${message}`);
+    t.equal(outcome(await get()), `${errorPrefix} ${message}`);
   }
   const responses: [object, string][] = [
     [{ result: { status: 'Success' }, convertedObjects: [] }, 'returned 0 objects, expected 1'],
@@ -316,16 +320,16 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   ];
   for (const [response, message] of responses) {
     state.respond = () => response;
-    t.equal(outcome(await get()), `${about} ${message}`);
+    t.equal(outcome(await get()), `${errorPrefix} ${message}`);
   }
   state.code = 404;
-  t.equal(outcome(await get()), `${about} failed: the server could not find the requested resource`);
+  t.equal(outcome(await get()), `${errorPrefix} failed: the server could not find the requested resource`);
 });
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
-  const { server, call } = await begin(t);
+  const { server, call } = await startWithWebhook(t);
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
-  const changed = await call('PATCH', `${definitions}/crontabs.${group}`, {
+  const changed = await call('PATCH', `${crds}/crontabs.${group}`, {
     body: { spec: { versions: versions('v1beta1') } },
     headers: merge,
   });
@@ -350,14 +354,14 @@ t.test('objects stay readable after the storage version has changed', async (t) 
 });
 
 t.test('fields keep their owners in each version', async (t) => {
-  const { call } = await begin(t);
+  const { call } = await startWithWebhook(t);
   const apply = (version: string, manager: string, spec: object, more: object = {}, force = false) =>
     call('PATCH', `/apis/${group}/${version}/namespaces/default/crontabs/a`, {
       body: { apiVersion: `${group}/${version}`, kind: 'CronTab', metadata: { name: 'a', ...more }, spec },
       query: { fieldManager: manager, ...(force ? { force: 'true' } : {}) },
       headers: { 'content-type': 'application/apply-patch+yaml' },
     });
-  const owners = (response: ApiResult) => {
+  const fieldsByManager = (response: ApiResult) => {
     const entries = response.at('metadata.managedFields') as object[];
     const shown = entries.map((entry) => {
       const spec = pick(entry, 'fieldsV1.f:spec') as object | undefined;
@@ -367,39 +371,40 @@ t.test('fields keep their owners in each version', async (t) => {
     return Object.fromEntries(shown);
   };
   const first = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.same(owners(first), { new: 'v1 f:host f:port' }, outcome(first));
+  t.same(fieldsByManager(first), { new: 'v1 f:host f:port' }, outcome(first));
   const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
-  t.same(owners(shared), { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' }, outcome(shared));
+  t.same(
+    fieldsByManager(shared),
+    { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' },
+    outcome(shared),
+  );
   const conflict = 'Apply failed with 1 conflict: conflict with "old": .spec.hostPort';
   t.equal(outcome(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
   const same = await apply('v1', 'new', { host: 'x', port: '1' });
   t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), outcome(same));
 
   const moved = await apply('v1', 'old', { host: 'x' });
-  t.same(owners(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
+  t.same(fieldsByManager(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
   t.same(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
 
   await apply('v1beta1', 'old', { hostPort: 'x:1' });
   const forced = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
-  t.same(owners(forced), { new: 'v1 f:host f:port' }, outcome(forced));
+  t.same(fieldsByManager(forced), { new: 'v1 f:host f:port' }, outcome(forced));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
   const edited = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.same(owners(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
+  t.same(fieldsByManager(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
 });
 
 t.test('a CRD with an invalid caBundle is not served until it is corrected', async (t) => {
-  const { call, hook } = await begin(t);
+  const { call, hook } = await startWithWebhook(t);
   const other = 'other.example.com';
   const clientConfig = { url: `${hook.url}/convert`, caBundle: Buffer.from('later').toString('base64') };
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
   const names = { plural: 'crontabs', kind: 'CronTab' };
   const spec = { group: other, scope: 'Namespaced', names, versions: versions('v1'), conversion };
-  const path = `${definitions}/crontabs.${other}`;
-  t.equal(
-    (await call('POST', definitions, { body: { metadata: { name: `crontabs.${other}` }, spec } })).code,
-    201,
-  );
+  const path = `${crds}/crontabs.${other}`;
+  t.equal((await call('POST', crds, { body: { metadata: { name: `crontabs.${other}` }, spec } })).code, 201);
   await eventually('decided', async () => (await call('GET', path)).text.includes('"Established"'));
   t.match((await call('GET', path)).at('status.conditions'), [
     { type: 'NamesAccepted', status: 'True' },
@@ -419,9 +424,9 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
 });
 
 t.test('an object that is written back unchanged survives the removal of its first version', async (t) => {
-  const { server, call } = await begin(t);
+  const { server, call } = await startWithWebhook(t);
   const patch = (path: string, body: object) => call('PATCH', path, { headers: merge, body });
-  const definition = `${definitions}/crontabs.${group}`;
+  const definition = `${crds}/crontabs.${group}`;
   for (const name of ['a', 'forgotten']) await call('POST', beta, { body: cronTab(name, 'x:1') });
   const touch = async () => (await patch(`${beta}/a`, {})).at('metadata.resourceVersion');
   const first = await touch();

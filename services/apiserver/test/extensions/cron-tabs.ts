@@ -1,7 +1,7 @@
 /** A CRD, CronTab, that uses most features of schemas. */
 
 export const text = { type: 'string' };
-const whole = { type: 'integer' };
+const integer = { type: 'integer' };
 
 interface Names {
   readonly plural: string;
@@ -26,7 +26,7 @@ export const schema = {
           type: 'array',
           'x-kubernetes-list-type': 'map',
           'x-kubernetes-list-map-keys': ['name'],
-          items: { type: 'object', required: ['name'], properties: { name: text, port: whole } },
+          items: { type: 'object', required: ['name'], properties: { name: text, port: integer } },
         },
         routes: {
           type: 'array',
@@ -35,7 +35,7 @@ export const schema = {
           items: {
             type: 'object',
             required: ['port'],
-            properties: { port: whole, proto: { ...text, default: 'http' } },
+            properties: { port: integer, proto: { ...text, default: 'http' } },
           },
         },
         tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: text },
@@ -46,7 +46,7 @@ export const schema = {
         { rule: '!has(oldSelf.image) || self.image == oldSelf.image', message: 'image is immutable' },
       ],
     },
-    status: { type: 'object', properties: { replicas: whole, labelSelector: text } },
+    status: { type: 'object', properties: { replicas: integer, labelSelector: text } },
   },
 };
 export const version = {
@@ -77,11 +77,7 @@ export const cronTabs: Names = {
   categories: ['all'],
 };
 
-export function definition(
-  names: Names,
-  versions: readonly object[] = [version],
-  group = 'stable.example.com',
-) {
+export function crdOf(names: Names, versions: readonly object[] = [version], group = 'stable.example.com') {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

@@ -1,17 +1,17 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
-import { collection, cronTab, cronTabs, definition, schema, text, version } from './cron-tabs.js';
+import { collection, crdOf, cronTab, cronTabs, schema, text, version } from './cron-tabs.js';
 
-const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
-async function establish(server: TestServer, made: ReturnType<typeof definition>): Promise<void> {
-  const response = await server.call('POST', definitions, { body: made });
+async function createCrd(server: TestServer, crd: ReturnType<typeof crdOf>): Promise<void> {
+  const response = await server.call('POST', crds, { body: crd });
   if (response.code !== 201) throw new Error(response.text);
-  const path = `${definitions}/${made.metadata.name}`;
+  const path = `${crds}/${crd.metadata.name}`;
   await eventually('established', async () => {
     const { json } = await server.call('GET', path);
     return JSON.stringify(json).includes('"type":"Established","status":"True"');
@@ -35,7 +35,7 @@ const outcome = (response: ApiResult) => `${response.code} ${String(response.at(
 t.test('every apiserver serves the objects of a new CRD immediately', async (t) => {
   const [first, second] = await twoServers(t);
   t.equal((await first.call('GET', collection)).code, 404);
-  await establish(first, definition(cronTabs));
+  await createCrd(first, crdOf(cronTabs));
 
   const made = await second.call('POST', collection, {
     body: cronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
@@ -89,15 +89,15 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
 
 t.test("errors match Kubernetes' messages, with their paths", async (t) => {
   const [server] = await twoServers(t);
-  await establish(server, definition(cronTabs));
-  const notAsked =
+  await createCrd(server, crdOf(cronTabs));
+  const rulesSkippedError =
     '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
   const cases: readonly (readonly [object, string])[] = [
     [
       { cronSpec: '* * * * *', replicas: '5' },
-      `[spec.replicas: Invalid value: "string": spec.replicas in body must be of type integer: "string", .spec.replicas: Invalid value: 0: .spec.replicas accessor error: 5 is of the type string, expected int64, ${notAsked}]`,
+      `[spec.replicas: Invalid value: "string": spec.replicas in body must be of type integer: "string", .spec.replicas: Invalid value: 0: .spec.replicas accessor error: 5 is of the type string, expected int64, ${rulesSkippedError}]`,
     ],
-    [{}, `[spec.cronSpec: Required value, ${notAsked}]`],
+    [{}, `[spec.cronSpec: Required value, ${rulesSkippedError}]`],
     [
       { cronSpec: 'x' },
       'spec.cronSpec: Invalid value: "x": spec.cronSpec in body should match \'^(\\d+|\\*)(/\\d+)?(\\s+(\\d+|\\*)(/\\d+)?){4}$\'',
@@ -109,7 +109,7 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
     [{ cronSpec: '* * * * *', replicas: 9 }, 'spec: Invalid value: "object": many replicas need an image'],
     [
       { cronSpec: '* * * * *', color: 'green' },
-      `[spec.color: Unsupported value: "green": supported values: "red", "blue", ${notAsked}]`,
+      `[spec.color: Unsupported value: "green": supported values: "red", "blue", ${rulesSkippedError}]`,
     ],
     [{ cronSpec: '* * * * *', tags: ['a', 'a'] }, 'spec.tags[1]: Duplicate value: "a"'],
     [
@@ -137,19 +137,19 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
 
 t.test('custom resources support /status, /scale and metadata.generation', async (t) => {
   const [server] = await twoServers(t);
-  await establish(server, definition(cronTabs));
+  await createCrd(server, crdOf(cronTabs));
   const path = `${collection}/x`;
   const body = { ...cronTab('x', { cronSpec: '* * * * *' }), status: { replicas: 7 } };
   const made = await server.call('POST', collection, { body });
   t.equal(made.at('status'), undefined, 'status is written through /status alone');
   const status = { replicas: 3, labelSelector: 'a=b' };
-  const blind = { ...cronTab('x', {}), status };
+  const withoutResourceVersion = { ...cronTab('x', {}), status };
   t.equal(
-    outcome(await server.call('PUT', `${path}/status`, { body: blind })),
+    outcome(await server.call('PUT', `${path}/status`, { body: withoutResourceVersion })),
     '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
   );
   const metadata = { name: 'x', resourceVersion: made.at('metadata.resourceVersion') };
-  const put = await server.call('PUT', `${path}/status`, { body: { ...blind, metadata } });
+  const put = await server.call('PUT', `${path}/status`, { body: { ...withoutResourceVersion, metadata } });
   t.match(put.json, { status, spec: { cronSpec: '* * * * *' }, metadata: { generation: 1 } });
   t.match((await server.call('GET', `${path}/scale`)).json, {
     kind: 'Scale',
@@ -176,32 +176,32 @@ t.test('custom resources support /status, /scale and metadata.generation', async
 
 t.test('patches, server-side apply and lists', async (t) => {
   const [server, other] = await twoServers(t);
-  await establish(server, definition(cronTabs));
+  await createCrd(server, crdOf(cronTabs));
   const path = `${collection}/x`;
-  const as = (fieldManager: string, spec: object, force = 'false') =>
+  const applyAs = (fieldManager: string, spec: object, force = 'false') =>
     server.call('PATCH', path, { body: cronTab('x', spec), headers: apply, query: { fieldManager, force } });
   t.equal(
-    (await as('one', { cronSpec: '* * * * *', color: 'red', ports: [{ name: 'a', port: 1 }] })).code,
+    (await applyAs('one', { cronSpec: '* * * * *', color: 'red', ports: [{ name: 'a', port: 1 }] })).code,
     201,
   );
-  const both = await as('two', { ports: [{ name: 'b', port: 2 }] });
+  const both = await applyAs('two', { ports: [{ name: 'b', port: 2 }] });
   t.same(both.at('spec.ports'), [
     { name: 'a', port: 1 },
     { name: 'b', port: 2 },
   ]);
   t.equal(
-    outcome(await as('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
+    outcome(await applyAs('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
     '409 Apply failed with 1 conflict: conflict with "one": .spec.color',
   );
-  t.same((await as('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'omitted items are removed');
+  t.same((await applyAs('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'omitted items are removed');
   t.notMatch(both.text, '"f:replicas"', 'a default has no owner');
-  const routed = await as('three', { routes: [{ port: 1 }, { port: 2 }] });
+  const routed = await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] });
   t.equal(
-    (await as('three', { routes: [{ port: 1 }, { port: 2 }] })).text,
+    (await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] })).text,
     routed.text,
     'reapplying items with defaulted keys changes nothing',
   );
-  t.same((await as('three', { routes: [{ port: 2 }] })).at('spec.routes'), [{ port: 2, proto: 'http' }]);
+  t.same((await applyAs('three', { routes: [{ port: 2 }] })).at('spec.routes'), [{ port: 2, proto: 'http' }]);
   const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
   t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
 
@@ -234,7 +234,7 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
     properties: { spec: { type: 'object', properties: { template } } },
   };
   const open = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } };
-  await establish(server, definition(cronTabs, [open]));
+  await createCrd(server, crdOf(cronTabs, [open]));
   const spec = {
     template: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner', bogus: 1 }, free: 1 },
   };
@@ -263,9 +263,9 @@ t.test('after a change of the schema, stored objects follow it, and watches rest
     ...more,
   });
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  await establish(server, definition(names, [simple('v1', { storage: true }, { a: text, b: text })]));
+  await createCrd(server, crdOf(names, [simple('v1', { storage: true }, { a: text, b: text })]));
   await server.call('POST', collection, { body: cronTab('x', { a: 'a', b: 'b' }) });
-  const path = `${definitions}/crontabs.stable.example.com`;
+  const path = `${crds}/crontabs.stable.example.com`;
   const versions = [
     simple('v1', {}, { a: text, c: { type: 'string', default: 'd' } }),
     simple('v2', { storage: true }, { a: text }),
@@ -294,10 +294,10 @@ t.test('after a change of the schema, stored objects follow it, and watches rest
 
 t.test('names that are in use are refused', async (t) => {
   const [server] = await twoServers(t);
-  await establish(server, definition(cronTabs));
-  const made = definition({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
-  t.equal((await server.call('POST', definitions, { body: made })).code, 201);
-  const path = `${definitions}/others.stable.example.com`;
+  await createCrd(server, crdOf(cronTabs));
+  const made = crdOf({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
+  t.equal((await server.call('POST', crds, { body: made })).code, 201);
+  const path = `${crds}/others.stable.example.com`;
   await eventually('decided', async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
   t.match((await server.call('GET', path)).at('status.conditions'), [
     {
@@ -309,7 +309,7 @@ t.test('names that are in use are refused', async (t) => {
     { type: 'Established', status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' },
   ]);
   t.equal((await server.call('GET', '/apis/stable.example.com/v1/others')).code, 404);
-  await server.call('DELETE', `${definitions}/crontabs.stable.example.com`);
+  await server.call('DELETE', `${crds}/crontabs.stable.example.com`);
   await eventually(
     'served when the names are free',
     async () => (await server.call('GET', '/apis/stable.example.com/v1/others')).code === 200,
@@ -334,14 +334,14 @@ async function watchToEnd(server: TestServer): Promise<string[]> {
 
 t.test('objects are deleted before their CRD', async (t) => {
   const [server, other] = await twoServers(t);
-  await establish(server, definition(cronTabs));
+  await createCrd(server, crdOf(cronTabs));
   await server.call('POST', collection, { body: cronTab('x', { cronSpec: '* * * * *' }) });
   const held = {
     ...cronTab('held', { cronSpec: '* * * * *' }),
     metadata: { name: 'held', finalizers: ['e.com/f'] },
   };
   await server.call('POST', collection, { body: held });
-  const path = `${definitions}/crontabs.stable.example.com`;
+  const path = `${crds}/crontabs.stable.example.com`;
   const watched = [watchToEnd(server), watchToEnd(other)];
   const gone = await other.call('DELETE', path);
   t.match(gone.json, {
@@ -385,7 +385,7 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
   };
   for (const kind of ['Node', 'Namespace']) {
     const plural = `${kind.toLowerCase()}s`;
-    await establish(server, definition({ plural, kind }, [any]));
+    await createCrd(server, crdOf({ plural, kind }, [any]));
     const path = `/apis/stable.example.com/v1/namespaces/default/${plural}`;
     const body = {
       apiVersion: 'stable.example.com/v1',
@@ -408,7 +408,7 @@ t.test('a CRD whose rules do not compile is refused', async (t) => {
     schema: { openAPIV3Schema: { ...schema, 'x-kubernetes-validations': rules } },
   };
   t.equal(
-    outcome(await server.call('POST', definitions, { body: definition(cronTabs, [broken]) })),
+    outcome(await server.call('POST', crds, { body: crdOf(cronTabs, [broken]) })),
     '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: {"Rule":"self.nothing \\u003e 1","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
   );
 });
@@ -416,15 +416,15 @@ t.test('a CRD whose rules do not compile is refused', async (t) => {
 t.test('a CRD that is deleted while its status is being written disappears', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const made = definition({ plural: 'crontabs', kind: 'CronTab' });
-  const path = `${definitions}/${made.metadata.name}`;
+  const made = crdOf({ plural: 'crontabs', kind: 'CronTab' });
+  const path = `${crds}/${made.metadata.name}`;
   server.store.afterTxn = async ({ success: [first] }) => {
     if (first?.type !== 'put' || !Buffer.from(first.value).includes('InitialNamesAccepted')) return;
     server.store.afterTxn = () => undefined;
     await server.call('DELETE', path);
     // This list returns only after the cache has seen the deletion.
-    await server.call('GET', definitions);
+    await server.call('GET', crds);
   };
-  t.equal((await server.call('POST', definitions, { body: made })).code, 201);
+  t.equal((await server.call('POST', crds, { body: made })).code, 201);
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
 });

@@ -44,9 +44,9 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears w
   const made = await call('POST', definitions, { body: { metadata: { name }, spec } });
   t.equal(made.code, 201, String(made.at('message')));
   const schemaName = 'com.example.stable.v1.CronTab';
-  const definitionOf = async (of: string): Promise<unknown> => {
+  const definitionOf = async (schemaKey: string): Promise<unknown> => {
     const all = pick(await json(), 'definitions');
-    return propertiesOf(all)[of];
+    return propertiesOf(all)[schemaKey];
   };
   await eventually('the definition is published', async () => (await definitionOf(schemaName)) !== undefined);
   t.match(await definitionOf(schemaName), {
@@ -78,15 +78,15 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears w
     },
     'clients reject unlisted fields, so a root that preserves unknown fields lists no properties',
   );
-  const inside = pick(await definitionOf(schemaName), 'properties.spec.properties');
+  const specProperties = pick(await definitionOf(schemaName), 'properties.spec.properties');
   t.same(
-    pick(inside, 'cronSpec'),
+    pick(specProperties, 'cronSpec'),
     { type: 'string', description: 'when' },
     'schema alternatives are omitted',
   );
-  t.same(pick(inside, 'port'), { 'x-kubernetes-int-or-string': true });
-  t.same(pick(inside, 'maybe'), {}, 'null cannot be expressed');
-  t.same(pick(inside, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
+  t.same(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
+  t.same(pick(specProperties, 'maybe'), {}, 'null cannot be expressed');
+  t.same(pick(specProperties, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
   t.match(await definitionOf(`${schemaName}List`), {
     properties: { items: { items: { $ref: `#/definitions/${schemaName}` } } },
   });
@@ -116,12 +116,12 @@ t.test('defaults in the schema of a CRD may have any type, also for kubectl', as
   t.teardown(() => server.stop());
   const found = await server.call('GET', '/openapi/v2', { headers: { accept: 'application/json' } });
   const definitions = propertiesOf(pick(found.json, 'definitions'));
-  const package_ = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1';
-  const $ref = `#/definitions/${package_}.JSON`;
-  t.match(definitions[`${package_}.JSONSchemaProps`], {
+  const schemaPrefix = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1';
+  const $ref = `#/definitions/${schemaPrefix}.JSON`;
+  t.match(definitions[`${schemaPrefix}.JSONSchemaProps`], {
     properties: { default: { $ref }, enum: { items: { $ref } } },
   });
-  t.same(definitions[`${package_}.JSON`], {});
+  t.same(definitions[`${schemaPrefix}.JSON`], {});
 });
 
 t.test('requests for other paths do not build the OpenAPI documents', async (t) => {

@@ -6,12 +6,12 @@ import t from 'tap';
 import { stringify } from 'yaml';
 import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
-import { serverOf } from '../harness.js';
+import { readyServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
-import { holds, send } from './fuzz-support.js';
+import { checkProperty, send } from './fuzz-support.js';
 
 const runs = 200;
-const server = await serverOf();
+const server = await readyServerWithVersion();
 t.teardown(() => server.stop());
 
 const encoder = new TextEncoder();
@@ -67,14 +67,14 @@ function mutated(
 ): Uint8Array {
   let out = Buffer.from(bytes);
   for (const { what, at, length, by, bit } of changes) {
-    const place = out.length === 0 ? 0 : at % out.length;
-    const piece = out.subarray(place, place + length);
-    if (what === 'flip' && out.length > 0) out.writeUInt8((out[place] ?? 0) ^ (1 << bit), place);
-    if (what === 'zero') out.fill(0, place, Math.min(place + length, out.length));
-    if (what === 'end') out = Buffer.from(out.subarray(0, place));
-    if (what === 'cut') out = Buffer.concat([out.subarray(0, place), out.subarray(place + length)]);
-    if (what === 'double') out = Buffer.concat([out.subarray(0, place), piece, out.subarray(place)]);
-    if (what === 'insert') out = Buffer.concat([out.subarray(0, place), by, out.subarray(place)]);
+    const offset = out.length === 0 ? 0 : at % out.length;
+    const piece = out.subarray(offset, offset + length);
+    if (what === 'flip' && out.length > 0) out.writeUInt8((out[offset] ?? 0) ^ (1 << bit), offset);
+    if (what === 'zero') out.fill(0, offset, Math.min(offset + length, out.length));
+    if (what === 'end') out = Buffer.from(out.subarray(0, offset));
+    if (what === 'cut') out = Buffer.concat([out.subarray(0, offset), out.subarray(offset + length)]);
+    if (what === 'double') out = Buffer.concat([out.subarray(0, offset), piece, out.subarray(offset)]);
+    if (what === 'insert') out = Buffer.concat([out.subarray(0, offset), by, out.subarray(offset)]);
   }
   return new Uint8Array(out);
 }
@@ -95,13 +95,13 @@ t.test('mutated bodies cause no unexpected server error', async (t) => {
       });
     },
   );
-  await holds(t, 'a body', property, runs * 2);
+  await checkProperty(t, 'a body', property, runs * 2);
 });
 
 t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
-  const ours = seeds.filter(({ type }) => type.includes('protobuf'));
+  const protobufSeeds = seeds.filter(({ type }) => type.includes('protobuf'));
   const property = fc.asyncProperty(
-    fc.constantFrom(...ours),
+    fc.constantFrom(...protobufSeeds),
     fc.array(change, { minLength: 1, maxLength: 6 }),
     async ({ bytes }, changes) => {
       try {
@@ -111,7 +111,7 @@ t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
       }
     },
   );
-  await holds(t, 'bytes', property, runs * 20);
+  await checkProperty(t, 'bytes', property, runs * 20);
 });
 
 t.test('random bodies of each content type cause no unexpected server error', async (t) => {
@@ -131,7 +131,7 @@ t.test('random bodies of each content type cause no unexpected server error', as
       });
     },
   );
-  await holds(t, 'a body', property, runs);
+  await checkProperty(t, 'a body', property, runs);
 });
 
 /** Small bodies that would need much time or memory if they were parsed carelessly. */
@@ -210,7 +210,11 @@ for (const [name, type, body] of bombs) {
 }
 
 /** Sends a body over a real connection, which can be cut off, and returns the status code. */
-function raw(bytes: Buffer, headers: Record<string, string>, cutAt?: number): Promise<number | 'cut'> {
+function postOverHttps(
+  bytes: Buffer,
+  headers: Record<string, string>,
+  cutAt?: number,
+): Promise<number | 'cut'> {
   const tls = server.identities.admin;
   return new Promise((resolve) => {
     const sent = request(
@@ -237,17 +241,17 @@ function raw(bytes: Buffer, headers: Record<string, string>, cutAt?: number): Pr
 t.test('bodies that are too long, too short or missing', async (t) => {
   const whole = Buffer.from(JSON.stringify({ metadata: { name: 'cut' }, data: { a: 'x'.repeat(10_000) } }));
   for (const cutAt of [0, 1, 17, 5_000, whole.length - 1])
-    t.equal(await raw(whole, { 'content-length': String(whole.length) }, cutAt), 'cut');
+    t.equal(await postOverHttps(whole, { 'content-length': String(whole.length) }, cutAt), 'cut');
   t.equal(
-    await raw(
+    await postOverHttps(
       Buffer.from(JSON.stringify({ metadata: { name: 'big' }, data: { a: 'x'.repeat(4 * 2 ** 20) } })),
       {},
     ),
     413,
   );
-  t.match(await raw(Buffer.alloc(40 * 2 ** 20, 0x20), {}), /^(413|cut)$/);
-  t.equal(await raw(Buffer.from('{"metadata":{"name":"cut"}'), {}), 400);
+  t.match(await postOverHttps(Buffer.alloc(40 * 2 ** 20, 0x20), {}), /^(413|cut)$/);
+  t.equal(await postOverHttps(Buffer.from('{"metadata":{"name":"cut"}'), {}), 400);
   const { text } = await send(server, { method: 'GET', path: '/api/v1/namespaces/default/configmaps' });
   t.notMatch(text, /"name":"(cut|big)"/, 'the refused bodies are not stored');
-  t.equal(await raw(Buffer.from('{"metadata":{"name":"fine"}}'), {}), 201, 'a valid body works');
+  t.equal(await postOverHttps(Buffer.from('{"metadata":{"name":"fine"}}'), {}), 201, 'a valid body works');
 });

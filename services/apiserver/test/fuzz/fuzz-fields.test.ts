@@ -11,19 +11,19 @@ import fc from 'fast-check';
 import t from 'tap';
 import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
-import { serverOf } from '../harness.js';
+import { readyServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
-import { holds, send } from './fuzz-support.js';
+import { checkProperty, send } from './fuzz-support.js';
 import { object } from './random-objects.js';
 
 const runs = 12;
-const server = await serverOf();
+const server = await readyServerWithVersion();
 t.teardown(() => server.stop());
 
 /** Fields that the server sets itself or converts. */
-const served: ReadonlySet<string> = new Set(['status', 'metadata', 'stringData']);
+const serverManagedFields: ReadonlySet<string> = new Set(['status', 'metadata', 'stringData']);
 /** More fields that the server sets when an object is created, by kind. */
-const decided: Readonly<Record<string, readonly string[]>> = {
+const fieldsSetOnCreate: Readonly<Record<string, readonly string[]>> = {
   CertificateSigningRequest: ['spec.username', 'spec.uid', 'spec.groups', 'spec.extra'],
   PersistentVolumeClaim: ['spec.dataSource'],
   ServiceAccount: ['secrets'],
@@ -32,18 +32,18 @@ const decided: Readonly<Record<string, readonly string[]>> = {
 /**
  * Lists values that are missing or different in the response. Null and empty lists and maps may be omitted.
  */
-function lost(sent: unknown, found: unknown, path: string): string[] {
+function lostFields(sent: unknown, found: unknown, path: string): string[] {
   if (sent === null || sent === undefined) return [];
   if (Array.isArray(sent)) {
     if (sent.length === 0 && (found ?? undefined) === undefined) return [];
     if (!Array.isArray(found) || found.length !== sent.length) return [`${path}: ${JSON.stringify(found)}`];
-    return sent.flatMap((item, at) => lost(item, found[at], `${path}[${at}]`));
+    return sent.flatMap((item, at) => lostFields(item, found[at], `${path}[${at}]`));
   }
   if (isObject(sent)) {
     if (Object.keys(sent).length === 0 && found === undefined) return [];
     if (!isObject(found)) return [`${path}: ${JSON.stringify(found)}`];
     return Object.entries(sent).flatMap(([key, value]) =>
-      lost(value, found[key], path === '' ? key : `${path}.${key}`),
+      lostFields(value, found[key], path === '' ? key : `${path}.${key}`),
     );
   }
   return Object.is(sent, found) ? [] : [`${path}: ${JSON.stringify(sent)} became ${JSON.stringify(found)}`];
@@ -65,7 +65,7 @@ const sampleOf = (kind: (typeof kinds)[number]) => {
   return bodyOf(kind, fields, name);
 };
 
-let retained = 0;
+let acceptedCount = 0;
 for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) {
   t.test(`${groupVersionOf(kind)} ${kind.kind}: create, get and update keep every field`, async (t) => {
     const path = objectPath(kind, kind.namespaced ? 'default' : undefined);
@@ -75,10 +75,10 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const random = object(draw, kind.schema, 0);
       const name = draw(fc.constantFrom, ...Object.keys(random), '');
       const body = { ...sample, ...(name === '' ? {} : { [name]: random[name] }) };
-      const { object: decoded } = decodeQuietly(kind, body);
+      const { object: decoded } = tryDecode(kind, body);
       const made = await send(server, { method: 'POST', path, body });
       if (made.code !== 201 || decoded === undefined) return;
-      retained += 1;
+      acceptedCount += 1;
       applyLateRules(kind, decoded);
       const update = async () => {
         const got = await send(server, { method: 'GET', path: samplePath });
@@ -93,42 +93,44 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       // Defaults replace zero values.
       const isDefaulted = (loss: string) => /: (0|"") became (?!undefined)/.test(loss);
       const stored = Object.entries(decoded);
-      const fields = Object.fromEntries(stored.filter(([field]) => !served.has(field)));
+      const fields = Object.fromEntries(stored.filter(([field]) => !serverManagedFields.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
       const replaced = Object.keys(decoded.stringData ?? {}).map((key) => `data.${key}:`);
-      const ignored = [...(decided[kind.kind] ?? []), ...replaced];
+      const ignored = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replaced];
       for (const response of [made, got, put, again]) {
-        const gone = lost(fields, response.json, '').filter(
+        const losses = lostFields(fields, response.json, '').filter(
           (loss) => !isDefaulted(loss) && !ignored.some((field) => loss.startsWith(field)),
         );
-        if (gone.length > 0) throw new Error(gone.join('\n'));
+        if (losses.length > 0) throw new Error(losses.join('\n'));
       }
     });
-    await holds(t, 'a field', property, runs);
+    await checkProperty(t, 'a field', property, runs);
   });
 
   t.test(`${groupVersionOf(kind)} ${kind.kind}: a protobuf round trip keeps every field`, async (t) => {
-    const same = (body: Record<string, unknown>) => {
-      const { object: wanted } = decodeQuietly(kind, body);
+    const assertRoundTrip = (body: Record<string, unknown>) => {
+      const { object: wanted } = tryDecode(kind, body);
       if (wanted === undefined) return;
-      const through = decodeObject(kind, decodeProtobuf(encodeProtobuf(wanted))).object;
-      const gone = lost(wanted, through, '').filter((loss) => !/: (""|0|false) became undefined$/.test(loss));
-      if (gone.length > 0) throw new Error(gone.join('\n'));
+      const roundTripped = decodeObject(kind, decodeProtobuf(encodeProtobuf(wanted))).object;
+      const losses = lostFields(wanted, roundTripped, '').filter(
+        (loss) => !/: (""|0|false) became undefined$/.test(loss),
+      );
+      if (losses.length > 0) throw new Error(losses.join('\n'));
     };
-    same(sampleOf(kind));
+    assertRoundTrip(sampleOf(kind));
     const property = fc.asyncProperty(fc.gen(), async (draw) => {
-      same(bodyOf(kind, object(draw, kind.schema, 0)));
+      assertRoundTrip(bodyOf(kind, object(draw, kind.schema, 0)));
     });
-    await holds(t, 'a field', property, runs);
+    await checkProperty(t, 'a field', property, runs);
   });
 }
 
 t.test('enough of the random objects were accepted', async (t) => {
-  t.ok(retained > 100, `${retained} objects were kept`);
+  t.ok(acceptedCount > 100, `${acceptedCount} objects were kept`);
 });
 
 /** Returns no object if the body cannot be decoded as this kind. */
-function decodeQuietly(
+function tryDecode(
   kind: (typeof kinds)[number],
   body: unknown,
 ): { readonly object?: ReturnType<typeof decodeObject>['object'] } {

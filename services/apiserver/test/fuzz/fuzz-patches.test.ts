@@ -2,7 +2,7 @@ import { deepEqual, deploymentKind, groupVersionOf, isObject, podKind, serviceKi
 import fc from 'fast-check';
 import t from 'tap';
 import { readyServer } from '../harness.js';
-import { holds, send } from './fuzz-support.js';
+import { checkProperty, send } from './fuzz-support.js';
 import { object } from './random-objects.js';
 
 const runs = 60;
@@ -108,7 +108,7 @@ const types = {
 };
 
 /** Sends a patch and checks that the stored object is either unchanged or equal to the response. */
-async function patched(
+async function patchAndVerify(
   path: string,
   type: string,
   body: unknown,
@@ -137,7 +137,7 @@ for (const { kind, path, body } of targets) {
     },
     { requiredKeys: [] },
   );
-  const fresh = async () => {
+  const ensureObjectExists = async () => {
     const made = await server.call('GET', samplePath);
     if (made.code === 200) return;
     const created = await server.call('POST', path, { body });
@@ -153,8 +153,8 @@ for (const { kind, path, body } of targets) {
           // An apply without its type is refused before its fields are read.
           const head = { apiVersion: groupVersionOf(kind), kind: kind.kind };
           const given = type.includes('apply') && isObject(drawn) ? { ...head, ...drawn } : drawn;
-          await fresh();
-          if (sub === '') await patched(samplePath, type, given, parameters);
+          await ensureObjectExists();
+          if (sub === '') await patchAndVerify(samplePath, type, given, parameters);
           else
             await send(server, {
               method: 'PATCH',
@@ -165,7 +165,7 @@ for (const { kind, path, body } of targets) {
             });
         },
       );
-      await holds(t, 'a patch', property, runs);
+      await checkProperty(t, 'a patch', property, runs);
     });
   }
   t.test(`${kind.kind}: several managers apply and merge random partial objects`, async (t) => {
@@ -173,7 +173,7 @@ for (const { kind, path, body } of targets) {
       fc.gen(),
       fc.constantFrom(...Object.keys(types)),
       async (draw, type) => {
-        await fresh();
+        await ensureObjectExists();
         const part = object(draw, kind.schema, 0);
         const whole = {
           apiVersion: kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`,
@@ -185,7 +185,7 @@ for (const { kind, path, body } of targets) {
           ? Object.entries(part).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
           : whole;
         const fieldManager = draw(fc.constantFrom, 'm', 'n', 'o');
-        await patched(
+        await patchAndVerify(
           samplePath,
           type,
           given,
@@ -193,6 +193,6 @@ for (const { kind, path, body } of targets) {
         );
       },
     );
-    await holds(t, 'a patch', property, runs);
+    await checkProperty(t, 'a patch', property, runs);
   });
 }

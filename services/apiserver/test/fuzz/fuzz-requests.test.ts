@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import t from 'tap';
 import { readyServer } from '../harness.js';
-import { holds, type Sent, send } from './fuzz-support.js';
+import { checkProperty, type FuzzRequest, send } from './fuzz-support.js';
 
 const runs = 250;
 
@@ -212,14 +212,14 @@ const path = fc.oneof(
   { weight: 1, arbitrary: fc.array(segment, { maxLength: 8 }).map((parts) => `/${parts.join('/')}`) },
 );
 const method = fc.constantFrom('GET', 'GET', 'GET', 'GET', 'POST', 'PUT', 'PATCH') satisfies fc.Arbitrary<
-  Sent['method']
+  FuzzRequest['method']
 >;
 
 t.test('reads with random parameters and headers cause no unexpected server error', async (t) => {
   const property = fc.asyncProperty(path, query, headers, async (request, parameters, sent) => {
     await send(server, { method: 'GET', path: request, query: parameters, headers: sent });
   });
-  await holds(t, 'a read', property, runs);
+  await checkProperty(t, 'a read', property, runs);
 });
 
 t.test('watches with random parameters cause no unexpected server error', async (t) => {
@@ -233,7 +233,7 @@ t.test('watches with random parameters cause no unexpected server error', async 
     const timed = { timeoutSeconds: '1', ...parameters, watch: 'true' };
     await send(server, { method: 'GET', path: request, query: timed, headers: { accept: form } });
   });
-  await holds(t, 'a watch', property, runs / 2);
+  await checkProperty(t, 'a watch', property, runs / 2);
 });
 
 t.test('random methods, paths and bodies cause no unexpected server error', async (t) => {
@@ -258,7 +258,7 @@ t.test('random methods, paths and bodies cause no unexpected server error', asyn
       });
     },
   );
-  await holds(t, 'a request', property, runs);
+  await checkProperty(t, 'a request', property, runs);
 });
 
 t.test('deletions with any options delete only the named objects', async (t) => {
@@ -289,7 +289,7 @@ t.test('deletions with any options delete only the named objects', async (t) => 
       body: options,
     });
   });
-  await holds(t, 'a deletion', property, runs / 2);
+  await checkProperty(t, 'a deletion', property, runs / 2);
   t.equal(await count(), 12);
 });
 

@@ -13,9 +13,9 @@ const givenSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefin
  * Limit for the CPU time of one request, because all other requests have to wait meanwhile. The largest
  * bodies take over a second on a slow machine, and a quadratic algorithm would take far longer.
  */
-const stallMs = 3_000;
+const cpuTimeMsMax = 3_000;
 
-export interface Sent {
+export interface FuzzRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -23,7 +23,7 @@ export interface Sent {
   readonly body?: Uint8Array | object;
 }
 
-export interface Received {
+export interface FuzzResponse {
   readonly code: number;
   readonly text: string;
   readonly json: unknown;
@@ -31,48 +31,48 @@ export interface Received {
 }
 
 /** Kubernetes also returns 500 for these client errors. */
-const like500 =
+const expected500Errors =
   /resourceVersion should not be set|failed to create typed patch|unknown patch type|declared merge key|"target\.(name|kind):/;
 
 /**
  * Sends a request and checks the rules for all responses: never a 5xx, errors are a Status, and the CPU time
  * is below the limit. Reads only the first chunk of a stream.
  */
-export async function send(server: TestServer, sent: Sent): Promise<Received> {
+export async function send(server: TestServer, request: FuzzRequest): Promise<FuzzResponse> {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const body =
-    sent.body === undefined || sent.body instanceof Uint8Array
-      ? sent.body
-      : new TextEncoder().encode(JSON.stringify(sent.body));
+    request.body === undefined || request.body instanceof Uint8Array
+      ? request.body
+      : new TextEncoder().encode(JSON.stringify(request.body));
   const before = process.cpuUsage();
   const control = new AbortController();
   const stream = await transport.stream({
-    ...sent,
+    ...request,
     ...(body === undefined ? { body: undefined } : { body }),
     signal: control.signal,
   });
-  const isStream = isWatch(sent) && stream.code === 200;
+  const isStream = isWatch(request) && stream.code === 200;
   const chunks: Uint8Array[] = [];
   if (!isStream) for await (const { bytes } of stream) chunks.push(bytes);
   control.abort();
   stream.cancel();
   const { user, system } = process.cpuUsage(before);
   const text = Buffer.concat(chunks).toString();
-  const about = `${describe(sent)} -> ${stream.code} ${text.slice(0, 500)}`;
-  if (stream.code >= 500 && !like500.test(text)) throw new Error(about);
-  if ((user + system) / 1_000 > stallMs) throw new Error(`${(user + system) / 1_000} ms: ${about}`);
+  const summary = `${describe(request)} -> ${stream.code} ${text.slice(0, 500)}`;
+  if (stream.code >= 500 && !expected500Errors.test(text)) throw new Error(summary);
+  if ((user + system) / 1_000 > cpuTimeMsMax) throw new Error(`${(user + system) / 1_000} ms: ${summary}`);
   const isJson = stream.headers['content-type']?.startsWith('application/json') === true;
   const json: unknown = isJson && !isStream ? JSON.parse(text) : undefined;
   if (stream.code >= 400 && isJson && (pick(json, 'kind') !== 'Status' || pick(json, 'code') !== stream.code))
-    throw new Error(`no Status: ${about}`);
+    throw new Error(`no Status: ${summary}`);
   return { code: stream.code, text, json, at: (path) => pick(json, path) };
 }
 
-function isWatch({ query, path }: Sent): boolean {
+function isWatch({ query, path }: FuzzRequest): boolean {
   return path.includes('/watch/') || ['true', '1'].includes(query?.watch ?? '');
 }
 
-function describe({ method, path, query, headers, body }: Sent): string {
+function describe({ method, path, query, headers, body }: FuzzRequest): string {
   const shown =
     body instanceof Uint8Array
       ? Buffer.from(body).toString('base64').slice(0, 2_000)
@@ -81,7 +81,7 @@ function describe({ method, path, query, headers, body }: Sent): string {
 }
 
 /** Tests a property. If it fails, the error contains the seed and the smallest example. */
-export async function holds<T extends unknown[]>(
+export async function checkProperty<T extends unknown[]>(
   t: Test,
   name: string,
   property: fc.IAsyncProperty<T>,

@@ -29,7 +29,7 @@ const texts = fc.constantFrom(
   'é'.repeat(70),
 );
 
-function scalar(draw: Draw, type: string): unknown {
+function randomScalar(draw: Draw, type: string): unknown {
   switch (type) {
     case 'boolean':
       return draw(fc.boolean);
@@ -54,17 +54,19 @@ function scalar(draw: Draw, type: string): unknown {
 }
 
 /** Returns a random value of this type, and sometimes one of a wrong type. */
-function value(draw: Draw, type: FieldType, depth: number, allowed: readonly string[]): unknown {
+function randomValue(draw: Draw, type: FieldType, depth: number, allowed: readonly string[]): unknown {
   if (draw(fc.integer, { min: 0, max: 400 }) === 0) return draw(fc.constantFrom, 1, 'x', [], {}, null, true);
   switch (type.is) {
     case 'scalar':
       if (allowed.length > 0 && draw(fc.integer, { min: 0, max: 5 }) > 0)
         return allowed[draw(fc.nat, { max: allowed.length - 1 })];
-      return scalar(draw, type.scalar);
+      return randomScalar(draw, type.scalar);
     case 'list':
-      return Array.from({ length: draw(fc.nat, { max: 2 }) }, () => value(draw, type.of, depth + 1, allowed));
+      return Array.from({ length: draw(fc.nat, { max: 2 }) }, () =>
+        randomValue(draw, type.of, depth + 1, allowed),
+      );
     case 'map':
-      return { [draw(() => texts)]: value(draw, type.of, depth + 1, allowed) };
+      return { [draw(() => texts)]: randomValue(draw, type.of, depth + 1, allowed) };
     case 'object':
       return depth > depthMax ? {} : object(draw, type.name, depth);
     default:
@@ -81,7 +83,7 @@ export function object(draw: Draw, typeName: string, depth: number): Record<stri
     const wanted = field.required || name === 'spec';
     const chance = draw(fc.nat, { max: 9 });
     if (wanted ? chance > 1 : chance > 5 + Math.min(depth, 2))
-      result[name] = value(draw, field.type, depth + 1, enums[name] ?? []);
+      result[name] = randomValue(draw, field.type, depth + 1, enums[name] ?? []);
   }
   return result;
 }

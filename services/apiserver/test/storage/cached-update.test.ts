@@ -33,43 +33,43 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
 });
 
 t.test('servers with an outdated cache neither lose nor invent changes', async (t) => {
-  const deaf = await readyServer();
-  t.teardown(() => deaf.stop());
-  const other = await readyServer(deaf.store, 'apiserver-1');
+  const stale = await readyServer();
+  t.teardown(() => stale.stop());
+  const other = await readyServer(stale.store, 'apiserver-1');
   t.teardown(() => other.stop());
-  const first = await create(deaf, 'shared');
-  await deaf.call('GET', path);
-  deaf.store.watchDelayMs = 4_000;
+  const first = await create(stale, 'shared');
+  await stale.call('GET', path);
+  stale.store.watchDelayMs = 4_000;
   const change = (server: TestServer, data: object) =>
     server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
   const second = (await change(other, { b: '2' })).at('metadata.resourceVersion');
-  t.same((await change(deaf, { a: '1' })).at('data'), { a: '1', b: '2' }, 'a no-op returns fresh data');
-  t.same((await change(deaf, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
+  t.same((await change(stale, { a: '1' })).at('data'), { a: '1', b: '2' }, 'a no-op returns fresh data');
+  t.same((await change(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const put = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
-    return deaf.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
+    return stale.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
   t.equal((await put(first)).code, 409, "the stale version in the server's cache");
   t.equal((await put(second)).code, 409);
   const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
   t.equal((await put(now)).code, 200, 'the latest version, which the cache lacks');
   await other.call('DELETE', `${path}/shared`);
-  t.equal((await change(deaf, { d: '4' })).code, 404);
+  t.equal((await change(stale, { d: '4' })).code, 404);
 });
 
 t.test('a retried apply owns only the fields that it sent', async (t) => {
-  const deaf = await readyServer();
-  t.teardown(() => deaf.stop());
-  const other = await readyServer(deaf.store, 'apiserver-1');
+  const stale = await readyServer();
+  t.teardown(() => stale.stop());
+  const other = await readyServer(stale.store, 'apiserver-1');
   t.teardown(() => other.stop());
   const spec = { ports: [{ name: 'a', port: 80 }], selector: { app: 'a' } };
   const services = '/api/v1/namespaces/default/services';
-  await deaf.call('POST', services, { body: { metadata: { name: 'web' }, spec } });
-  await deaf.call('GET', services);
-  deaf.store.watchDelayMs = 4_000;
+  await stale.call('POST', services, { body: { metadata: { name: 'web' }, spec } });
+  await stale.call('GET', services);
+  stale.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
   await other.call('PATCH', `${services}/web`, { body: { metadata: { labels } }, headers: merge });
-  const applied = await deaf.call('PATCH', `${services}/web`, {
+  const applied = await stale.call('PATCH', `${services}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'applier' },

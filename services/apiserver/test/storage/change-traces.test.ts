@@ -1,5 +1,5 @@
 import t from 'tap';
-import { type BegunRequest, ChangeTraces } from '../../src/request/change-traces.js';
+import { ChangeTraces, type RequestHead } from '../../src/request/change-traces.js';
 import { admin } from '../harness.js';
 
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
@@ -7,7 +7,7 @@ const user = (name: string, ...groups: string[]) => ({ name, groups });
 
 t.test('changes by clients are traced, routine requests and those of components are not', async (t) => {
   const changes = new ChangeTraces({ monotonicMs: () => 0 }, 1_000);
-  const keeps = (more: Partial<BegunRequest>) =>
+  const isTraced = (more: Partial<RequestHead>) =>
     changes.keeps({
       method: 'PATCH',
       path: `${deployments}/web`,
@@ -16,31 +16,31 @@ t.test('changes by clients are traced, routine requests and those of components 
       user: admin,
       ...more,
     });
-  t.ok(keeps({}));
-  t.ok(keeps({ method: 'DELETE', user: user('jane', 'system:authenticated') }));
-  t.ok(keeps({ user: user('system:serviceaccount:default:operator') }), 'an operator is a client');
-  t.ok(keeps({ user: user('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'via the dashboard');
-  t.notOk(keeps({ method: 'GET' }));
-  t.notOk(keeps({ query: { dryRun: ['All'] } }));
-  t.notOk(keeps({ user: undefined }));
+  t.ok(isTraced({}));
+  t.ok(isTraced({ method: 'DELETE', user: user('jane', 'system:authenticated') }));
+  t.ok(isTraced({ user: user('system:serviceaccount:default:operator') }), 'an operator is a client');
+  t.ok(isTraced({ user: user('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'via the dashboard');
+  t.notOk(isTraced({ method: 'GET' }));
+  t.notOk(isTraced({ query: { dryRun: ['All'] } }));
+  t.notOk(isTraced({ user: undefined }));
   for (const name of ['system:kube-scheduler', 'system:node:node-1', 'kubelab:chaos-0'])
-    t.notOk(keeps({ user: user(name) }), name);
-  t.notOk(keeps({ user: user('apiserver-1', 'kubelab:apiservers') }));
-  t.notOk(keeps({ path: '/apis/coordination.k8s.io/v1/namespaces/default/leases/mine' }));
-  t.notOk(keeps({ method: 'POST', path: '/api/v1/namespaces/default/events' }));
-  t.ok(keeps({ path: '/api/v1/namespaces/default/configmaps/events' }));
+    t.notOk(isTraced({ user: user(name) }), name);
+  t.notOk(isTraced({ user: user('apiserver-1', 'kubelab:apiservers') }));
+  t.notOk(isTraced({ path: '/apis/coordination.k8s.io/v1/namespaces/default/leases/mine' }));
+  t.notOk(isTraced({ method: 'POST', path: '/api/v1/namespaces/default/events' }));
+  t.ok(isTraced({ path: '/api/v1/namespaces/default/configmaps/events' }));
 });
 
 t.test('the number of traced changes each second is limited', async (t) => {
   let nowMs = 5_000;
   const changes = new ChangeTraces({ monotonicMs: () => nowMs }, 3);
-  const retained = () => {
+  const countTraced = () => {
     const request = { method: 'POST', path: deployments, query: {}, headers: {}, user: admin };
     return Array.from({ length: 10 }, () => changes.keeps(request)).filter(Boolean).length;
   };
-  t.equal(retained(), 3);
+  t.equal(countTraced(), 3);
   nowMs += 999;
-  t.equal(retained(), 0);
+  t.equal(countTraced(), 0);
   nowMs += 1;
-  t.equal(retained(), 3);
+  t.equal(countTraced(), 3);
 });

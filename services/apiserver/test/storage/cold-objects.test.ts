@@ -20,7 +20,7 @@ t.test('earlier versions and Events are packed, and clients read them as before'
   const annotations = { text: 'ü'.repeat(20_000) };
   const metadata = { name: 'a', labels: { app: 'a' }, annotations };
   const spec = { containers: [{ name: 'main', image: 'pause' }] };
-  const begin = String((await call('GET', `${namespace}/pods`)).at('metadata.resourceVersion'));
+  const startRevision = String((await call('GET', `${namespace}/pods`)).at('metadata.resourceVersion'));
   const pod = await call('POST', `${namespace}/pods`, { body: { metadata, spec } });
   await call('DELETE', `${namespace}/pods/a`);
   const involvedObject = { kind: 'Pod', namespace: 'default', name: 'a' };
@@ -29,15 +29,15 @@ t.test('earlier versions and Events are packed, and clients read them as before'
     packs.calls.some(({ args: [objects] }) => objects.some(({ key }) => key.includes(resource)));
   await eventually('both are packed', async () => isPacked('/pods/') && isPacked('/events/'));
 
-  const first = async (resource: string, query: Record<string, string>) =>
+  const firstItem = async (resource: string, query: Record<string, string>) =>
     (await call('GET', `${namespace}/${resource}`, { query })).at('items.0');
   const resourceVersion = String(pod.at('metadata.resourceVersion'));
-  t.strictSame(await first('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), itemOf(pod));
-  t.strictSame(await first('events', { fieldSelector: 'involvedObject.name=a' }), itemOf(event));
+  t.strictSame(await firstItem('pods', { resourceVersion, resourceVersionMatch: 'Exact' }), itemOf(pod));
+  t.strictSame(await firstItem('events', { fieldSelector: 'involvedObject.name=a' }), itemOf(event));
   const stream = await createInProcessTransport(world, apiserver.handler, admin).stream({
     method: 'GET',
     path: `${namespace}/pods`,
-    query: { watch: 'true', resourceVersion: begin, labelSelector: 'app=a', timeoutSeconds: '1' },
+    query: { watch: 'true', resourceVersion: startRevision, labelSelector: 'app=a', timeoutSeconds: '1' },
   });
   let text = '';
   for await (const { bytes } of stream) text += Buffer.from(bytes).toString();

@@ -14,7 +14,7 @@ t.test('compaction frees the cached events of large objects, but keeps those of 
   t.teardown(() => server.stop());
   const { call, world, apiserver } = server;
   await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.
-  const begin = String((await call('GET', configMaps)).at('metadata.resourceVersion'));
+  const startRevision = String((await call('GET', configMaps)).at('metadata.resourceVersion'));
   await call('POST', secrets, { body: { metadata: { name: 'quiet' } } });
   const body = { metadata: { name: 'large' }, data: { text: 'x'.repeat(mebibyte / 2) } };
   for (let round = 0; round < 3; round += 1) {
@@ -22,9 +22,9 @@ t.test('compaction frees the cached events of large objects, but keeps those of 
     t.equal((await call('DELETE', `${configMaps}/large`)).code, 200);
   }
   /** Returns the first message of a watch that starts at the beginning of the test. */
-  const first = async (path: string) => {
+  const firstWatchEvent = async (path: string) => {
     const stop = new AbortController();
-    const query = { watch: 'true', resourceVersion: begin };
+    const query = { watch: 'true', resourceVersion: startRevision };
     const transport = createInProcessTransport(world, apiserver.handler, admin);
     const stream = await transport.stream({ method: 'GET', path, query, signal: stop.signal });
     for await (const { bytes } of stream) {
@@ -33,9 +33,11 @@ t.test('compaction frees the cached events of large objects, but keeps those of 
     }
     return '';
   };
-  t.match(await first(configMaps), /"type":"ADDED"/, 'the cache still has the first event');
-  await eventually('old events are dropped', async () => (await first(configMaps)).includes('"code":410'));
-  t.match(await first(secrets), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
+  t.match(await firstWatchEvent(configMaps), /"type":"ADDED"/, 'the cache still has the first event');
+  await eventually('old events are dropped', async () =>
+    (await firstWatchEvent(configMaps)).includes('"code":410'),
+  );
+  t.match(await firstWatchEvent(secrets), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
   t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
 });
 
@@ -53,21 +55,21 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
   const storage = { store, writtenBytes: 0, forgetHistory: (revision: number) => compacted.push(revision) };
   const clock = { monotonicMs: () => nowMs, nowMs: () => nowMs };
   const compactor = new Compactor({ clock }, storage, 300_000);
-  const passMinutes = async (minutes: number) => {
+  const advanceMinutes = async (minutes: number) => {
     for (let minute = 0; minute < minutes; minute += 1) {
       nowMs += compactor.checkEveryMs;
       await compactor.check();
     }
   };
   await write();
-  await passMinutes(9);
+  await advanceMinutes(9);
   t.same(compacted, [], 'the first interval only notes the revision');
-  await passMinutes(1);
+  await advanceMinutes(1);
   t.equal(compacted.length, 1, 'the second interval compacts to that revision');
   storage.writtenBytes += 100 * mebibyte;
-  await passMinutes(2);
+  await advanceMinutes(2);
   t.equal(compacted.length, 3, 'a burst is compacted after two minutes');
-  await passMinutes(4);
+  await advanceMinutes(4);
   t.equal(compacted.length, 3, 'after the burst, the normal interval applies');
   const revision = compacted.at(-1) ?? 0;
   await t.rejects(store.range({ key: Buffer.from('/a'), revision: revision - 1 }), { code: 'compacted' });

@@ -6,14 +6,14 @@ import { type ApiResult, readyServer, type TestServer } from '../harness.js';
 
 const path = '/api/v1/namespaces/default/configmaps';
 
-function shown(response: ApiResult): string[] {
+function summarizeItems(response: ApiResult): string[] {
   const items = response.at('items');
   if (!Array.isArray(items)) throw new Error(response.text);
   return items.map(({ metadata, data }) => `${metadata.name}=${data?.v}@${metadata.resourceVersion}`);
 }
 
 /** Creates, changes and deletes objects. Returns the whole list after each of these steps. */
-async function history(server: TestServer): Promise<{ revision: string; items: string[] }[]> {
+async function writeHistory(server: TestServer): Promise<{ revision: string; items: string[] }[]> {
   const states: { revision: string; items: string[] }[] = [];
   for (const [step, name] of ['b', 'd', 'a', 'b', 'c', '-d', 'd', '-a', 'b', '-b', 'e'].entries()) {
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { v: String(step) } };
@@ -21,7 +21,7 @@ async function history(server: TestServer): Promise<{ revision: string; items: s
     else if ((await server.call('PUT', `${path}/${name}`, { body })).code === 404)
       await server.call('POST', path, { body });
     const list = await server.call('GET', path);
-    states.push({ revision: String(list.at('metadata.resourceVersion')), items: shown(list) });
+    states.push({ revision: String(list.at('metadata.resourceVersion')), items: summarizeItems(list) });
   }
   return states;
 }
@@ -29,7 +29,7 @@ async function history(server: TestServer): Promise<{ revision: string; items: s
 t.test('a list at a past revision has the objects of that time, without reading the store', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const states = await history(server);
+  const states = await writeHistory(server);
   const read: string[] = [];
   const range = server.store.range.bind(server.store);
   server.store.range = (request: RangeRequest, options) => {
@@ -38,12 +38,16 @@ t.test('a list at a past revision has the objects of that time, without reading 
   };
   for (const { revision, items } of states) {
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    t.same(shown(await server.call('GET', path, { query: exact })), items, `at ${revision}`);
+    t.same(summarizeItems(await server.call('GET', path, { query: exact })), items, `at ${revision}`);
     const first = await server.call('GET', path, { query: { ...exact, limit: '1' } });
     const token = first.at('metadata.continue');
     const rest =
       token === undefined ? [] : await server.call('GET', path, { query: { continue: `${token}` } });
-    t.same([...shown(first), ...(Array.isArray(rest) ? rest : shown(rest))], items, `pages at ${revision}`);
+    t.same(
+      [...summarizeItems(first), ...(Array.isArray(rest) ? rest : summarizeItems(rest))],
+      items,
+      `pages at ${revision}`,
+    );
   }
   t.same(
     read.filter((key) => key.includes('configmaps')),
@@ -54,7 +58,8 @@ t.test('a list at a past revision has the objects of that time, without reading 
 t.test('a revision that the store has compacted is refused', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const [{ revision } = { revision: '' }, , , { revision: later } = { revision: '' }] = await history(server);
+  const [{ revision } = { revision: '' }, , , { revision: later } = { revision: '' }] =
+    await writeHistory(server);
   await server.store.compact(Number(later));
   const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
   t.equal((await server.call('GET', path, { query: exact })).code, 410);

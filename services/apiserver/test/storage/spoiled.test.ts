@@ -28,9 +28,9 @@ t.test('a stored value that is not an object is logged, and the others are serve
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
   };
   t.same(await names(), ['one']);
-  const spoiled = await call('GET', `${maps}/two`);
-  t.equal(spoiled.code, 500);
-  t.match(spoiled.at('message'), keyOf('two'));
+  const corrupt = await call('GET', `${maps}/two`);
+  t.equal(corrupt.code, 500);
+  t.match(corrupt.at('message'), keyOf('two'));
   const page = await call('GET', maps, { query: { limit: '1', resourceVersion: '0' } });
   t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
   t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'only this kind warns');

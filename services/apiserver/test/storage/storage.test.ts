@@ -66,7 +66,7 @@ class CountingStore extends FaultyStore {
 
 const scope = serverScope(createRealWorld({ host: 'test' }));
 
-async function started(test: {
+async function startStorage(test: {
   teardown(callback: () => Promise<void>): void;
 }): Promise<{ storage: Storage; store: CountingStore }> {
   const world = createRealWorld({ host: 'test' });
@@ -83,8 +83,8 @@ async function started(test: {
 }
 
 t.test('kinds that were never requested are loaded, too: a watch may start in the past', async (t) => {
-  const { storage, store } = await started(t);
-  await storage.loadRest();
+  const { storage, store } = await startStorage(t);
+  await storage.loadRemainingKinds();
   const before = await storage.currentRevision();
   await store.put('ConfigMap', 'a');
   const cache = storage.cache(configMapKind);
@@ -100,7 +100,7 @@ t.test('kinds that were never requested are loaded, too: a watch may start in th
 });
 
 t.test('all kinds share one watch of the store, and are loaded when they are first used', async (t) => {
-  const { storage, store } = await started(t);
+  const { storage, store } = await startStorage(t);
   t.equal(store.watches, 1);
   t.notOk(store.ranges.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'a');
@@ -114,7 +114,7 @@ t.test('all kinds share one watch of the store, and are loaded when they are fir
 });
 
 t.test('a write during the loading of a kind appears once, also for watchers', async (t) => {
-  const { storage, store } = await started(t);
+  const { storage, store } = await startStorage(t);
   await store.put('ConfigMap', 'a');
   let release = () => {};
   store.held = new Promise((resolve) => {
@@ -142,7 +142,7 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
 });
 
 t.test('a kind with many objects is read in pages of one revision', async (t) => {
-  const { storage, store } = await started(t);
+  const { storage, store } = await startStorage(t);
   for (let at = 0; at < 1_200; at += 1) await store.put('ConfigMap', `c-${at}`);
   const cache = await storage.fresh(configMapKind);
   t.equal(cache.size, 1_200);
@@ -150,7 +150,7 @@ t.test('a kind with many objects is read in pages of one revision', async (t) =>
 });
 
 t.test('a write outside of the watched range does not delay a list', async (t) => {
-  const { storage, store } = await started(t);
+  const { storage, store } = await startStorage(t);
   await storage.fresh(podKind);
   const success = [{ type: 'put' as const, key: bytes('/elsewhere'), value: bytes('x') }];
   await store.txn({ compare: [], success, failure: [] });
@@ -200,25 +200,25 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
 });
 
 t.test('a write without a response is found in the history, even if others wrote afterwards', async (t) => {
-  const { storage, store } = await started(t);
+  const { storage, store } = await startStorage(t);
   const write = { scope };
-  const named = (name: string) => ({
+  const configMap = (name: string) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name, namespace: 'default', uid: `of-${name}` },
   });
-  const changedBy = async (name: string) => {
+  const writeTwice = async (name: string) => {
     await store.put('ConfigMap', name);
     await store.put('ConfigMap', name);
   };
   const before = await storage.currentRevision();
-  store.loses = { executed: true, meanwhile: () => changedBy('a') };
-  const made = await storage.create(configMapKind, named('a'), write);
+  store.loses = { executed: true, meanwhile: () => writeTwice('a') };
+  const made = await storage.create(configMapKind, configMap('a'), write);
   t.equal(made.metadata.resourceVersion, String(before + 1), 'the lost write created the object');
 
   const old = await storage.get(configMapKind, 'default', 'a');
   if (old === undefined) throw new Error('the object is missing');
-  store.loses = { executed: true, meanwhile: () => changedBy('a') };
+  store.loses = { executed: true, meanwhile: () => writeTwice('a') };
   const next = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
   t.equal(next.metadata.resourceVersion, String(before + 4));
 
@@ -229,8 +229,8 @@ t.test('a write without a response is found in the history, even if others wrote
     'removed, then recreated by another writer',
   );
 
-  store.loses = { executed: false, meanwhile: () => changedBy('b') };
-  await t.rejects(storage.create(configMapKind, named('b'), write), RacedError, 'another writer won');
+  store.loses = { executed: false, meanwhile: () => writeTwice('b') };
+  await t.rejects(storage.create(configMapKind, configMap('b'), write), RacedError, 'another writer won');
   store.loses = { executed: false, meanwhile: async () => undefined };
-  t.ok(await storage.create(configMapKind, named('c'), write), 'an unapplied write is retried');
+  t.ok(await storage.create(configMapKind, configMap('c'), write), 'an unapplied write is retried');
 });

@@ -12,20 +12,21 @@ import { readStoreFlags, type StoreFlags } from '../../src/store-config.js';
 import { eventually } from '../harness.js';
 
 const world = createRealWorld({ host: 'apiserver-0' });
-const none = { store: 'kubelab', servers: ['a:1'], caFile: '', certFile: '', keyFile: '' };
+const defaultFlags = { store: 'kubelab', servers: ['a:1'], caFile: '', certFile: '', keyFile: '' };
 
 async function certificate(directory: string, name: string) {
   const hosts = ['127.0.0.1'];
   await ensurePki(world, directory, [
     { name, commonName: name, organizations: ['kubelab:apiservers'], hosts },
   ]);
-  const at = (file: string) => `${directory}/${file}`;
-  return { caFile: at('ca.crt'), certFile: at(`${name}.crt`), keyFile: at(`${name}.key`) };
+  const pathOf = (file: string) => `${directory}/${file}`;
+  return { caFile: pathOf('ca.crt'), certFile: pathOf(`${name}.crt`), keyFile: pathOf(`${name}.key`) };
 }
 
 t.test('flags of the store', async (t) => {
   const componentTls = await loadTls(world, await certificate(t.testdir(), 'apiserver-0'));
-  const read = (flags: Partial<StoreFlags>) => readStoreFlags(world, { ...none, ...flags }, componentTls);
+  const read = (flags: Partial<StoreFlags>) =>
+    readStoreFlags(world, { ...defaultFlags, ...flags }, componentTls);
   const a = { host: 'a', port: 1 };
 
   t.test('the built-in store is used with the certificate of this component', async (t) => {
@@ -78,11 +79,11 @@ t.test('an apiserver uses an etcd with certificates of another CA', async (t) =>
   const tls = await loadTls(world, await certificate(`${directory}/kubelab`, 'apiserver-0'));
   const servers = etcd.endpoints.map(({ host, port }) => `https://${host}:${port}`);
   const store = await readStoreFlags(world, { store: 'etcd', servers, ...client }, tls);
-  const free = { host: '127.0.0.1', port: 0 };
+  const anyPort = { host: '127.0.0.1', port: 0 };
   const apiserver = await startApiserver(world, {
     name: 'apiserver-0',
-    listen: free,
-    secureListen: free,
+    listen: anyPort,
+    secureListen: anyPort,
     advertise: { host: '127.0.0.1', port: 6443 },
     tls,
     telemetry: silentTelemetry(world, 'apiserver', 'apiserver-0'),

@@ -28,7 +28,7 @@ const bytes = (text: string) => Buffer.from(text);
 const keys = ['a', 'ab', 'b', 'c', 'ca', 'd'];
 const lease = 0x7001n;
 
-class Chance {
+class RequestGenerator {
   readonly #random: Random;
   /** The store's current revision, so that requests can use existing ones. */
   revision = 1;
@@ -127,14 +127,14 @@ class Chance {
  */
 async function outcome(call: Promise<unknown>): Promise<string> {
   try {
-    return plain(await call);
+    return canonicalJson(await call);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return `refused: ${error.code}`;
   }
 }
 
-function plain(value: unknown): string {
+function canonicalJson(value: unknown): string {
   return JSON.stringify(canonical(value), undefined, 1);
 }
 
@@ -165,7 +165,7 @@ async function eventsOf(store: Store, request: WatchRequest, through: number): P
     watch.close();
   }
   received.sort((a, b) => a.kv.modRevision - b.kv.modRevision || compareKeys(a.kv.key, b.kv.key));
-  return plain(received);
+  return canonicalJson(received);
 }
 
 t.test('the solo store gives the same responses as etcd', async (t) => {
@@ -182,17 +182,17 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
   for (const seed of seeds) {
     const first = (await memory.status()).header.revision;
     const prefix = `/${seed}/`;
-    const chance = new Chance(createSimulation({ seed }).random, prefix);
-    const both = (call: (store: Store) => Promise<unknown>) =>
+    const generator = new RequestGenerator(createSimulation({ seed }).random, prefix);
+    const runOnBoth = (call: (store: Store) => Promise<unknown>) =>
       Promise.all([outcome(call(memory)), outcome(call(real))]);
     for (let step = 0; step < stepsPerSeed; step += 1) {
-      chance.revision = (await memory.status()).header.revision;
-      const request = chance.yes(4) ? chance.rangeRequest() : chance.txn();
-      const [found, wanted] = await both((store) =>
+      generator.revision = (await memory.status()).header.revision;
+      const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();
+      const [found, wanted] = await runOnBoth((store) =>
         'compare' in request ? store.txn(request) : store.range(request),
       );
       if (wanted === found) continue;
-      t.equal(found, wanted, `seed ${seed}, step ${step}: ${plain(request)}`);
+      t.equal(found, wanted, `seed ${seed}, step ${step}: ${canonicalJson(request)}`);
       return;
     }
     for (const filters of [[], ['noPut'], ['noDelete']] as const) {
@@ -207,21 +207,25 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       const through = (await memory.status()).header.revision;
       const range = { key: bytes(prefix), rangeEnd: prefixEnd(bytes(prefix)) };
       const request = { ...range, startRevision: first + 1, prevKv: true, filters };
-      const [found, wanted] = await both((store) => eventsOf(store, request, through));
+      const [found, wanted] = await runOnBoth((store) => eventsOf(store, request, through));
       t.equal(found, wanted, `seed ${seed}: events ${filters}`);
     }
     const through = (await memory.status()).header.revision;
     for (const revision of [through - 20, through - 30, through - 20, through + 100]) {
-      const [found, wanted] = await both((store) => store.compact(revision));
+      const [found, wanted] = await runOnBoth((store) => store.compact(revision));
       t.equal(found, wanted, `seed ${seed}: compaction`);
     }
     const attached = async (store: Store) =>
       (await store.leaseTimeToLive(lease, { keys: true })).keys.map(String).sort();
     t.same(await attached(memory), await attached(real), `seed ${seed}: keys of the lease`);
   }
-  const end = async (store: Store) => {
+  const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(lease);
     return store.range({ key: bytes('/'), rangeEnd: prefixEnd(bytes('/')) });
   };
-  t.equal(await outcome(end(memory)), await outcome(end(real)), 'the state after a revocation');
+  t.equal(
+    await outcome(revokeAndList(memory)),
+    await outcome(revokeAndList(real)),
+    'the state after a revocation',
+  );
 });

@@ -10,7 +10,7 @@ const labels = { a: 'b' };
 t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const make = async (path: string, body: object) => {
+  const create = async (path: string, body: object) => {
     const response = await server.call('POST', path, { body });
     t.equal(response.code, 201, String(response.at('message')));
     return response;
@@ -20,11 +20,11 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test('only pods get requests from their limits, and host ports', async (t) => {
     const limited = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
     const spec = { hostNetwork: true, containers: [limited] };
-    const pod = await make(`${v1}/pods`, { metadata: { name: 'limited' }, spec });
+    const pod = await create(`${v1}/pods`, { metadata: { name: 'limited' }, spec });
     t.match(pod.at('spec.containers'), [
       { resources: { requests: { cpu: '1' } }, ports: [{ hostPort: 80 }] },
     ]);
-    const deployment = await make(deployments, {
+    const deployment = await create(deployments, {
       metadata: { name: 'web' },
       spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
     });
@@ -42,13 +42,13 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test("a pod's generation counts changes of its spec, but not its binding", async (t) => {
     const zero = { ...container, resources: { requests: { cpu: '0' } } };
     const spec = { containers: [zero], terminationGracePeriodSeconds: -5 };
-    const made = await make(`${v1}/pods`, { metadata: { name: 'counted' }, spec });
-    t.match(made.json, {
+    const created = await create(`${v1}/pods`, { metadata: { name: 'counted' }, spec });
+    t.match(created.json, {
       metadata: { generation: 1 },
       spec: { terminationGracePeriodSeconds: 1 },
       status: { qosClass: 'BestEffort' },
     });
-    await make(`${v1}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
+    await create(`${v1}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
     const changed = await patch(`${v1}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
     t.equal(changed.at('metadata.generation'), 2);
   });
@@ -58,26 +58,29 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     const spec = {
       template: { metadata: { labels }, spec: { containers: [container], restartPolicy: 'Never' } },
     };
-    t.match((await make(jobs, { metadata: { name: 'j' }, spec })).at('metadata.labels'), {
+    t.match((await create(jobs, { metadata: { name: 'j' }, spec })).at('metadata.labels'), {
       a: 'b',
       'job-name': 'j',
     });
-    t.same((await make(jobs, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'), labels);
+    t.same((await create(jobs, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'), labels);
   });
 
   t.test('Namespaces, Nodes and Services get their defaults', async (t) => {
-    const namespace = await make('/api/v1/namespaces', { metadata: { name: 'n' }, spec: { finalizers: [] } });
+    const namespace = await create('/api/v1/namespaces', {
+      metadata: { name: 'n' },
+      spec: { finalizers: [] },
+    });
     t.same(namespace.at('spec.finalizers'), ['kubernetes']);
-    const node = await make('/api/v1/nodes', { metadata: { name: 'm' }, spec: { podCIDR: '10.1.0.0/24' } });
+    const node = await create('/api/v1/nodes', { metadata: { name: 'm' }, spec: { podCIDR: '10.1.0.0/24' } });
     t.same(node.at('spec.podCIDRs'), ['10.1.0.0/24']);
     const spec = { ports: [{ port: 80 }], externalIPs: ['10.9.8.7'] };
-    const service = await make(`${v1}/services`, { metadata: { name: 's' }, spec });
+    const service = await create(`${v1}/services`, { metadata: { name: 's' }, spec });
     t.equal(service.at('spec.externalTrafficPolicy'), 'Cluster');
   });
 
   t.test('a client that sends no fields owns none', async (t) => {
     t.equal(
-      (await make(`${v1}/configmaps`, { metadata: { name: 'c' } })).at('metadata.managedFields'),
+      (await create(`${v1}/configmaps`, { metadata: { name: 'c' } })).at('metadata.managedFields'),
       undefined,
     );
     const applied = await server.call('PATCH', `${v1}/secrets/s`, {
@@ -91,20 +94,20 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test('replacing a Lease requires a resourceVersion', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
     const body = { metadata: { name: 'l' }, spec: { holderIdentity: 'a' } };
-    const made = await server.call('PUT', `${leases}/l`, { body });
-    t.equal(made.code, 201);
+    const created = await server.call('PUT', `${leases}/l`, { body });
+    t.equal(created.code, 201);
     t.match(
       (await server.call('PUT', `${leases}/l`, { body })).at('message'),
       /must be specified for an update/,
     );
-    t.equal((await server.call('PUT', `${leases}/l`, { body: made.json })).code, 200);
+    t.equal((await server.call('PUT', `${leases}/l`, { body: created.json })).code, 200);
   });
 
   t.test('a budget with an empty selector protects all pods', async (t) => {
     const status = { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'Ready', status: 'True' }] };
     t.same((await patch(`${v1}/pods/counted/status`, { status })).at('status.podIPs'), [{ ip: '10.0.0.1' }]);
     const spec = { minAvailable: 1, selector: {} };
-    await make('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+    await create('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
       metadata: { name: 'all' },
       spec,
     });
@@ -118,7 +121,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('a delete rejects conflicting options, and returns a deleted ResourceQuota', async (t) => {
-    await make(`${v1}/resourcequotas`, { metadata: { name: 'q' } });
+    await create(`${v1}/resourcequotas`, { metadata: { name: 'q' } });
     const body = { propagationPolicy: 'Orphan', orphanDependents: true };
     const both = await server.call('DELETE', `${v1}/resourcequotas/q`, { body });
     t.match(both.json, { code: 422, details: { kind: 'DeleteOptions' } });
@@ -214,8 +217,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const metadata = { generateName: 'g-' };
     const spec = { containers: [container], serviceAccountName: 'missing' };
     t.match((await post(`${v1}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
-    const made = await post('/api/v1/namespaces', { metadata });
-    t.same(made.at('metadata.labels'), { 'kubernetes.io/metadata.name': made.at('metadata.name') });
+    const created = await post('/api/v1/namespaces', { metadata });
+    t.same(created.at('metadata.labels'), { 'kubernetes.io/metadata.name': created.at('metadata.name') });
   });
 
   t.test('a resize may lower a memory limit, and is rounded', async (t) => {
@@ -232,10 +235,10 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     await post(`${v1}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
     await patch(`${v1}/resourcequotas/q/status`, { status: { hard, used: { 'requests.cpu': '0' } } });
     await server.call('GET', `${v1}/resourcequotas`); // A list waits for the cache that admission reads.
-    const create = (resources: object, own = {}) =>
+    const create = (resources: object, containerResources = {}) =>
       post(`${v1}/pods`, {
         metadata: { generateName: 'p-' },
-        spec: { resources, containers: [{ ...container, resources: own }] },
+        spec: { resources, containers: [{ ...container, resources: containerResources }] },
       });
     const limits = { cpu: '600m', memory: '1Gi' };
     t.match((await create({ limits })).json, {
@@ -269,12 +272,17 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   t.test("a Job's status must be consistent, and cannot go back", async (t) => {
     const spec = { template, completionMode: 'Indexed', completions: 5, backoffLimitPerIndex: 1 };
     await post(`${batch}/jobs`, { metadata: { name: 'j' }, spec });
-    const holding = (...types: string[]) => ({ conditions: types.map((type) => ({ type, status: 'True' })) });
+    const withConditions = (...types: string[]) => ({
+      conditions: types.map((type) => ({ type, status: 'True' })),
+    });
     const [earlier, later] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
-    const done = { ...holding('SuccessCriteriaMet', 'Complete'), completionTime: later };
+    const done = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: later };
     const steps: [status: object, answer: RegExp][] = [
-      [holding('Complete'), /completionTime is required.*SuccessCriteriaMet=true.*startTime is required/],
-      [holding('Failed'), /without the FailureTarget/],
+      [
+        withConditions('Complete'),
+        /completionTime is required.*SuccessCriteriaMet=true.*startTime is required/,
+      ],
+      [withConditions('Failed'), /without the FailureTarget/],
       [{ ready: 1 }, /more ready pods than active/],
       [{ completedIndexes: '7' }, /too large index/],
       [{ completedIndexes: '0-3', failedIndexes: '2' }, /overlap at index: 2/],
@@ -284,7 +292,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       [done, /active>0 is invalid/],
       [{ ...done, active: 0 }, /^accepted$/],
       [{ completionTime: earlier }, /immutable/],
-      [holding(), /cannot disable the terminal Complete/],
+      [withConditions(), /cannot disable the terminal Complete/],
     ];
     for (const [status, response] of steps)
       t.match((await patch(`${batch}/jobs/j/status`, { status })).at('message') ?? 'accepted', response);

@@ -28,7 +28,7 @@ const values = Array.from({ length: count }, (_, at) => ({
  * A clock that advances by 1 ms each time it is read. So the test does not
  * depend on the speed of this machine.
  */
-function counted() {
+function countingClock() {
   let nowMs = 0;
   let turns = 0;
   let longestMs = 0;
@@ -49,7 +49,7 @@ function counted() {
 }
 
 t.test('a long range is decoded in several event loop turns', async (t) => {
-  const clock = counted();
+  const clock = countingClock();
   const { objects } = await decodeAll(podKind, values, new Pace(clock));
   t.equal(objects.length, count);
   t.ok(clock.turns() >= count / 10, `${clock.turns()} turns`);
@@ -57,7 +57,7 @@ t.test('a long range is decoded in several event loop turns', async (t) => {
 });
 
 t.test('a long list of any format is sent in pieces of limited size', async (t) => {
-  const { objects } = await decodeAll(podKind, values, new Pace(counted()));
+  const { objects } = await decodeAll(podKind, values, new Pace(countingClock()));
   const forms = [
     'application/yaml',
     'application/vnd.kubernetes.protobuf',
@@ -75,7 +75,7 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
     signal: new AbortController().signal,
   } as const;
   for (const accept of forms) {
-    const clock = counted();
+    const clock = countingClock();
     const form = acceptedForm(accept, podKind);
     const metadata = { resourceVersion: '2' };
     const { body } = await listReply({ call, kind: podKind, form, metadata, nowMs: 0, ...clock }, objects);

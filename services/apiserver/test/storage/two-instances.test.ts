@@ -25,10 +25,10 @@ t.test('two instances', async (t) => {
     async (t) => {
       for (let at = 0; at < 20; at += 1) {
         const name = `w${at}`;
-        const made = await instance(at).call('POST', configMaps, {
+        const created = await instance(at).call('POST', configMaps, {
           body: { metadata: { name, labels: { at: `${at}` } } },
         });
-        t.equal(made.code, 201);
+        t.equal(created.code, 201);
         const [got, listed, selected, paged] = await Promise.all([
           other(at).call('GET', `${configMaps}/${name}`),
           other(at).call('GET', configMaps),
@@ -38,7 +38,7 @@ t.test('two instances', async (t) => {
         t.equal(got.code, 200);
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
-        t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(made.at('metadata.resourceVersion')));
+        t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(created.at('metadata.resourceVersion')));
         await instance(at).call('DELETE', `${configMaps}/${name}`);
         t.equal((await other(at).call('GET', `${configMaps}/${name}`)).code, 404);
         t.notOk(
@@ -62,27 +62,29 @@ t.test('two instances', async (t) => {
   });
 
   t.test('generated names are unique', async (t) => {
-    const made = await Promise.all(
+    const created = await Promise.all(
       Array.from({ length: 100 }, (_, at) =>
         instance(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
-    t.same(new Set(made.map(({ code }) => code)), new Set([201]));
-    t.equal(new Set(made.map((response) => response.at('metadata.name'))).size, made.length);
+    t.same(new Set(created.map(({ code }) => code)), new Set([201]));
+    t.equal(new Set(created.map((response) => response.at('metadata.name'))).size, created.length);
   });
 
   t.test('addresses and ports are unique, even with concurrent requests to both servers', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
-    const made = await Promise.all(
+    const created = await Promise.all(
       Array.from({ length: 40 }, (_, at) =>
         instance(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
       ),
     );
-    t.same(new Set(made.map(({ code }) => code)), new Set([201]));
-    t.equal(new Set(made.map((response) => response.at('spec.clusterIP'))).size, made.length);
-    t.equal(new Set(made.map((response) => response.at('spec.ports.0.nodePort'))).size, made.length);
-    const drawn = new Set(made.map((response) => response.at('spec.ports.0.nodePort')));
-    const nodePort = Array.from({ length: 41 }, (_, at) => 31_700 + at).find((port) => !drawn.has(port));
+    t.same(new Set(created.map(({ code }) => code)), new Set([201]));
+    t.equal(new Set(created.map((response) => response.at('spec.clusterIP'))).size, created.length);
+    t.equal(new Set(created.map((response) => response.at('spec.ports.0.nodePort'))).size, created.length);
+    const allocatedPorts = new Set(created.map((response) => response.at('spec.ports.0.nodePort')));
+    const nodePort = Array.from({ length: 41 }, (_, at) => 31_700 + at).find(
+      (port) => !allocatedPorts.has(port),
+    );
     const wanted = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
       Array.from({ length: 10 }, (_, at) =>

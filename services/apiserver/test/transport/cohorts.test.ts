@@ -1,11 +1,11 @@
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { Cohorts } from '../../src/request/cohorts.js';
+import { RequestBatcher } from '../../src/request/cohorts.js';
 
 const { timers } = createRealWorld({ host: 'test' });
 
 t.test('requests of one event loop turn run in groups of eight, all within that turn', async (t) => {
-  const cohorts = new Cohorts(timers);
+  const cohorts = new RequestBatcher(timers);
   const steps: string[] = [];
   const request = async () => {
     await cohorts.join();

@@ -3,18 +3,18 @@ import fc from 'fast-check';
 import t from 'tap';
 import { abortOnDisconnect } from '../../src/transport/disconnects.adapter.js';
 
-function begin(connection: object, writableFinished: boolean) {
+function startRequest(connection: object, writableFinished: boolean) {
   const response = Object.assign(new EventEmitter(), { writableFinished });
   return { signal: abortOnDisconnect(connection, response).signal, close: () => response.emit('close') };
 }
 
 t.test('only consecutive requests of a connection share a signal', async (t) => {
   const connection = {};
-  const first = begin(connection, true);
+  const first = startRequest(connection, true);
   first.close();
-  t.not(begin({}, true).signal, first.signal);
-  t.equal(begin(connection, true).signal, first.signal);
-  t.not(begin(connection, true).signal, first.signal, 'a pipelined request');
+  t.not(startRequest({}, true).signal, first.signal);
+  t.equal(startRequest(connection, true).signal, first.signal);
+  t.not(startRequest(connection, true).signal, first.signal, 'a pipelined request');
 });
 
 t.test('a listener is called exactly if the response of its request is incomplete', async (t) => {
@@ -23,7 +23,7 @@ t.test('a listener is called exactly if the response of its request is incomplet
   const requests = fc.sample(request, { seed: 1, numRuns: 200 });
   const called: number[] = [];
   for (const [at, { listens, isComplete }] of requests.entries()) {
-    const { signal, close } = begin(connection, isComplete);
+    const { signal, close } = startRequest(connection, isComplete);
     if (listens) signal.addEventListener('abort', () => called.push(at));
     close();
   }

@@ -14,15 +14,19 @@ const server = await readyServer();
 t.teardown(() => server.stop());
 const validity = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16) };
 const subject = { commonName: 'real@1', organizations: [], hosts: ['real'] };
-const ownCertificate = await issueCertificate(await createAuthority('real-ca', validity), subject, validity);
+const foreignCertificate = await issueCertificate(
+  await createAuthority('real-ca', validity),
+  subject,
+  validity,
+);
 const pods = '/api/v1/namespaces/default/pods';
 
 /** Registers a node whose kubelet is this listener, with a pod of the same name. Returns its port. */
-async function node(
+async function registerNode(
   t: Test,
   name: string,
   listener: RequestListener,
-  pair = ownCertificate,
+  pair = foreignCertificate,
 ): Promise<number> {
   const tls = { cert: pair.certPem, key: pair.keyPem, ca: server.caPem, requestCert: true };
   const kubelet = createServer(tls, listener).listen(0, '127.0.0.1');
@@ -45,7 +49,7 @@ async function node(
 
 t.test('proxied requests and metrics are fetched with the certificate of the apiserver', async (t) => {
   const cpu = { time: '2026-01-01T00:00:00Z', usageNanoCores: 5 };
-  await node(t, 'real', ({ url = '', socket }, response) => {
+  await registerNode(t, 'real', ({ url = '', socket }, response) => {
     const caller = socket instanceof TLSSocket && socket.getPeerCertificate().subject.CN;
     const summary = { node: { nodeName: 'another', cpu, memory: { workingSetBytes: 2_048 } } };
     response.end(JSON.stringify(url.startsWith('/stats/summary') ? summary : { url, caller }));
@@ -59,7 +63,7 @@ t.test('proxied requests and metrics are fetched with the certificate of the api
 t.test('refusals name their cause, and redirects are not followed', async (t) => {
   let code = 403;
   const urls: unknown[] = [];
-  await node(t, 'strict', ({ url }, response) => {
+  await registerNode(t, 'strict', ({ url }, response) => {
     urls.push(url);
     response.writeHead(code, { location: '/elsewhere' }).end('no');
   });
@@ -73,14 +77,14 @@ t.test('refusals name their cause, and redirects are not followed', async (t) =>
 t.test('another component at the address of a node gets no request', async (t) => {
   let requests = 0;
   const count: RequestListener = (_request, response) => void response.end(String(++requests));
-  await node(t, 'mistaken', count, server.identities.reader);
+  await registerNode(t, 'mistaken', count, server.identities.reader);
   const page = await server.call('GET', '/api/v1/nodes/mistaken/proxy/pods');
   t.match(page.json, { code: 503, message: /belongs to another component/ });
   t.equal(requests, 0);
 });
 
 t.test('a kubelet that does not respond causes an error', async (t) => {
-  const address = { host: '127.0.0.1', port: await node(t, 'frozen', () => undefined) };
+  const address = { host: '127.0.0.1', port: await registerNode(t, 'frozen', () => undefined) };
   const { world, identities } = server;
   const tls = identities['apiserver-0'];
   if (tls === undefined) throw new Error('no certificate');

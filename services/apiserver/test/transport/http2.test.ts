@@ -150,11 +150,11 @@ t.test('HTTP/2', async (t) => {
     const groups = ['cn=admins,ou=groups', 'others'];
     const other = await review(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
     t.match(other.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
-    const nobody = connect(url, { ca: server.caPem });
-    t.teardown(() => nobody.destroy());
-    t.equal((await sendRequest(nobody, { ':path': configMaps })).head[':status'], 403);
+    const anonymous = connect(url, { ca: server.caPem });
+    t.teardown(() => anonymous.destroy());
+    t.equal((await sendRequest(anonymous, { ':path': configMaps })).head[':status'], 403);
     const invalid = { ':path': configMaps, authorization: 'Bearer nonsense' };
-    t.equal((await sendRequest(nobody, invalid)).head[':status'], 401);
+    t.equal((await sendRequest(anonymous, invalid)).head[':status'], 401);
   });
 });
 
@@ -169,36 +169,39 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   const watch = client.request({ ':path': `${configMaps}?watch=1` });
   const create = client.request({ ':method': 'POST', ':path': configMaps, ...json, expect: '100-continue' });
   const agent = new Agent({ keepAlive: true });
-  const older = (path: string, options: RequestOptions) =>
+  const http1Request = (path: string, options: RequestOptions) =>
     request(`${url}${path}`, { ...tls, agent, ...options });
-  const olderWatch = older(`${configMaps}?watch=1`, {});
-  const olderCreate = older(configMaps, { method: 'POST', headers: { ...json, expect: '100-continue' } });
-  olderWatch.end();
-  olderCreate.flushHeaders();
+  const http1Watch = http1Request(`${configMaps}?watch=1`, {});
+  const http1Create = http1Request(configMaps, {
+    method: 'POST',
+    headers: { ...json, expect: '100-continue' },
+  });
+  http1Watch.end();
+  http1Create.flushHeaders();
   const [[events]] = await Promise.all([
-    once(olderWatch, 'response'),
+    once(http1Watch, 'response'),
     once(watch, 'response'),
     once(create, 'continue'),
-    once(olderCreate, 'continue'),
+    once(http1Create, 'continue'),
   ]);
 
-  const moved = once(client, 'goaway');
-  const isStopped = server.stop();
-  t.same((await moved).slice(0, 2), [0, 3], 'the client sends later requests elsewhere');
+  const goaway = once(client, 'goaway');
+  const stopped = server.stop();
+  t.same((await goaway).slice(0, 2), [0, 3], 'the client sends later requests elsewhere');
   await Promise.all(
     [watch, events].map(async (stream) => {
       for await (const _ of stream);
     }),
   );
   t.equal(watch.rstCode, 0);
-  const responses = Promise.all([once(create, 'response'), once(olderCreate, 'response')]);
+  const responses = Promise.all([once(create, 'response'), once(http1Create, 'response')]);
   create.end(JSON.stringify({ metadata: { name: 'a' } }));
-  olderCreate.end(JSON.stringify({ metadata: { name: 'b' } }));
+  http1Create.end(JSON.stringify({ metadata: { name: 'b' } }));
   const [[head], [response]] = await responses;
   t.same([head[':status'], response.statusCode], [201, 201]);
   create.resume();
   response.resume();
-  await isStopped;
+  await stopped;
 });
 
 t.test('a stopping server closes watches and followed logs, but does not truncate downloads', async (t) => {

@@ -11,28 +11,28 @@ import { WebSocket } from 'ws';
 import { bodyMemoryMax } from '../../src/request/body-memory.js';
 import { eventually, pick, readyServer, type TestServer } from '../harness.js';
 
-interface Pair {
+interface KeyPair {
   readonly certPem: string;
   readonly keyPem: string;
 }
 
-interface Got {
+interface HttpsResponse {
   readonly code: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly text: string;
 }
 
-function get(
+function sendRequest(
   server: TestServer,
   path: string,
   options: {
-    pair?: Pair;
+    pair?: KeyPair;
     headers?: Record<string, string | string[]>;
     method?: string;
     body?: string | Buffer | undefined;
   } = {},
 ) {
-  return new Promise<Got>((resolve, reject) => {
+  return new Promise<HttpsResponse>((resolve, reject) => {
     const { pair, headers = {}, method = 'GET', body } = options;
     const { port } = server.apiserver.secureAddress;
     const tls = pair === undefined ? {} : { cert: pair.certPem, key: pair.keyPem };
@@ -72,9 +72,9 @@ t.test('HTTPS', async (t) => {
   const { admin: pair } = server.identities;
 
   t.test('the client certificate authenticates the user', async (t) => {
-    t.equal((await get(server, '/api/v1/pods', pair === undefined ? {} : { pair })).code, 200);
-    t.equal((await get(server, '/version')).code, 200);
-    const anonymous = await get(server, '/api/v1/pods');
+    t.equal((await sendRequest(server, '/api/v1/pods', pair === undefined ? {} : { pair })).code, 200);
+    t.equal((await sendRequest(server, '/version')).code, 200);
+    const anonymous = await sendRequest(server, '/api/v1/pods');
     t.equal(anonymous.code, 403);
     t.match(anonymous.text, 'User \\"system:anonymous\\" cannot list resource');
   });
@@ -95,7 +95,7 @@ t.test('HTTPS', async (t) => {
         const sent = Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()]),
         );
-        const response = await get(server, path, { pair, headers: sent });
+        const response = await sendRequest(server, path, { pair, headers: sent });
         t.equal(response.code, code, JSON.stringify(headers));
         t.ok(response.text.includes(refusal), response.text.slice(0, 300));
       }
@@ -118,7 +118,7 @@ t.test('HTTPS', async (t) => {
       const headers = { 'content-type': type, 'content-length': String(bytes) };
       // Without permission, the request is rejected before the client sends its body.
       const body = expected === 403 ? undefined : Buffer.alloc(bytes, 'a: b\n');
-      const response = await get(server, path, { pair: who, method: 'POST', headers, body });
+      const response = await sendRequest(server, path, { pair: who, method: 'POST', headers, body });
       t.equal(response.code, expected, `${path} ${type} ${bytes}`);
     }
   });
@@ -126,13 +126,13 @@ t.test('HTTPS', async (t) => {
   t.test('large bodies share limited memory; small and refused ones do not count', async (t) => {
     if (pair === undefined) throw new Error('no certificate');
     const pods = '/api/v1/namespaces/default/pods';
-    const sizeOf = 3 * 2 ** 20;
-    const almost = Buffer.alloc(sizeOf - 1, ' ');
-    const begin = (who: Pair | undefined) =>
+    const bodyBytes = 3 * 2 ** 20;
+    const incompleteBody = Buffer.alloc(bodyBytes - 1, ' ');
+    const startUpload = (who: KeyPair | undefined) =>
       new Promise<() => void>((resolve) => {
         const { port } = server.apiserver.secureAddress;
         const tls = who === undefined ? {} : { cert: who.certPem, key: who.keyPem };
-        const headers = { 'content-length': sizeOf };
+        const headers = { 'content-length': bodyBytes };
         const sent = request({
           host: '127.0.0.1',
           port,
@@ -147,23 +147,23 @@ t.test('HTTPS', async (t) => {
         const end = () => sent.destroy();
         // Without permission, the response comes before the body.
         if (who === undefined) sent.on('response', () => resolve(end));
-        sent.write(almost, () => resolve(end));
+        sent.write(incompleteBody, () => resolve(end));
       });
     const post = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
-      return get(server, pods, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
+      return sendRequest(server, pods, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
     };
-    const many = Array.from({ length: bodyMemoryMax / sizeOf + 1 });
-    const unknown = await Promise.all(many.map(() => begin(undefined)));
-    t.equal((await post(sizeOf)).code, 400, 'bodies of clients without permission are not kept');
-    const known = await Promise.all(many.map(() => begin(pair)));
+    const many = Array.from({ length: bodyMemoryMax / bodyBytes + 1 });
+    const anonymousUploads = await Promise.all(many.map(() => startUpload(undefined)));
+    t.equal((await post(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
+    const authorizedUploads = await Promise.all(many.map(() => startUpload(pair)));
     await eventually('refused', async () => {
-      const refused = await post(sizeOf);
+      const refused = await post(bodyBytes);
       return refused.code === 429 && refused.headers['retry-after'] === '1';
     });
     t.equal((await post(10_000)).code, 400, 'a small body is still read');
-    for (const end of [...unknown, ...known]) end();
-    await eventually('the memory is free again', async () => (await post(sizeOf)).code === 400);
+    for (const end of [...anonymousUploads, ...authorizedUploads]) end();
+    await eventually('the memory is free again', async () => (await post(bodyBytes)).code === 400);
   });
 
   t.test('certificates of another authority and tokens do not authenticate', async (t) => {
@@ -171,13 +171,13 @@ t.test('HTTPS', async (t) => {
     const authority = await createAuthority('other', options);
     const subject = { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] };
     const foreign = await issueCertificate(authority, subject, options);
-    t.equal((await get(server, '/version', { pair: foreign })).code, 401);
-    t.equal((await get(server, '/version', { headers: { authorization: 'Bearer x' } })).code, 401);
+    t.equal((await sendRequest(server, '/version', { pair: foreign })).code, 401);
+    t.equal((await sendRequest(server, '/version', { headers: { authorization: 'Bearer x' } })).code, 401);
   });
 
   t.test('a URL may contain a whole script', async (t) => {
     const path = `/version?command=${'x'.repeat(200_000)}`;
-    t.equal((await get(server, path)).code, 200);
+    t.equal((await sendRequest(server, path)).code, 200);
   });
 
   t.test('long URLs are not kept in memory', async (t) => {
@@ -190,8 +190,8 @@ t.test('HTTPS', async (t) => {
     const before = used();
     const long = 'x'.repeat(900_000);
     for (let count = 0; count < 30; count += 1) {
-      t.equal((await get(server, `/version?${long}`)).code, 200);
-      t.equal((await get(server, `/apis/${long}/v1/things`)).code, 403);
+      t.equal((await sendRequest(server, `/version?${long}`)).code, 200);
+      t.equal((await sendRequest(server, `/apis/${long}/v1/things`)).code, 403);
     }
     const retainedMiB = (used() - before) / 2 ** 20;
     t.ok(retainedMiB < 15, `${retainedMiB} MiB of 54`);
@@ -202,16 +202,16 @@ t.test('HTTPS', async (t) => {
     for (const version of ['v2', 'v2beta1']) {
       const type = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
       const headers = { accept: `${type},application/json` };
-      const apis = await get(server, '/apis', { pair, headers });
+      const apis = await sendRequest(server, '/apis', { pair, headers });
       t.equal(apis.headers['content-type'], type);
       t.match(JSON.parse(apis.text), {
         kind: 'APIGroupDiscoveryList',
         apiVersion: `apidiscovery.k8s.io/${version}`,
       });
     }
-    t.match(JSON.parse((await get(server, '/apis', { pair })).text), { kind: 'APIGroupList' });
+    t.match(JSON.parse((await sendRequest(server, '/apis', { pair })).text), { kind: 'APIGroupList' });
     const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
-    const openApi = await get(server, '/openapi/v2', { pair, headers: { accept } });
+    const openApi = await sendRequest(server, '/openapi/v2', { pair, headers: { accept } });
     t.equal(openApi.headers['content-type'], 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf');
   });
 
@@ -220,25 +220,28 @@ t.test('HTTPS', async (t) => {
     async (t) => {
       if (pair === undefined) throw new Error('no certificate');
       const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
-      const response = await get(server, '/api/v1/namespaces', { pair, headers: { traceparent: trace } });
+      const response = await sendRequest(server, '/api/v1/namespaces', {
+        pair,
+        headers: { traceparent: trace },
+      });
       t.match(response.headers.traceparent, /^00-0af7651916cd43dd8448eb211c80319c-/);
       t.match(response.headers['audit-id'], /./);
-      const made = await get(server, '/api/v1/namespaces/default/configmaps', {
+      const made = await sendRequest(server, '/api/v1/namespaces/default/configmaps', {
         pair,
         method: 'POST',
         body: '{"metadata":{"name":"told"}}',
         headers: { 'content-type': 'application/json' },
       });
       t.match(made.headers.traceparent, /-01$/, "a client's write is traced even without a traceparent");
-      t.match((await get(server, '/version?pretty=true', { pair })).text, /^\{\n {2}"/);
+      t.match((await sendRequest(server, '/version?pretty=true', { pair })).text, /^\{\n {2}"/);
       const data = { big: 'x'.repeat(200_000) };
       await server.call('POST', '/api/v1/namespaces/default/configmaps', {
         body: { metadata: { name: 'big' }, data },
       });
       const path = '/api/v1/namespaces/default/configmaps/big';
-      const zipped = await get(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
+      const zipped = await sendRequest(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
       t.equal(zipped.headers['content-encoding'], 'gzip');
-      const plain = await get(server, path, { pair });
+      const plain = await sendRequest(server, path, { pair });
       t.equal(pick(JSON.parse(plain.text), 'data.big'), data.big);
     },
   );
@@ -263,7 +266,7 @@ t.test('HTTPS', async (t) => {
     const body = JSON.stringify({ metadata: { name: 'warned' }, Größe: 1, 漢: 2, 'a"b': 3 });
     const headers = { 'content-type': 'application/json' };
     const path = '/api/v1/namespaces/default/configmaps?fieldValidation=Warn';
-    const made = await get(server, path, { pair, method: 'POST', headers, body });
+    const made = await sendRequest(server, path, { pair, method: 'POST', headers, body });
     t.equal(made.code, 201);
     const text = Buffer.from(String(made.headers.warning), 'latin1').toString();
     for (const field of ['Größe', '漢', 'a\\"b']) t.match(text, `unknown field \\"${field}\\"`);
@@ -286,16 +289,16 @@ t.test('HTTPS', async (t) => {
       t.match(String(first), /^HTTP\/1.1 400 /, extra);
       socket.destroy();
     }
-    t.equal((await get(server, '//', { pair })).code, 404);
+    t.equal((await sendRequest(server, '//', { pair })).code, 404);
   });
 
   t.test('an unknown method is refused', async (t) => {
     if (pair === undefined) throw new Error('no certificate');
     for (const method of ['OPTIONS', 'TRACE']) {
-      const refused = await get(server, '/api/v1/pods', { pair, method });
+      const refused = await sendRequest(server, '/api/v1/pods', { pair, method });
       t.match([refused.code, JSON.parse(refused.text)], [405, { reason: 'MethodNotAllowed', code: 405 }]);
     }
-    const head = await get(server, '/api/v1/pods', { pair, method: 'HEAD' });
+    const head = await sendRequest(server, '/api/v1/pods', { pair, method: 'HEAD' });
     t.same([head.code, head.text], [200, '']);
   });
 
@@ -304,20 +307,20 @@ t.test('HTTPS', async (t) => {
     const path = '/api/v1/namespaces/kube-system/configmaps';
     for (const name of ['z1', 'z2', 'z3'])
       await server.call('POST', path, { body: { metadata: { name }, data: { big: name.repeat(40_000) } } });
-    const zipped = await get(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
+    const zipped = await sendRequest(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
     t.match(zipped.headers, {
       'content-encoding': 'gzip',
       vary: 'Accept-Encoding',
       'transfer-encoding': 'chunked',
     });
-    const plain = await get(server, path, { pair });
+    const plain = await sendRequest(server, path, { pair });
     t.equal(plain.headers['content-encoding'], undefined);
     t.equal(gunzipSync(Buffer.from(zipped.text, 'latin1')).toString(), plain.text);
   });
 
   t.test('metrics count requests', async (t) => {
     if (pair === undefined) throw new Error('no certificate');
-    const { text } = await get(server, '/metrics', { pair });
+    const { text } = await sendRequest(server, '/metrics', { pair });
     t.match(text, /apiserver_request_total\{verb="LIST",.*resource="pods",.*code="200"\} \d+/);
   });
 });

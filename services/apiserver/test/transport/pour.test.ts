@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import t from 'tap';
-import { pour } from '../../src/streaming/pour.js';
+import { pipeBody } from '../../src/streaming/pour.js';
 
 t.test('a body that waits for its reader leaves no listeners behind', async (t) => {
   let received = 0;
@@ -16,7 +16,7 @@ t.test('a body that waits for its reader leaves no listeners behind', async (t) 
   async function* body() {
     for (let part = 0; part < 50; part += 1) yield new Uint8Array(10);
   }
-  await pour(body(), reader);
+  await pipeBody(body(), reader);
   t.equal(received, 500);
   t.ok(listeners < 5, `${listeners} listeners`);
 });

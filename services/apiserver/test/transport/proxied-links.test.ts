@@ -1,5 +1,5 @@
 import t from 'tap';
-import { PageLinks, proxiedLink } from '../../src/streaming/proxied-links.js';
+import { HtmlLinkRewriter, proxiedLink } from '../../src/streaming/proxied-links.js';
 
 const prefix = '/api/v1/namespaces/default/pods/web/proxy';
 const links = { prefix, targetHost: '10.1.0.7:80', clientHost: '127.0.0.1:6443' };
@@ -26,7 +26,7 @@ t.test('links that start at the root of the program get the prefix', async (t) =
 
 t.test('the prefix cannot close the attribute that contains a link', async (t) => {
   const quoting = { ...links, prefix: "/api/v1/namespaces/default/pods/web:'onclick='x/proxy" };
-  const page = new PageLinks((link) => proxiedLink(link, quoting));
+  const page = new HtmlLinkRewriter((link) => proxiedLink(link, quoting));
   const expected = "<a href='/api/v1/namespaces/default/pods/web:%27onclick=%27x/proxy/next'>";
   t.equal(page.push("<a href='/next'>"), expected);
 });
@@ -45,7 +45,7 @@ t.test('only links of a page are changed, however it is split', async (t) => {
     .replace('"/form"', '"P/form"');
   const rewrite = (link: string) => proxiedLink(link, { ...links, prefix: 'P' });
   for (const size of [1, 2, 3, 7, 50, page.length]) {
-    const reader = new PageLinks(rewrite);
+    const reader = new HtmlLinkRewriter(rewrite);
     let text = '';
     for (let at = 0; at < page.length; at += size) text += reader.push(page.slice(at, at + size));
     t.equal(text + reader.end(), expected, `pieces of ${size}`);
@@ -54,7 +54,7 @@ t.test('only links of a page are changed, however it is split', async (t) => {
 
 t.test('rewriting a page takes time in proportion to its length', async (t) => {
   for (const unit of ['<a', '<a "', '<title></title>', '<!---->', '<a href=/b>']) {
-    const reader = new PageLinks((link) => link);
+    const reader = new HtmlLinkRewriter((link) => link);
     const piece = unit.repeat(64_000 / unit.length);
     const before = process.cpuUsage();
     for (let count = 0; count < 8; count += 1) reader.push(piece);
@@ -64,7 +64,7 @@ t.test('rewriting a page takes time in proportion to its length', async (t) => {
 });
 
 t.test('an unterminated HTML tag is passed on as text', async (t) => {
-  const reader = new PageLinks(() => 'never');
+  const reader = new HtmlLinkRewriter(() => 'never');
   const text = `<a ${'x'.repeat(100_000)}`;
   t.equal(reader.push(text) + reader.end(), text);
 });

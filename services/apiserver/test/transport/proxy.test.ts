@@ -19,7 +19,7 @@ const pods = '/api/v1/namespaces/default/pods';
 const page = '<a href="/next">é</a>';
 
 /** A program in a pod: pages, redirects, cookies, uploads and a WebSocket that repeats its messages. */
-async function program(): Promise<{ server: Server; port: number }> {
+async function startPodServer(): Promise<{ server: Server; port: number }> {
   const server = createServer((incoming, response) => {
     const hash = createHash('sha256');
     incoming.on('data', (chunk: Buffer) => hash.update(chunk));
@@ -46,7 +46,7 @@ async function program(): Promise<{ server: Server; port: number }> {
 }
 
 /** A kubelet that forwards ports and has one log. */
-function kubelet(server: TestServer): Promise<WireServer> {
+function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const { 'apiserver-0': tls } = server.identities;
   if (tls === undefined) throw new Error('no certificate');
   const telemetry = silentTelemetry(server.world, 'kubelet', 'node-1');
@@ -56,14 +56,14 @@ function kubelet(server: TestServer): Promise<WireServer> {
       const socket = connect({ host: '127.0.0.1', port: Number(propertiesOf(head).port) });
       await once(socket, 'connect');
       stream.send({ head: { code: 101 }, payload: noBytes });
-      const back = async () => {
+      const relayResponse = async () => {
         for await (const payload of socket) {
           stream.send({ head: null, payload: new Uint8Array(payload) });
           await stream.writable();
         }
         stream.end();
       };
-      const responded = back();
+      const responded = relayResponse();
       for await (const { payload } of stream)
         if (!socket.write(payload)) await once(socket, 'drain', { signal: stream.signal });
       socket.end();
@@ -77,13 +77,13 @@ function kubelet(server: TestServer): Promise<WireServer> {
   return serveWire(context, { address: { host: '127.0.0.1', port: 0 }, tls, services: [{ stream }] });
 }
 
-interface Got {
+interface HttpsResponse {
   readonly code: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
 }
 
-async function callsWebhook(t: Test, server: TestServer): Promise<void> {
+async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void> {
   const { certPem: cert, keyPem: key } = server.identities['apiserver-0'] ?? {};
   const hook = createSecureServer({ cert, key }, async (incoming, reply) => {
     const review = (await json(incoming)) as { request: { uid: string } };
@@ -130,7 +130,7 @@ t.test('proxied programs and logs', async (t) => {
     serviceCidr: '127.96.0.0/16',
     unroutedCidrs,
   });
-  const [served, app] = await Promise.all([kubelet(server), program()]);
+  const [served, app] = await Promise.all([startFakeKubelet(server), startPodServer()]);
   t.teardown(async () => {
     app.server.closeAllConnections();
     app.server.close();
@@ -148,8 +148,8 @@ t.test('proxied programs and logs', async (t) => {
   const identity = server.identities.admin;
   const { port } = server.apiserver.secureAddress;
   const tls = { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
-  const get = (path: string, method = 'GET', body?: Uint8Array) =>
-    new Promise<Got>((resolve, reject) => {
+  const sendRequest = (path: string, method = 'GET', body?: Uint8Array) =>
+    new Promise<HttpsResponse>((resolve, reject) => {
       const headers = { 'x-remote-user': 'somebody-else' };
       const outgoing = request({ host: '127.0.0.1', port, path, method, headers, agent: false, ...tls });
       outgoing.on('error', reject);
@@ -164,7 +164,9 @@ t.test('proxied programs and logs', async (t) => {
   const dial = (path: string, protocols: string[]) =>
     new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tls);
 
-  t.test('a webhook in an unrouted range is called through the kubelet', (t) => callsWebhook(t, server));
+  t.test('a webhook in an unrouted range is called through the kubelet', (t) =>
+    testWebhookViaKubelet(t, server),
+  );
 
   // Through the kubelet, and directly to a port of the node.
   for (const prefix of [`${pods}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {
@@ -176,7 +178,7 @@ t.test('proxied programs and logs', async (t) => {
         ['DELETE', undefined],
         ['PUT', Buffer.alloc(9 * 2 ** 20, 'some data')],
       ] as const) {
-        const { code, headers, text } = await get(`${prefix}/x%20y/${search}`, method, body);
+        const { code, headers, text } = await sendRequest(`${prefix}/x%20y/${search}`, method, body);
         t.equal(code, 200, text);
         const hash = createHash('sha256')
           .update(body ?? '')
@@ -187,23 +189,23 @@ t.test('proxied programs and logs', async (t) => {
         t.same(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
         t.notOk(headers['access-control-allow-origin'], 'the program must not open the API to other pages');
       }
-      t.equal((await get(`${prefix}/moved`)).headers.location, `${prefix}/there`);
+      t.equal((await sendRequest(`${prefix}/moved`)).headers.location, `${prefix}/there`);
       for (const path of ['/page', '/page.gz'])
-        t.equal((await get(prefix + path)).text, `<a href="${prefix}/next">é</a>`, path);
+        t.equal((await sendRequest(prefix + path)).text, `<a href="${prefix}/next">é</a>`, path);
     });
 
     t.test(`WebSocket to ${prefix}`, async (t) => {
       const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('secret').toString('base64url')}`;
       const ws = dial(`${prefix}/socket`, ['echo', token]);
-      const heard: string[] = [];
-      ws.on('message', (data) => heard.push(String(data)));
+      const received: string[] = [];
+      ws.on('message', (data) => received.push(String(data)));
       await once(ws, 'open');
       t.equal(ws.protocol, 'echo');
       const long = 'x'.repeat(300_000);
       ws.send('hello');
       ws.send(long);
-      while (heard.length < 3) await once(ws, 'message');
-      t.same(heard, ['echo', 'hello', long], 'the token is not forwarded');
+      while (received.length < 3) await once(ws, 'message');
+      t.same(received, ['echo', 'hello', long], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
       const refused = dial(`${prefix}/moved`, ['echo']);
@@ -214,18 +216,19 @@ t.test('proxied programs and logs', async (t) => {
   }
 
   t.test('HEAD leaves no connection to the kubelet behind', async (t) => {
-    const open = () => process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
-    const before = open();
+    const countSockets = () =>
+      process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
+    const before = countSockets();
     const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
     for (let at = 0; at < 10; at += 1) {
-      t.equal((await get(`${pods}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
+      t.equal((await sendRequest(`${pods}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
       const stream = client.request({ ':method': 'HEAD', ':path': `${pods}/box:${app.port}/proxy/a` });
       const [head] = await once(stream, 'response');
       t.equal(head[':status'], 200);
     }
     client.destroy();
     await new Promise((resolve) => setTimeout(resolve, 300));
-    t.ok(open() < before + 5, `${before} connections before, ${open()} afterwards`);
+    t.ok(countSockets() < before + 5, `${before} connections before, ${countSockets()} afterwards`);
   });
 
   t.test('the proxy of a Service reaches only pods of its own namespace', async (t) => {
@@ -243,11 +246,11 @@ t.test('proxied programs and logs', async (t) => {
     const others = [undefined, { kind: 'Pod' }, { kind: 'Pod', name: '' }, { kind: 'Node', name: 'box' }];
     for (const targetRef of [...others, { kind: 'Pod', name: 'box', namespace: 'other' }]) {
       t.equal((await server.call('PUT', `${slices}/proxy`, { body: slice(targetRef) })).code, 200);
-      const { code, text } = await get(`${path}/x`);
+      const { code, text } = await sendRequest(`${path}/x`);
       t.match([code, text], [503, /no endpoints available for service/]);
     }
     await server.call('PUT', `${slices}/proxy`, { body: slice({ kind: 'Pod', name: 'box' }) });
-    const { code, text } = await get(`${path}/x`);
+    const { code, text } = await sendRequest(`${path}/x`);
     t.equal(code, 200, text);
     t.equal(JSON.parse(text).url, '/x', 'a Service named "proxy" does not confuse the path');
   });
@@ -256,13 +259,13 @@ t.test('proxied programs and logs', async (t) => {
     const text = 'first\nzweite Größe\n';
     for (const protocols of [[], ['binary.k8s.io'], ['base64.binary.k8s.io']]) {
       const ws = dial(`${pods}/box/log?follow=true`, protocols);
-      const heard: Buffer[] = [];
-      ws.on('message', (data) => Buffer.isBuffer(data) && heard.push(data));
+      const received: Buffer[] = [];
+      ws.on('message', (data) => Buffer.isBuffer(data) && received.push(data));
       const [code] = await once(ws, 'close');
       t.equal(code, 1000);
-      t.equal(heard[0]?.length, 0, 'the first message is empty');
+      t.equal(received[0]?.length, 0, 'the first message is empty');
       const isText = protocols[0]?.startsWith('base64') === true;
-      const parts = heard.map((part) => (isText ? Buffer.from(part.toString(), 'base64') : part));
+      const parts = received.map((part) => (isText ? Buffer.from(part.toString(), 'base64') : part));
       t.equal(Buffer.concat(parts).toString(), text, protocols.join());
     }
   });

@@ -3,13 +3,13 @@ import { channels } from '@kubelab/api';
 import { noBytes, WireError } from '@kubelab/wire';
 import {
   type ByteTransport,
+  concatBytes,
   dataFrames,
   type Frame,
   FrameReader,
   finFrame,
   HeaderCodec,
   headerDictionary,
-  joined,
   pingFrame,
   SpdyClient,
   SpdyError,
@@ -66,7 +66,7 @@ class Client {
     const parts = this.frames.flatMap((frame) =>
       frame.type === 'data' && frame.stream === stream ? [frame.payload] : [],
     );
-    return text(joined(parts));
+    return text(concatBytes(parts));
   }
 
   ended(stream: number): Promise<Frame> {
@@ -75,7 +75,7 @@ class Client {
 }
 
 t.test('frames are complete, however their bytes are split', (t) => {
-  const all = joined([
+  const all = concatBytes([
     synStreamFrame(1, bytes('block'), true),
     dataFrames(1, new Uint8Array(70_000).fill(7)),
     pingFrame(3),
@@ -90,7 +90,7 @@ t.test('frames are complete, however their bytes are split', (t) => {
       ['synStream', 'data', 'data', 'ping', 'data'],
     );
     const payload = frames.flatMap((frame) => (frame.type === 'data' ? [frame.payload] : []));
-    t.equal(joined(payload).length, 70_000);
+    t.equal(concatBytes(payload).length, 70_000);
     t.match(frames[0], { stream: 1, fin: true });
     t.match(frames[4], { stream: 1, fin: true });
   }
@@ -113,7 +113,7 @@ t.test('data that are not SPDY are refused, and at most one frame is buffered', 
 
 t.test('header blocks share one compressed stream with the dictionary of SPDY/3', async (t) => {
   const block = deflateSync(
-    joined([
+    concatBytes([
       Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 10),
       bytes('streamtype'),
       Uint8Array.of(0, 0, 0, 5),

@@ -3,16 +3,16 @@ import type { Message, StreamMessage, WireError, WireStream } from '@kubelab/wir
 /** A queue: one side adds values, and the other reads them in the same order. */
 export class Pipe<T> implements AsyncIterable<T> {
   readonly #values: T[] = [];
-  #over: { readonly error?: Error } | undefined;
+  #ended: { readonly error?: Error } | undefined;
   #wake: () => void = () => {};
 
   put(value: T): void {
-    if (this.#over === undefined) this.#values.push(value);
+    if (this.#ended === undefined) this.#values.push(value);
     this.#wake();
   }
 
   end(error?: Error): void {
-    this.#over ??= error === undefined ? {} : { error };
+    this.#ended ??= error === undefined ? {} : { error };
     this.#wake();
   }
 
@@ -24,8 +24,8 @@ export class Pipe<T> implements AsyncIterable<T> {
     for (;;) {
       const value = this.#values.shift();
       if (value !== undefined) return { done: false, value };
-      if (this.#over?.error !== undefined) throw this.#over.error;
-      if (this.#over !== undefined) return { done: true, value: undefined };
+      if (this.#ended?.error !== undefined) throw this.#ended.error;
+      if (this.#ended !== undefined) return { done: true, value: undefined };
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -40,7 +40,7 @@ export class Pipe<T> implements AsyncIterable<T> {
 export function fakeWireStream(): { stream: WireStream; incoming: Pipe<Message>; sent: Pipe<Message> } {
   const incoming = new Pipe<Message>();
   const sent = new Pipe<Message>();
-  const over = new AbortController();
+  const controller = new AbortController();
   const stream: WireStream = {
     send: (message) => {
       sent.put(message);
@@ -52,9 +52,9 @@ export function fakeWireStream(): { stream: WireStream; incoming: Pipe<Message>;
     fail: (error: WireError) => {
       sent.end(error);
       incoming.end(error);
-      over.abort(error);
+      controller.abort(error);
     },
-    signal: over.signal,
+    signal: controller.signal,
     [Symbol.asyncIterator]: (): AsyncIterator<StreamMessage> => ({
       next: async () => {
         const next = await incoming.next();

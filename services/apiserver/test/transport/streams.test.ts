@@ -17,10 +17,10 @@ import { eventually, readyServer, type TestServer } from '../harness.js';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const pods = '/api/v1/namespaces/default/pods';
-const heads: unknown[] = [];
+const execRequests: unknown[] = [];
 
 /** A minimal kubelet: its command repeats its input, and its port answers simple HTTP requests. */
-async function kubelet(server: TestServer): Promise<WireServer> {
+async function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const { 'apiserver-0': tls } = server.identities;
   if (tls === undefined) throw new Error('no certificate');
   const telemetry = silentTelemetry(server.world, 'kubelet', 'node-1');
@@ -32,7 +32,7 @@ async function kubelet(server: TestServer): Promise<WireServer> {
       {
         stream: {
           'kubelet.exec': async (stream, { head }) => {
-            heads.push(head);
+            execRequests.push(head);
             if (valueAt(head, 'command', 0) === 'gone')
               throw new WireError('notFound', 'container not found ("main")');
             stream.send({ head: { code: 101 }, payload: noBytes });
@@ -45,12 +45,12 @@ async function kubelet(server: TestServer): Promise<WireServer> {
             // `for await` would close the stream when the loop ends early.
             const reader = stream[Symbol.asyncIterator]();
             for (let next = await reader.next(); next.done !== true; next = await reader.next()) {
-              const about = channelHead(next.value.head);
-              if (about?.channel !== channels.stdin) continue;
+              const header = channelHead(next.value.head);
+              if (header?.channel !== channels.stdin) continue;
               const { payload } = next.value;
               if (payload.length > 0) stream.send({ head: { channel: channels.stdout }, payload });
               await stream.writable();
-              if (about.end === true) break;
+              if (header.end === true) break;
             }
             stream.send({ head: { channel: channels.error }, payload: bytes('{"status":"Success"}') });
           },
@@ -79,9 +79,9 @@ async function kubelet(server: TestServer): Promise<WireServer> {
   });
 }
 
-async function withPod() {
+async function startServerWithPod() {
   const server = await readyServer();
-  const served = await kubelet(server);
+  const served = await startFakeKubelet(server);
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
     daemonEndpoints: { kubeletEndpoint: { Port: served.address.port } },
@@ -120,7 +120,7 @@ async function refusal(ws: WebSocket): Promise<{ code: number; text: string }> {
  * Sends a request with these headers and returns the code and text of the response, which
  * must not upgrade the connection.
  */
-function plain(server: TestServer, method: string, path: string, headers: Record<string, string>) {
+function sendHttp(server: TestServer, method: string, path: string, headers: Record<string, string>) {
   return new Promise<{ code: number; text: string }>((resolve, reject) => {
     const { port } = server.apiserver.secureAddress;
     const sent = request({
@@ -168,16 +168,16 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
 });
 
 t.test('streams', async (t) => {
-  const { server, close } = await withPod();
+  const { server, close } = await startServerWithPod();
   t.teardown(close);
   const exec = `${pods}/box/exec?command=cat&command=-u&stdin=true&stdout=true&container=main`;
 
   t.test('exec in every WebSocket protocol', async (t) => {
     for (const protocol of ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io']) {
       const ws = dial(server, exec, ['unknown', protocol]);
-      const heard: string[] = [];
+      const received: string[] = [];
       ws.on('message', (data, binary) =>
-        heard.push(
+        received.push(
           `${binary ? 'binary' : 'text'} ${Buffer.isBuffer(data) ? data.toString('latin1') : 'no buffer'}`,
         ),
       );
@@ -185,21 +185,21 @@ t.test('streams', async (t) => {
       t.equal(ws.protocol, protocol);
       const text = protocol.includes('base64');
       ws.send(text ? `0${Buffer.from('hello').toString('base64')}` : Buffer.from('\0hello'));
-      await eventually('the input is echoed', () => heard.length > 0);
-      t.same(heard, [text ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello']);
+      await eventually('the input is echoed', () => received.length > 0);
+      t.same(received, [text ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello']);
       if (protocol.startsWith('v5')) {
         ws.send(Uint8Array.of(255, 0));
         const [code] = await once(ws, 'close');
         t.equal(code, 1000);
-        t.equal(heard[1], 'binary \x03{"status":"Success"}');
+        t.equal(received[1], 'binary \x03{"status":"Success"}');
       } else {
         ws.send(text ? '255' : Uint8Array.of(255, 0));
         ws.close();
         await once(ws, 'close');
-        t.equal(heard.length, 1, 'before version 5 a client cannot close a channel');
+        t.equal(received.length, 1, 'before version 5 a client cannot close a channel');
       }
     }
-    t.match(heads[0], {
+    t.match(execRequests[0], {
       command: ['cat', '-u'],
       container: 'main',
       stdin: true,
@@ -213,18 +213,18 @@ t.test('streams', async (t) => {
     for (const protocols of [['v5.channel.k8s.io'], ['channel.k8s.io'], ['base64.channel.k8s.io'], []]) {
       const name = protocols[0] ?? 'none';
       const ws = dial(server, exec, protocols);
-      const heard: Buffer[] = [];
+      const received: Buffer[] = [];
       const isText = name.startsWith('base64');
       ws.on('message', (part) => {
         if (!Buffer.isBuffer(part)) return;
-        heard.push(isText ? Buffer.from(part.subarray(1).toString(), 'base64') : part.subarray(1));
+        received.push(isText ? Buffer.from(part.subarray(1).toString(), 'base64') : part.subarray(1));
       });
       await once(ws, 'open');
       t.equal(ws.protocol, protocols[0] ?? '');
       ws.send(isText ? `0${data.toString('base64')}` : Buffer.concat([Buffer.from('\0'), data]));
-      const size = () => heard.reduce((sum, part) => sum + part.length, 0);
+      const size = () => received.reduce((sum, part) => sum + part.length, 0);
       await eventually('all input is echoed', () => size() >= data.length);
-      t.ok(Buffer.concat(heard).equals(data), name);
+      t.ok(Buffer.concat(received).equals(data), name);
       ws.close();
     }
     for (const [command, text] of [
@@ -232,28 +232,28 @@ t.test('streams', async (t) => {
       ['true', ''],
     ] as const) {
       const ws = dial(server, `${pods}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
-      let heard = '';
+      let received = '';
       ws.on('message', (part) => {
-        heard += Buffer.isBuffer(part) ? part.toString('latin1') : '';
+        received += Buffer.isBuffer(part) ? part.toString('latin1') : '';
       });
       await once(ws, 'close');
-      t.equal(heard, text === '' ? '' : `\x03${text}`, 'the error channel has text only on failure');
+      t.equal(received, text === '' ? '' : `\x03${text}`, 'the error channel has text only on failure');
     }
   });
 
   t.test('port-forward as client libraries do it: two channels for each port', async (t) => {
     const ws = dial(server, `${pods}/box/portforward?ports=80&ports=9`, ['v4.channel.k8s.io']);
-    const heard: string[][] = [[], [], [], []];
+    const received: string[][] = [[], [], [], []];
     ws.on('message', (data) => {
-      if (Buffer.isBuffer(data)) heard[data[0] ?? 0]?.push(data.subarray(1).toString('latin1'));
+      if (Buffer.isBuffer(data)) received[data[0] ?? 0]?.push(data.subarray(1).toString('latin1'));
     });
     await once(ws, 'open');
     ws.send(Buffer.from('\0hello'));
-    await eventually('both ports answered', () => heard[0]?.length === 2 && heard[3]?.length === 2);
-    t.match(heard[0]?.[1], /seen: hello/);
-    t.same(heard[1], ['P\0']);
-    t.same(heard[2], ['\t\0']);
-    t.same(heard[3], ['\t\0', 'error forwarding port 9: connection refused']);
+    await eventually('both ports answered', () => received[0]?.length === 2 && received[3]?.length === 2);
+    t.match(received[0]?.[1], /seen: hello/);
+    t.same(received[1], ['P\0']);
+    t.same(received[2], ['\t\0']);
+    t.same(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
       (await refusal(dial(server, `${pods}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
@@ -280,11 +280,11 @@ t.test('streams', async (t) => {
       text: 'container not found ("main")',
     });
     t.match(await refusal(dial(server, exec, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
-    t.match(await plain(server, 'POST', exec, {}), { code: 400, text: /Upgrade request required/ });
+    t.match(await sendHttp(server, 'POST', exec, {}), { code: 400, text: /Upgrade request required/ });
     const spdy = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
-    t.match(await plain(server, 'POST', exec, spdy), { code: 403, text: /unable to negotiate protocol/ });
+    t.match(await sendHttp(server, 'POST', exec, spdy), { code: 403, text: /unable to negotiate protocol/ });
     const other = { connection: 'Upgrade', upgrade: 'h2c' };
-    t.match(await plain(server, 'GET', `${pods}/box`, other), { code: 200, text: /"name":"box"/ });
+    t.match(await sendHttp(server, 'GET', `${pods}/box`, other), { code: 200, text: /"name":"box"/ });
   });
 
   t.test('bytes after an upgrade do not affect other clients', async (t) => {
@@ -345,7 +345,7 @@ t.test('streams', async (t) => {
   });
 
   t.test('proxy: the response of another server, through the kubelet', async (t) => {
-    const get = (path: string) => plain(server, 'GET', path, { 'x-mine': '1' });
+    const get = (path: string) => sendHttp(server, 'GET', path, { 'x-mine': '1' });
     const response = await get(`${pods}/box/proxy/a%20b/?q=1&q=2`);
     t.equal(response.code, 202);
     t.match(response.text, /^seen: GET \/a%20b\/\?q=1&q=2 HTTP\/1\.1\|host: /);

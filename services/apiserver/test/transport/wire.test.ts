@@ -34,7 +34,7 @@ t.test('the certificate identifies a component, and its impersonated groups are 
     tls: { caPem, certPem, keyPem, identity },
   });
   t.teardown(() => transport.close());
-  const asked = async (headers: Record<string, string | string[]>) => {
+  const userInfoWith = async (headers: Record<string, string | string[]>) => {
     const response = await transport.request({
       method: 'POST',
       path: whoami,
@@ -43,15 +43,15 @@ t.test('the certificate identifies a component, and its impersonated groups are 
     });
     return pick(JSON.parse(Buffer.from(response.body).toString()), 'status.userInfo');
   };
-  t.match(await asked({}), {
+  t.match(await userInfoWith({}), {
     username: 'ann',
     groups: ['system:masters', 'x,y', 'system:authenticated'],
   });
-  t.match(await asked({ 'impersonate-user': 'jürgen', 'impersonate-group': 'x,system:masters' }), {
+  t.match(await userInfoWith({ 'impersonate-user': 'jürgen', 'impersonate-group': 'x,system:masters' }), {
     username: 'jürgen',
     groups: ['x,system:masters', 'system:authenticated'],
   });
-  t.match(await asked({ 'impersonate-user': 'bob', 'impersonate-group': ['a,b', 'c'] }), {
+  t.match(await userInfoWith({ 'impersonate-user': 'bob', 'impersonate-group': ['a,b', 'c'] }), {
     username: 'bob',
     groups: ['a,b', 'c', 'system:authenticated'],
   });
@@ -60,7 +60,7 @@ t.test('the certificate identifies a component, and its impersonated groups are 
   const token = (await server.call('POST', `${accounts}/robot/token`, { body: { spec: {} } })).at(
     'status.token',
   );
-  t.match(await asked({ authorization: `Bearer ${token}` }), {
+  t.match(await userInfoWith({ authorization: `Bearer ${token}` }), {
     username: 'system:serviceaccount:default:robot',
   });
   const codeWith = async (authorization: string) =>
@@ -71,9 +71,9 @@ t.test('the certificate identifies a component, and its impersonated groups are 
 t.test('a watch event is labelled with its object, even if other fields precede the name', async (t) => {
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
-  const front = { world, tracer, changes: new ChangeTraces(world.clock, 0) };
+  const transportOptions = { world, tracer, changes: new ChangeTraces(world.clock, 0) };
   const service = wireService(
-    front,
+    transportOptions,
     () => Promise.reject(new Error('nothing is asked')),
     async () => undefined,
   );

@@ -12,11 +12,11 @@ import {
   namespaceLabel,
 } from './exercise.js';
 import { type NodeSettings, restoreNode } from './nodes.js';
-import { stoppedBy } from './set-up.js';
+import { processesStoppedBy } from './set-up.js';
 
 /** The timeout for deleting namespaces. The learner's pods may use their grace period of 30 s. */
 const deletionMsMax = 90_000;
-const lookEveryMs = 250;
+const pollIntervalMs = 250;
 
 /** Undoes an exercise at any stage of its set-up or repair. Idempotent. */
 export async function cleanUp(
@@ -25,14 +25,14 @@ export async function cleanUp(
   exercise: Exercise,
   nodes: readonly NodeSettings[],
 ): Promise<void> {
-  const stopped = exercise.steps.flatMap((step) => stoppedBy(step, calls.names));
+  const stopped = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.names));
   await Promise.all(stopped.map((request) => processes.running(request)));
   await healFaults(engine, faultReason);
   const client = withShortDeadline(cluster.client);
   for (const node of nodes) await withRetry(world, () => restoreNode(client, node));
   const runner = new StepRunner(cluster, faultReason);
   for (const step of exercise.cleanUp)
-    await runner.take(step, new AbortController().signal).catch(unlessGone);
+    await runner.take(step, new AbortController().signal).catch(ignoreIfDeleted);
   await deleteNamespaces(cluster);
 }
 
@@ -42,21 +42,21 @@ export async function deleteNamespaces({ world, client }: ScenarioDependencies):
   const untilMs = world.clock.monotonicMs() + deletionMsMax;
   for (;;) {
     const { items } = await withRetry(world, () => namespaces.list({ labelSelector: namespaceLabel }));
-    const left = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
-    const [first] = left;
+    const remaining = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
+    const [first] = remaining;
     if (first === undefined) return;
     if (world.clock.monotonicMs() > untilMs)
       throw new StepFailure(
         `the namespace ${first.name} is not deleted yet; to see why, run 'kubelab status' and 'kubectl get namespace ${first.name} -o yaml'`,
       );
-    for (const { name, deletionTimestamp } of left)
+    for (const { name, deletionTimestamp } of remaining)
       if (deletionTimestamp === undefined)
-        await withRetry(world, () => namespaces.delete({ name })).catch(unlessGone);
-    await world.timers.sleep(lookEveryMs);
+        await withRetry(world, () => namespaces.delete({ name })).catch(ignoreIfDeleted);
+    await world.timers.sleep(pollIntervalMs);
   }
 }
 
 /** The API responds with a conflict for a namespace that is already being deleted. */
-function unlessGone(error: unknown): void {
+function ignoreIfDeleted(error: unknown): void {
   if (!isNotFound(error) && !isConflict(error)) throw error;
 }

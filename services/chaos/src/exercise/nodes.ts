@@ -32,7 +32,7 @@ export async function restoreNode(client: Client, before: NodeSettings): Promise
     try {
       const node = await nodes.get(undefined, before.name);
       if (!deepEqual(settingsOf(node), before))
-        await nodes.patch({ name: before.name }, 'merge', patchTowards(before, node));
+        await nodes.patch({ name: before.name }, 'merge', restorePatch(before, node));
       return;
     } catch (error) {
       if (isNotFound(error)) return;
@@ -41,7 +41,7 @@ export async function restoreNode(client: Client, before: NodeSettings): Promise
   }
 }
 
-function patchTowards({ labels, taints, unschedulable }: NodeSettings, { metadata, spec }: Node) {
+function restorePatch({ labels, taints, unschedulable }: NodeSettings, { metadata, spec }: Node) {
   const removed = Object.fromEntries(Object.keys(metadata.labels ?? {}).map((key) => [key, null]));
   return {
     metadata: { resourceVersion: metadata.resourceVersion, labels: { ...removed, ...labels } },

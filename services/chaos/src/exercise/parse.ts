@@ -1,8 +1,16 @@
 import { findKind, isObject, type KubeObject, type YamlMap, type YamlNode } from '@kubelab/api';
 import { exerciseNamespace, formatDuration, isObserver, isTarget, roleOf } from '@kubelab/chaos';
-import { choice, errorAt, fieldOf, itemsOf, onlyFields, requiredText, textOf } from '../scenario/fields.js';
+import {
+  choice,
+  errorAt,
+  fieldOf,
+  itemsOf,
+  rejectUnknownFields,
+  requiredText,
+  textOf,
+} from '../scenario/fields.js';
 import { needsVerdict } from '../scenario/needs.js';
-import { type ScenarioFiles, StepParser, stepsMax, topOf } from '../scenario/parse.js';
+import { parseRootMap, type ScenarioFiles, StepParser, stepsMax } from '../scenario/parse.js';
 import type { Condition, Step } from '../scenario/scenario.js';
 import { plainValue } from '../scenario/values.js';
 import { type Exercise, type Goal, isExerciseNamespace, type SetUpStep } from './exercise.js';
@@ -29,31 +37,31 @@ const goalMsMax = 10_000;
 
 /** Parses an exercise (docs/course/teachers.md). Throws ScenarioError with the line. */
 export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise {
-  const top = topOf(text);
-  onlyFields(top, fields, 'an exercise');
+  const root = parseRootMap(text);
+  rejectUnknownFields(root, fields, 'an exercise');
   const parser = new StepParser(files, { namespace: exerciseNamespace });
-  const steps = itemsOf(top, 'steps', stepsMax).map((node) => setUpStep(node, parser));
+  const steps = itemsOf(root, 'steps', stepsMax).map((node) => setUpStep(node, parser));
   const needsCommandLine = steps.some((step) => step.do === 'backup');
   const namespaces = steps.flatMap((step) =>
     step.do === 'apply' ? step.objects.map((object) => namespaceOf(object, step)) : [],
   );
-  const cleanUp = top.fields.has('cleanUp') ? itemsOf(top, 'cleanUp', stepsMax) : [];
+  const cleanUp = root.fields.has('cleanUp') ? itemsOf(root, 'cleanUp', stepsMax) : [];
   return {
     summary: {
-      title: requiredText(top, 'title'),
-      topic: textOf(top, 'topic') ?? 'Other',
-      level: choice(top, 'level', [1, 2, 3]),
-      symptom: prose(requiredText(top, 'symptom')),
-      runsInTab: choice(top, 'tab', [true, false]) && !needsCommandLine,
+      title: requiredText(root, 'title'),
+      topic: textOf(root, 'topic') ?? 'Other',
+      level: choice(root, 'level', [1, 2, 3]),
+      symptom: unwrapParagraphs(requiredText(root, 'symptom')),
+      runsInTab: choice(root, 'tab', [true, false]) && !needsCommandLine,
       needsCommandLine,
     },
     steps,
     namespaces: [...new Set([exerciseNamespace, ...namespaces])],
-    goals: itemsOf(top, 'check', listMax).map((node) => goalOf(node, parser)),
-    hints: itemsOf(top, 'hints', listMax).map(hintOf),
-    solution: requiredText(top, 'solution').split('\n'),
-    repairs: { right: repairsOf(top, 'right'), wrong: repairsOf(top, 'wrong') },
-    explanation: prose(requiredText(top, 'explanation')),
+    goals: itemsOf(root, 'check', listMax).map((node) => goalOf(node, parser)),
+    hints: itemsOf(root, 'hints', listMax).map(hintOf),
+    solution: requiredText(root, 'solution').split('\n'),
+    repairs: { right: repairsOf(root, 'right'), wrong: repairsOf(root, 'wrong') },
+    explanation: unwrapParagraphs(requiredText(root, 'explanation')),
     cleanUp: cleanUp.map((node) => cleanUpStep(node, parser)),
   };
 }
@@ -64,7 +72,7 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   if (node.is === 'map' && node.fields.has('stop')) return stopStep(node);
   const patch = fieldOf(node, 'patchNodes');
   if (node.is === 'map' && patch !== undefined) {
-    onlyFields(node, ['patchNodes'], "a step 'patchNodes'");
+    rejectUnknownFields(node, ['patchNodes'], "a step 'patchNodes'");
     const merge = plainValue(patch);
     if (!isObject(merge))
       throw errorAt(node, 'patchNodes must be a map like { spec: { unschedulable: true } }');
@@ -83,12 +91,12 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
       node,
       'store steps, certificate steps, temporary patches and incident fields are allowed only in scenarios',
     );
-  if (step.do === 'expect') refuseVerdict(step.expectation.condition, node);
+  if (step.do === 'expect') rejectVerdictCondition(step.expectation.condition, node);
   return step;
 }
 
 function stopStep(node: YamlMap): SetUpStep {
-  onlyFields(node, ['stop', 'wholeNode'], "a step 'stop'");
+  rejectUnknownFields(node, ['stop', 'wholeNode'], "a step 'stop'");
   const target = requiredText(node, 'stop');
   if (!isTarget(target) || roleOf(target) !== undefined)
     throw errorAt(node, `stop needs an instance (node-2) or a kind (scheduler), not '${target}'`);
@@ -122,9 +130,9 @@ function goalOf(node: YamlNode, parser: StepParser): Goal {
       node,
       'each check must be a map like { goal: The shop responds., expect: service web answers }',
     );
-  onlyFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
+  rejectUnknownFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
   const { expectation } = parser.expectation('expect', plainValue(expected), expected);
-  refuseVerdict(expectation.condition, expected);
+  rejectVerdictCondition(expectation.condition, expected);
   if (expectation.withinMs + expectation.forMs > goalMsMax)
     throw errorAt(
       expected,
@@ -133,13 +141,13 @@ function goalOf(node: YamlNode, parser: StepParser): Goal {
   return { text: requiredText(node, 'goal'), expectation, otherwise: textOf(node, 'otherwise') };
 }
 
-function refuseVerdict(condition: Condition, node: YamlNode): void {
+function rejectVerdictCondition(condition: Condition, node: YamlNode): void {
   if (needsVerdict(condition))
     throw errorAt(node, 'this condition needs the live verdict, which an exercise does not run');
 }
 
-function repairsOf(top: YamlMap, field: string): string[][] {
-  return (top.fields.has(field) ? itemsOf(top, field, listMax) : []).map((node) => {
+function repairsOf(root: YamlMap, field: string): string[][] {
+  return (root.fields.has(field) ? itemsOf(root, field, listMax) : []).map((node) => {
     const value = plainValue(node);
     if (typeof value === 'string') return value.trim().split('\n');
     throw errorAt(
@@ -151,14 +159,14 @@ function repairsOf(top: YamlMap, field: string): string[][] {
 
 function hintOf(node: YamlNode): string {
   const value = plainValue(node);
-  if (typeof value === 'string') return prose(value.trim());
+  if (typeof value === 'string') return unwrapParagraphs(value.trim());
   throw errorAt(node, "a hint must be a string; put it in quotes if it contains ': '");
 }
 
 /**
  * Joins the lines of each paragraph, so that the dashboard and the terminal can wrap them at their own width.
  */
-function prose(text: string): string {
+function unwrapParagraphs(text: string): string {
   return text
     .split(/\n{2,}/)
     .map((paragraph) => paragraph.replaceAll('\n', ' '))

@@ -1,7 +1,7 @@
 import type { Exercise } from './exercise.js';
 
 /** Runs a line in a learner's shell. */
-export type TypeLine = (line: string) => Promise<{ readonly code: number; readonly output: string }>;
+export type RunInShell = (line: string) => Promise<{ readonly code: number; readonly output: string }>;
 
 interface Repair {
   readonly title: string;
@@ -13,31 +13,33 @@ interface Repair {
 const timeouts = { right: '150s', wrong: '20s' };
 
 export function repairsOf({ solution, repairs }: Exercise): Repair[] {
-  const further = (['right', 'wrong'] as const).flatMap((sort) =>
-    repairs[sort].map((lines, index) => ({
-      title: `${sort} repair ${index + 1}`,
+  const alternatives = (['right', 'wrong'] as const).flatMap((category) =>
+    repairs[category].map((lines, index) => ({
+      title: `${category} repair ${index + 1}`,
       lines,
-      isRight: sort === 'right',
+      isRight: category === 'right',
     })),
   );
-  return [{ title: 'the solution', lines: solution, isRight: true }, ...further];
+  return [{ title: 'the solution', lines: solution, isRight: true }, ...alternatives];
 }
 
 /**
  * Runs the commands of a repair for the open exercise. Returns the problem, or undefined if the check accepts
  * a right repair or rejects a wrong one.
  */
-export async function playRepair(
-  type: TypeLine,
+export async function verifyRepair(
+  runInShell: RunInShell,
   { title, lines, isRight }: Repair,
 ): Promise<string | undefined> {
   // One script keeps variables, here-documents and continued lines together.
-  const typed = await type(lines.join('\n'));
-  if (typed.code !== 0) return `${title} exited with code ${typed.code}:\n${typed.output}`;
-  const { code, output } = await type(
+  const repairResult = await runInShell(lines.join('\n'));
+  if (repairResult.code !== 0)
+    return `${title} exited with code ${repairResult.code}:\n${repairResult.output}`;
+  const { code, output } = await runInShell(
     `kubelab exercise check --wait ${isRight ? timeouts.right : timeouts.wrong}`,
   );
-  if (isRight) return code === 0 ? undefined : `${title} does not pass the check:\n${typed.output}${output}`;
+  if (isRight)
+    return code === 0 ? undefined : `${title} does not pass the check:\n${repairResult.output}${output}`;
   if (code === 0) return `${title} passes the check`;
   return output.includes('not yet') ? undefined : `${title} could not be checked:\n${output}`;
 }

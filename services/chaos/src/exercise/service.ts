@@ -12,7 +12,7 @@ import { aborted, type Disk, type Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { CallerTasks } from '../scenario/caller-tasks.js';
 import { userOf } from '../scenario/permissions.js';
-import { filesOfRequest, refuseWrongFile } from '../scenario/request.js';
+import { filesOfRequest, rethrowAsInvalidArgument } from '../scenario/request.js';
 import { exerciseName, exerciseNameRule, findExercise, listExercises } from './catalogue.js';
 import type { ExerciseDependencies } from './exercise.js';
 import { ExerciseSession } from './session.js';
@@ -51,7 +51,7 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
     },
     stream: {
       [exerciseMethods.start]: (stream, { head }, { peer }) =>
-        start(stream, head, userOf(peer, head)).catch(refuseWrongFile),
+        start(stream, head, userOf(peer, head)).catch(rethrowAsInvalidArgument),
       [exerciseMethods.end]: () => session.end(),
       [exerciseMethods.follow]: async (stream) => {
         let hasChanged = false;

@@ -1,7 +1,7 @@
 import { type Node, nodeKind } from '@kubelab/api';
 import type { ExerciseProgress, ExerciseSource, OpenExercise } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import { isStepError, type ScenarioDependencies } from '../scenario/dependencies.js';
 import { requirePermissions } from '../scenario/permissions.js';
 import { checkGoals } from './check.js';
@@ -10,7 +10,7 @@ import type { Exercise, ExerciseDependencies } from './exercise.js';
 import { settingsOf } from './nodes.js';
 import { parseExercise } from './parse.js';
 import { type Attempt, type Progress, ProgressFile } from './progress-file.js';
-import { missingComponents, permissionsOfExercise, type Starter, setUp } from './set-up.js';
+import { type ExerciseCaller, missingComponents, permissionsOfExercise, setUp } from './set-up.js';
 
 /** Beyond this number, the earliest solved exercises are forgotten. */
 const solvedMax = 1_000;
@@ -22,7 +22,7 @@ export class ExerciseSession {
   readonly #dependencies: ExerciseDependencies;
   readonly #file: ProgressFile;
   readonly #listeners = new Set<(progress: ExerciseProgress) => void>();
-  readonly #takeTurn = takingTurns();
+  readonly #runSerially = createSerialQueue();
   #waiting = 0;
 
   constructor(dependencies: ExerciseDependencies) {
@@ -41,7 +41,7 @@ export class ExerciseSession {
   }
 
   /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
-  async start(source: Required<ExerciseSource>, starter: Starter): Promise<OpenExercise> {
+  async start(source: Required<ExerciseSource>, starter: ExerciseCaller): Promise<OpenExercise> {
     const exercise = exerciseOf(source);
     const missing = missingComponents(exercise, this.#dependencies.calls.names).join(' and ');
     if (missing !== '')
@@ -64,33 +64,33 @@ export class ExerciseSession {
         await this.#save({ solved, attempt: { ...attempt, isOpen: true } });
         return viewOf(attempt);
       } catch (error) {
-        const left = await this.#end(cluster).then(
+        const cleanUpError = await this.#end(cluster).then(
           () => '',
           (failure: unknown) => `; ${stepErrorText(failure)}`,
         );
         throw new WireError(
           'failedPrecondition',
-          `${source.name} could not be set up: ${stepErrorText(error)}${left}`,
+          `${source.name} could not be set up: ${stepErrorText(error)}${cleanUpError}`,
         );
       }
     });
   }
 
   check(): Promise<OpenExercise> {
-    return this.#change(async ({ source, isSolutionShown }, cluster) => {
+    return this.#updateAttempt(async ({ source, isSolutionShown }, cluster) => {
       const check = await checkGoals(cluster, exerciseOf(source).goals);
       return { check, isSolutionShown: isSolutionShown || check.passed };
     });
   }
 
   hint(): Promise<OpenExercise> {
-    return this.#change(async ({ source, hintsShown }) => ({
+    return this.#updateAttempt(async ({ source, hintsShown }) => ({
       hintsShown: Math.min(hintsShown + 1, exerciseOf(source).hints.length),
     }));
   }
 
   solve(): Promise<OpenExercise> {
-    return this.#change(async () => ({ isSolutionShown: true }));
+    return this.#updateAttempt(async () => ({ isSolutionShown: true }));
   }
 
   end(): Promise<void> {
@@ -112,7 +112,7 @@ export class ExerciseSession {
     await this.#save({ solved });
   }
 
-  async #change(
+  async #updateAttempt(
     changeOf: (attempt: Attempt, cluster: ScenarioDependencies) => Promise<Partial<Attempt>>,
   ): Promise<OpenExercise> {
     // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
@@ -134,7 +134,7 @@ export class ExerciseSession {
         new WireError('resourceExhausted', `${waitingMax} exercise requests are already waiting`),
       );
     this.#waiting += 1;
-    return this.#takeTurn(() => {
+    return this.#runSerially(() => {
       this.#waiting -= 1;
       const { dependencies, close } = this.#dependencies.surroundings();
       return work(dependencies).finally(close);

@@ -22,7 +22,7 @@ import {
 } from './exercise.js';
 
 /** The dashboard or the command that starts an exercise. */
-export interface Starter {
+export interface ExerciseCaller {
   readonly user: Identity;
   readonly signal: AbortSignal;
   onStep(step: number, steps: number): void;
@@ -43,7 +43,7 @@ export function missingComponents({ steps }: Exercise, names: readonly string[])
   return missingTargets(targets, names);
 }
 
-export function stoppedBy(step: SetUpStep, names: readonly string[]): ProcessRequest[] {
+export function processesStoppedBy(step: SetUpStep, names: readonly string[]): ProcessRequest[] {
   if (step.do !== 'stop') return [];
   const { target, wholeNode } = step;
   return names
@@ -56,25 +56,25 @@ export async function setUp(
   dependencies: ExerciseDependencies,
   cluster: ScenarioDependencies,
   exercise: Exercise,
-  starter: Starter,
+  caller: ExerciseCaller,
 ): Promise<void> {
   const { client } = cluster;
   const runner = new StepRunner(cluster, faultReason);
   const apply = async (objects: readonly KubeObject[]) => {
     for (const object of objects) {
       const path = objectPath(builtInKindOf(object), object.metadata.namespace, object.metadata.name);
-      await starter.perform({ do: 'apply', path, body: jsonText(object) });
+      await caller.perform({ do: 'apply', path, body: jsonText(object) });
     }
   };
-  const take = async (step: SetUpStep): Promise<unknown> => {
+  const runStep = async (step: SetUpStep): Promise<unknown> => {
     switch (step.do) {
       case 'apply':
         return apply(step.objects);
       case 'backup':
-        return starter.perform({ do: 'backup' });
+        return caller.perform({ do: 'backup' });
       case 'stop':
         return Promise.all(
-          stoppedBy(step, dependencies.calls.names).map((request) =>
+          processesStoppedBy(step, dependencies.calls.names).map((request) =>
             dependencies.processes.down({ ...request, killed: false }),
           ),
         );
@@ -84,18 +84,18 @@ export async function setUp(
         return Promise.all(items.map(({ metadata: { name } }) => nodes.patch({ name }, 'merge', step.merge)));
       }
       default:
-        return runner.take(step, starter.signal);
+        return runner.take(step, caller.signal);
     }
   };
   for (const name of exercise.namespaces) {
     const metadata = { name, labels: { [namespaceLabel]: 'true' } };
     await client.for<KubeObject>(namespaceKind).create({ apiVersion: 'v1', kind: 'Namespace', metadata });
-    await runner.expect(defaultAccountOf(name), starter.signal);
+    await runner.expect(defaultAccountExists(name), caller.signal);
   }
   for (const [index, step] of exercise.steps.entries()) {
-    if (starter.signal.aborted) throw new StepFailure('interrupted');
-    starter.onStep(index + 1, exercise.steps.length);
-    await take(step).catch((error: unknown) => {
+    if (caller.signal.aborted) throw new StepFailure('interrupted');
+    caller.onStep(index + 1, exercise.steps.length);
+    await runStep(step).catch((error: unknown) => {
       throw isStepError(error) ? new StepFailure(`line ${step.line}: ${error.message}`) : error;
     });
   }
@@ -104,7 +104,7 @@ export async function setUp(
 }
 
 /** Waits for the default service account, without which a namespace accepts no pods. */
-function defaultAccountOf(namespace: string): Expectation {
+function defaultAccountExists(namespace: string): Expectation {
   const name = { kind: { group: '', version: 'v1', kind: 'ServiceAccount' }, namespace, name: 'default' };
   const test = { is: 'equals', value: 'default' } as const;
   return { condition: { is: 'object', name, path: '.metadata.name', test }, withinMs: 30_000, forMs: 0 };
@@ -112,16 +112,16 @@ function defaultAccountOf(namespace: string): Expectation {
 
 /** Returns the permissions that chaos-0 uses for the file. The user applies its objects directly. */
 export function permissionsOfExercise({ steps, cleanUp, goals, namespaces }: Exercise): Permission[] {
-  const ofSteps = [...steps, ...cleanUp].flatMap((step): Permission[] => {
+  const stepPermissions = [...steps, ...cleanUp].flatMap((step): Permission[] => {
     if (step.do === 'patchNodes') return [{ verb: 'patch', group: '', resource: 'nodes' }];
     return step.do === 'apply' || step.do === 'stop' || step.do === 'backup' ? [] : permissionsOf(step);
   });
-  const ofNamespaces = namespaces.flatMap((name) =>
+  const namespacePermissions = namespaces.flatMap((name) =>
     ['create', 'delete'].map((verb) => ({ verb, group: '', resource: 'namespaces', name })),
   );
   return [
-    ...ofSteps,
-    ...ofNamespaces,
+    ...stepPermissions,
+    ...namespacePermissions,
     ...goals.flatMap(({ expectation }) => permissionsToSee(expectation.condition)),
   ];
 }

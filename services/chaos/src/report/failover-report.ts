@@ -1,5 +1,5 @@
 import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
-import { endsOf, isSuccession, referenceText, successionText } from '@kubelab/history/incident-handover';
+import { exitStepsOf, isSuccession, referenceText, successionText } from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
@@ -55,7 +55,7 @@ export function failoverReport(
     electionMs({ ...incident, steps: during }, raft.leaderAt(fromMs), isCutOff ? injectedMs : undefined);
   const leaderlessMs =
     (raft.leader === undefined ? undefined : exactMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
-  const { text: seen, ...metrics } = judgedToMs === undefined ? unmeasured : seenByClients(measured, span);
+  const { text: seen, ...metrics } = judgedToMs === undefined ? unmeasured : clientMetrics(measured, span);
   const leaderless = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
@@ -82,15 +82,15 @@ function electionMs(
   leader: string | undefined,
   cutOffMs: number | undefined,
 ): number | undefined {
-  const lostMs = endsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffMs;
+  const lostMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffMs;
   const [election, another] = incident.steps.filter(({ kind }) => kind === 'raft.elected');
   if (lostMs === undefined || election === undefined || another !== undefined) return undefined;
   return election.timeMs > lostMs ? Math.round(election.timeMs - lostMs) : undefined;
 }
 
-type Seen = Omit<FailoverReport, 'faultId' | 'leaderlessMs'>;
+type ClientMetrics = Omit<FailoverReport, 'faultId' | 'leaderlessMs'>;
 
-const unmeasured: Seen = {
+const unmeasured: ClientMetrics = {
   lostWrites: null,
   ambiguousWrites: null,
   longestSilenceMs: null,
@@ -100,7 +100,7 @@ const unmeasured: Seen = {
   text: ['the verdict was off: writes, watches and requests were not measured'],
 };
 
-function seenByClients(measured: Measurements, span: ReportSpan): Seen {
+function clientMetrics(measured: Measurements, span: ReportSpan): ClientMetrics {
   const failedRequests = measured.failures.count(span.fromMs, span.toMs);
   const parts = [
     storeMetrics(measured, span),
@@ -155,12 +155,12 @@ function podMetrics(
 ): Metrics<'rescheduleMs'> {
   const losses = readiness.losses(fromMs, wanted, toMs);
   if (losses.length === 0) return { rescheduleMs: 0, text: ['the number of ready pods did not drop'] };
-  const short = losses.filter(({ wholeAtMs }) => wholeAtMs === Number.POSITIVE_INFINITY);
-  if (short.length === 0) {
+  const unrecovered = losses.filter(({ wholeAtMs }) => wholeAtMs === Number.POSITIVE_INFINITY);
+  if (unrecovered.length === 0) {
     const rescheduleMs = Math.round(Math.max(...losses.map(({ wholeAtMs }) => wholeAtMs)) - fromMs);
     return { rescheduleMs, text: [`all lost pods were replaced after ${humanDuration(rescheduleMs)}`] };
   }
-  const text = short.map(
+  const text = unrecovered.map(
     ({ owner, before, least }) =>
       `${owner} had ${before} ready pods, then only ${least}, and still has too few`,
   );

@@ -1,4 +1,4 @@
-import { incidentAbout } from '@kubelab/history/incident-handover';
+import { findLatestIncident } from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
 import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
@@ -17,7 +17,7 @@ export async function incidentOfFault(
     return JSON.parse(new TextDecoder().decode(payload));
   };
   try {
-    return await incidentAbout(query, `fault/${faultId}`);
+    return await findLatestIncident(query, `fault/${faultId}`);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     context.telemetry.log.warn(

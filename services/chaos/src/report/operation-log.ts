@@ -23,22 +23,22 @@ export class OperationLog {
   #ambiguous: Moment[] = [];
   #lost: Moment[] = [];
   #unseen: Moment[] = [];
-  readonly #taken = new WeakMap<Recorder, { answers: number; histories: number[] }>();
+  readonly #readOffsets = new WeakMap<Recorder, { answers: number; histories: number[] }>();
 
   /** Adds the recorder's new entries since the last call. */
   take(recorder: Recorder): void {
     const { revisions, registers, sets, txns } = recorder;
-    const taken = this.#taken.get(recorder) ?? { answers: 0, histories: [0, 0, 0] };
-    for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(taken.answers))
+    const offsets = this.#readOffsets.get(recorder) ?? { answers: 0, histories: [0, 0, 0] };
+    for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.answers))
       this.#responses.push({ atMs: returnedAtMs, calledAtMs, isWrite: changed });
-    const [ofRegisters = 0, ofSets = 0, ofTxns = 0] = taken.histories;
+    const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const unknown = [
-      ...unknownWrites(registers, ofRegisters, registerModel.changes),
-      ...unknownWrites(sets, ofSets, setModel.changes),
-      ...unknownWrites(txns, ofTxns, txnModel.changes),
+      ...unknownWrites(registers, registerOffset, registerModel.changes),
+      ...unknownWrites(sets, setOffset, setModel.changes),
+      ...unknownWrites(txns, txnOffset, txnModel.changes),
     ];
     this.#ambiguous.push(...unknown);
-    this.#taken.set(recorder, {
+    this.#readOffsets.set(recorder, {
       answers: revisions.length,
       histories: [registers.length, sets.length, txns.length],
     });
@@ -46,7 +46,7 @@ export class OperationLog {
   }
 
   /** Adds the outcomes of a judged window's writes. */
-  judged({ lost, unseen }: WriteFates): void {
+  judged({ lost, unseen }: WriteOutcomes): void {
     this.#lost.push(...lost);
     this.#unseen.push(...unseen);
   }
@@ -100,7 +100,7 @@ function unknownWrites<Operation>(
 }
 
 /** Acknowledged writes that no watch has reported. */
-export interface WriteFates {
+export interface WriteOutcomes {
   /** Writes that are lost: a watch of all keys has passed their revision without reporting them. */
   readonly lost: readonly Moment[];
   /**
@@ -110,15 +110,15 @@ export interface WriteFates {
   readonly unseen: readonly Moment[];
 }
 
-export function fatesOfWrites({ watches, writes, revisions }: Recorder): WriteFates {
-  const whole = watches.filter((watch) => watch.options.ofEverything);
+export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOutcomes {
+  const watchesOfAllKeys = watches.filter((watch) => watch.options.ofEverything);
   const calledAt = new Map(
     revisions.filter(({ changed }) => changed).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
   );
   const seen = new Set(
     watches.flatMap(({ events }) => events.map(({ revision, key }) => `${revision} ${key}`)),
   );
-  const completeTo = Math.max(0, ...whole.map(({ complete }) => complete));
+  const completeTo = Math.max(0, ...watchesOfAllKeys.map(({ complete }) => complete));
   const missing = writes.filter(({ revision, key }) => !seen.has(`${revision} ${key}`));
   const momentsOf = (some: typeof missing) => some.map(({ revision }) => calledAt.get(revision) ?? 0);
   return {

@@ -19,18 +19,19 @@ export interface Loss {
 
 /** Records the number of ready pods per owner over time. Times are monotonic; limited by `changesMax`. */
 export class ReadinessLog {
-  readonly #now = new Map<string, number>();
+  readonly #current = new Map<string, number>();
   #changes: Change[] = [];
 
   /** Sets the current counts of all owners. Owners that are missing from the map have none. */
   set(atMs: number, counts: ReadonlyMap<string, number>): void {
-    for (const owner of new Set([...this.#now.keys(), ...counts.keys()])) {
+    for (const owner of new Set([...this.#current.keys(), ...counts.keys()])) {
       const ready = counts.get(owner) ?? 0;
-      if (this.#now.get(owner) === ready) continue;
+      if (this.#current.get(owner) === ready) continue;
       this.#changes.push({ atMs, owner, ready });
-      this.#now.set(owner, ready);
+      this.#current.set(owner, ready);
     }
-    for (const [owner, ready] of this.#now) if (ready === 0 && !counts.has(owner)) this.#now.delete(owner);
+    for (const [owner, ready] of this.#current)
+      if (ready === 0 && !counts.has(owner)) this.#current.delete(owner);
     this.#changes = this.#changes.slice(-changesMax);
   }
 
@@ -42,12 +43,12 @@ export class ReadinessLog {
   losses(fromMs: number, wanted: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): Loss[] {
     const before = new Map<string, number>();
     for (const { owner, atMs, ready } of this.#changes) if (atMs <= fromMs) before.set(owner, ready);
-    return [...before].flatMap(([owner, had]) => {
-      const goal = Math.min(had, wanted.get(owner) ?? 0);
+    return [...before].flatMap(([owner, readyBefore]) => {
+      const goal = Math.min(readyBefore, wanted.get(owner) ?? 0);
       const later = this.#changes.filter(
         (change) => change.owner === owner && change.atMs > fromMs && change.atMs <= toMs,
       );
-      const least = Math.min(had, ...later.map(({ ready }) => ready));
+      const least = Math.min(readyBefore, ...later.map(({ ready }) => ready));
       if (goal === 0 || least >= goal) return [];
       const lastShort = later.findLastIndex(({ ready }) => ready < goal);
       const wholeAtMs = later[lastShort + 1]?.atMs ?? Number.POSITIVE_INFINITY;

@@ -9,10 +9,13 @@ import {
 } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { allowed, type Party, PolicyIndex } from '@kubelab/network-policy';
-import { describeRight, isAllowed, type Permission } from './permissions.js';
-import type { Condition, PodSet, Seen } from './scenario.js';
+import { describePermission, isAllowed, type Permission } from './permissions.js';
+import type { Condition, ConditionResult, PodSet } from './scenario.js';
 
-export async function policiesMeet(condition: Condition & { is: 'policies' }, client: Client): Promise<Seen> {
+export async function checkPolicies(
+  condition: Condition & { is: 'policies' },
+  client: Client,
+): Promise<ConditionResult> {
   const { allow, from, to, port } = condition;
   const [sources, targets, policies, namespaces] = await Promise.all([
     runningPods(from, client),
@@ -31,16 +34,18 @@ export async function policiesMeet(condition: Condition & { is: 'policies' }, cl
         allow,
     ),
   );
-  const strangers =
-    holds && condition.isExclusive ? await strangersOf(client, { sources, targets }, namespaces.items) : [];
-  for (const [text, party] of strangers)
+  const otherClients =
+    holds && condition.isExclusive
+      ? await otherClientsOf(client, { sources, targets }, namespaces.items)
+      : [];
+  for (const [text, party] of otherClients)
     if (targets.some((pod) => allowed(index, { from: party, to: { pod }, protocol: 'TCP', port }).allowed))
       return { holds: false, saw: `${text} may connect to ${to.selector}, too` };
   return { holds, saw: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
 }
 
 /** Returns the other pods, and clients that could appear at any time. */
-async function strangersOf(
+async function otherClientsOf(
   client: Client,
   { sources, targets }: Readonly<Record<'sources' | 'targets', readonly Pod[]>>,
   namespaces: readonly Namespace[],
@@ -53,13 +58,16 @@ async function strangersOf(
       !spec?.hostNetwork &&
       status?.phase === 'Running',
   );
-  const imagined = sources.slice(0, 1).flatMap((source) =>
+  const hypotheticalPods = sources.slice(0, 1).flatMap((source) =>
     namespaces.flatMap(({ metadata: { name: namespace } }) => {
       const labelSets = namespace === source.metadata.namespace ? [{}] : [{}, source.metadata.labels ?? {}];
       return labelSets.map((labels): Pod => ({ ...source, metadata: { name: '(new)', namespace, labels } }));
     }),
   );
-  return [...others, ...imagined].map((pod) => [`a pod in namespace ${pod.metadata.namespace}`, { pod }]);
+  return [...others, ...hypotheticalPods].map((pod) => [
+    `a pod in namespace ${pod.metadata.namespace}`,
+    { pod },
+  ]);
 }
 
 async function runningPods({ namespace, selector }: PodSet, client: Client): Promise<Pod[]> {
@@ -76,23 +84,29 @@ const sampledResources = {
   batch: ['jobs'],
   'rbac.authorization.k8s.io': ['rolebindings'],
 };
-const reading = ['get', 'list', 'watch'];
+const readVerbs = ['get', 'list', 'watch'];
 
-export async function accountMeets(condition: Condition & { is: 'account' }, client: Client): Promise<Seen> {
+export async function checkAccount(
+  condition: Condition & { is: 'account' },
+  client: Client,
+): Promise<ConditionResult> {
   const { name, may, isExclusive, request } = condition;
   const { namespace, verb, resource } = request;
   const user = {
     commonName: `system:serviceaccount:${namespace}:${name}`,
     organizations: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
   };
-  const hasRight = await isAllowed(client, user, request);
-  for (const permission of hasRight && isExclusive ? permissionsBeyond(request) : [])
+  const hasPermission = await isAllowed(client, user, request);
+  for (const permission of hasPermission && isExclusive ? permissionsBeyond(request) : [])
     if (await isAllowed(client, user, permission))
       return {
         holds: false,
-        saw: `${name} may also ${describeRight(permission)}${permission.namespace ? '' : ' in all namespaces'}`,
+        saw: `${name} may also ${describePermission(permission)}${permission.namespace ? '' : ' in all namespaces'}`,
       };
-  return { holds: hasRight === may, saw: `${name} ${hasRight ? 'may' : 'may not'} ${verb} ${resource}` };
+  return {
+    holds: hasPermission === may,
+    saw: `${name} ${hasPermission ? 'may' : 'may not'} ${verb} ${resource}`,
+  };
 }
 
 function permissionsBeyond(granted: Permission): Permission[] {
@@ -100,10 +114,10 @@ function permissionsBeyond(granted: Permission): Permission[] {
     resources.map((resource) => ({ ...granted, group, resource })),
   );
   const permissions = [granted, ...others].flatMap((permission) =>
-    [...reading, 'create', 'update', 'patch', 'delete'].map((verb) => ({ ...permission, verb })),
+    [...readVerbs, 'create', 'update', 'patch', 'delete'].map((verb) => ({ ...permission, verb })),
   );
   const isGranted = ({ resource, verb }: Permission) =>
-    resource === granted.resource && [granted.verb, ...reading].includes(verb);
+    resource === granted.resource && [granted.verb, ...readVerbs].includes(verb);
   return [
     { ...granted, namespace: undefined },
     ...permissions.filter((permission) => !isGranted(permission)),

@@ -23,11 +23,11 @@ export class Certificates {
   /** Adds `caBundle` to the webhooks whose Service has a certificate. */
   withBundles(object: KubeObject): KubeObject {
     if (!('webhooks' in object) || !Array.isArray(object.webhooks)) return object;
-    const trusting = {
+    const withCaBundles = {
       ...object,
       webhooks: object.webhooks.map((webhook: unknown) => this.#withBundle(webhook)),
     };
-    return trusting;
+    return withCaBundles;
   }
 
   #withBundle(webhook: unknown): unknown {

@@ -49,21 +49,21 @@ export function isPattern(text: string): boolean {
   }
 }
 
-/** `home` is the namespace for a condition that names none. */
-type Reader = (match: readonly string[], home: string) => Condition | undefined;
+/** `defaultNamespace` is the namespace for a condition that names none. */
+type ConditionParser = (match: readonly string[], defaultNamespace: string) => Condition | undefined;
 
-const forms: readonly (readonly [RegExp, Reader])[] = [
+const forms: readonly (readonly [RegExp, ConditionParser])[] = [
   [/^ready$/, () => ({ is: 'ready' })],
-  [/^leader (changes|stays|is absent)$/, ([, what]) => leader(what)],
+  [/^leader (changes|stays|is absent)$/, ([, what]) => leaderCondition(what)],
   [
     /^writes (go on|stop)(?: through (former leader|[a-z][\w-]*))?$/,
     ([, what, through]) => ({ is: 'writes', what: what === 'stop' ? 'stop' : 'go on', through }),
   ],
   [
     /^pods (?:([a-z0-9-]+)\/)?(\S+) (ready|count) (\d+)(?: on (\S+))?$/,
-    ([, namespace, selector = '', what, count, node], home) => ({
+    ([, namespace, selector = '', what, count, node], defaultNamespace) => ({
       is: 'pods',
-      namespace: namespace ?? home,
+      namespace: namespace ?? defaultNamespace,
       selector: selectorOf(selector),
       what: what === 'count' ? 'count' : 'ready',
       node,
@@ -81,18 +81,18 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
   [
     /^service (?:([a-z0-9-]+)\/)?([a-z0-9-]+) (answers|fails)$/,
-    ([, namespace, name = '', what], home) => ({
+    ([, namespace, name = '', what], defaultNamespace) => ({
       is: 'service',
-      namespace: namespace ?? home,
+      namespace: namespace ?? defaultNamespace,
       name,
       answers: what === 'answers',
     }),
   ],
   [
     /^deployment (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) runs (\d+)(?: of (\S+))?$/,
-    ([, namespace, name = '', count, image], home) => ({
+    ([, namespace, name = '', count, image], defaultNamespace) => ({
       is: 'deployment',
-      namespace: namespace ?? home,
+      namespace: namespace ?? defaultNamespace,
       name,
       count: Number(count),
       image,
@@ -100,34 +100,34 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
   [
     /^deployment (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) sets (\S+) to (\S+)$/,
-    ([, namespace, name = '', variable = '', pattern = ''], home) =>
+    ([, namespace, name = '', variable = '', pattern = ''], defaultNamespace) =>
       isPattern(pattern)
-        ? { is: 'variable', namespace: namespace ?? home, name, variable, pattern }
+        ? { is: 'variable', namespace: namespace ?? defaultNamespace, name, variable, pattern }
         : undefined,
   ],
   [
     /^deployment (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) backs service ([a-z0-9-]+)$/,
-    ([, namespace, name = '', service = ''], home) => ({
+    ([, namespace, name = '', service = ''], defaultNamespace) => ({
       is: 'backing',
-      namespace: namespace ?? home,
+      namespace: namespace ?? defaultNamespace,
       name,
       service,
     }),
   ],
   [
     /^ingress (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) routes (\S+)$/,
-    ([, namespace, name = '', host = ''], home) => ({
+    ([, namespace, name = '', host = ''], defaultNamespace) => ({
       is: 'ingress',
-      namespace: namespace ?? home,
+      namespace: namespace ?? defaultNamespace,
       name,
       host,
     }),
   ],
   [
     /^pod (?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*) runs on (\d+) nodes?$/,
-    ([, namespace, name = '', count], home) => ({
+    ([, namespace, name = '', count], defaultNamespace) => ({
       is: 'copies',
-      namespace: namespace ?? home,
+      namespace: namespace ?? defaultNamespace,
       name,
       count: Number(count),
     }),
@@ -143,30 +143,35 @@ const forms: readonly (readonly [RegExp, Reader])[] = [
   ],
   [
     /^api (serves|throttles) (?:([a-z0-9-]+)\/)?([a-z0-9.]+)$/,
-    ([, what, namespace, word = ''], home) => {
+    ([, what, namespace, word = ''], defaultNamespace) => {
       const kind = findResourceByName(word);
       return kind?.namespaced
-        ? { is: 'api', namespace: namespace ?? home, kind, serves: what === 'serves' }
+        ? { is: 'api', namespace: namespace ?? defaultNamespace, kind, serves: what === 'serves' }
         : undefined;
     },
   ],
   [
     /^policies (allow|allow only|deny) (?:([a-z0-9-]+)\/)?(\S+) to (?:([a-z0-9-]+)\/)?(\S+):(\d{1,5})$/,
-    ([, what, fromNamespace, from = '', toNamespace, to = '', port], home) => ({
+    ([, what, fromNamespace, from = '', toNamespace, to = '', port], defaultNamespace) => ({
       is: 'policies',
       allow: what !== 'deny',
       isExclusive: what === 'allow only',
-      from: { namespace: fromNamespace ?? home, selector: selectorOf(from) },
-      to: { namespace: toNamespace ?? home, selector: selectorOf(to) },
+      from: { namespace: fromNamespace ?? defaultNamespace, selector: selectorOf(from) },
+      to: { namespace: toNamespace ?? defaultNamespace, selector: selectorOf(to) },
       port: Number(port),
     }),
   ],
   [
     /^account (?:([a-z0-9-]+)\/)?([a-z0-9.-]+) (may|may only|may not) ([a-z]+) ([a-z0-9.]+)$/,
-    ([, namespace, name = '', what, verb = '', word = ''], home) => {
+    ([, namespace, name = '', what, verb = '', word = ''], defaultNamespace) => {
       const kind = findResourceByName(word);
       if (kind === undefined) return undefined;
-      const request = { namespace: namespace ?? home, verb, group: kind.group, resource: kind.resource };
+      const request = {
+        namespace: namespace ?? defaultNamespace,
+        verb,
+        group: kind.group,
+        resource: kind.resource,
+      };
       return { is: 'account', name, may: what !== 'may not', isExclusive: what === 'may only', request };
     },
   ],
@@ -195,7 +200,7 @@ function selectorOf(text: string): string {
   return /[=!()]/.test(text) ? text : `app=${text}`;
 }
 
-function leader(what: string | undefined): Condition | undefined {
+function leaderCondition(what: string | undefined): Condition | undefined {
   const known = (['changes', 'stays', 'is absent'] as const).find((word) => word === what);
   return known === undefined ? undefined : { is: 'leader', what: known };
 }
@@ -215,7 +220,7 @@ export interface ParsedCondition {
  * Parses a condition such as `leader changes within 2s` or `writes go on for 3s`.
  * Returns undefined if no form matches.
  */
-export function parseCondition(text: string, home = 'default'): ParsedCondition | undefined {
+export function parseCondition(text: string, defaultNamespace = 'default'): ParsedCondition | undefined {
   const [, rest = '', within, during] =
     /^(.*?)(?:\s+within\s+(\S+))?(?:\s+for\s+(\S+))?$/.exec(text.trim().replaceAll(/\s+/g, ' ')) ?? [];
   const withinMs = within === undefined ? undefined : parseDuration(within);
@@ -224,16 +229,16 @@ export function parseCondition(text: string, home = 'default'): ParsedCondition 
     return undefined;
   for (const [form, read] of forms) {
     const match = form.exec(rest);
-    const condition = match === null ? undefined : read(match, home);
+    const condition = match === null ? undefined : read(match, defaultNamespace);
     if (condition !== undefined) return { condition, withinMs, forMs };
   }
   return undefined;
 }
 
-const timed: readonly Metric[] = ['leaderless', 'watchResumeGap', 'reschedule', 'longestSilence'];
+const durationMetrics: readonly Metric[] = ['leaderless', 'watchResumeGap', 'reschedule', 'longestSilence'];
 
 export function describeMetric(metric: Metric, value: number): string {
-  return timed.includes(metric) ? formatDuration(value) : `${value}`;
+  return durationMetrics.includes(metric) ? formatDuration(value) : `${value}`;
 }
 
 export function compare(value: number, comparison: Comparison, wanted: number): boolean {

@@ -66,13 +66,17 @@ export function builtInKindOf(object: KubeObject) {
 }
 
 /** Repeats requests while the cluster is unavailable. */
-export async function withRetry<T>(world: World, work: () => Promise<T>, mayPass = isTransient): Promise<T> {
+export async function withRetry<T>(
+  world: World,
+  work: () => Promise<T>,
+  isRetryable = isTransient,
+): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await work();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (!mayPass(error) || attempt >= triesMax) throw error;
+      if (!isRetryable(error) || attempt >= triesMax) throw error;
     }
     await world.timers.sleep(retryMs);
   }

@@ -10,20 +10,23 @@ import {
   serviceKind,
 } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import { unlessMissing } from './objects.js';
-import type { Condition, Seen } from './scenario.js';
+import { ignoreNotFound } from './objects.js';
+import type { Condition, ConditionResult } from './scenario.js';
 
-export async function deploymentMeets(
+export async function checkDeployment(
   { namespace, name, count, image }: Condition & { is: 'deployment' },
   client: Client,
-): Promise<Seen> {
+): Promise<ConditionResult> {
   const deployment = await client.for<Deployment>(deploymentKind).get(namespace, name);
   const { metadata, spec, status } = deployment;
   const wanted = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
   if (wanted < count)
     return { holds: false, saw: `${name} is scaled to ${wanted}, but needs at least ${count}` };
-  if (image !== undefined && !spec?.template.spec?.containers.some((container) => runs(container, image)))
+  if (
+    image !== undefined &&
+    !spec?.template.spec?.containers.some((container) => runsImage(container, image))
+  )
     return { holds: false, saw: `${name} does not run the image ${image} with its default command` };
   if (observedGeneration !== metadata.generation)
     return { holds: false, saw: `the latest change to ${name} is not reconciled yet` };
@@ -34,19 +37,19 @@ export async function deploymentMeets(
 }
 
 /** An image without a tag stands for all its versions. A `command` would replace its program. */
-function runs({ image = '', command = [] }: Container, wanted: string): boolean {
+function runsImage({ image = '', command = [] }: Container, wanted: string): boolean {
   const name = image.replace(/^docker\.io\/(library\/)?/, '');
   return command.length === 0 && [image, name, name.replace(/(:[^/]+|@.*)$/, '')].includes(wanted);
 }
 
-export async function variableMeets(
+export async function checkVariable(
   { namespace, name, variable, pattern }: Condition & { is: 'variable' },
   client: Client,
-): Promise<Seen> {
+): Promise<ConditionResult> {
   const { spec } = await client.for<Deployment>(deploymentKind).get(namespace, name);
   const read = async (configMap: string | undefined, key = '') =>
     configMap
-      ? (await client.for<ConfigMap>(configMapKind).get(namespace, configMap).catch(unlessMissing))?.data?.[
+      ? (await client.for<ConfigMap>(configMapKind).get(namespace, configMap).catch(ignoreNotFound))?.data?.[
           key
         ]
       : undefined;
@@ -68,10 +71,10 @@ export async function variableMeets(
   };
 }
 
-export async function backingMeets(
+export async function checkServiceSelector(
   { namespace, name, service }: Condition & { is: 'backing' },
   client: Client,
-): Promise<Seen> {
+): Promise<ConditionResult> {
   const deployment = await client.for<Deployment>(deploymentKind).get(namespace, name);
   const { spec } = await client.for<Service>(serviceKind).get(namespace, service);
   const labels = deployment.spec?.template.metadata?.labels ?? {};

@@ -10,17 +10,17 @@ import {
 import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
 import { isReady, ownerOf } from '../verdict/convergence.js';
-import { accountMeets, policiesMeet } from './access.js';
+import { checkAccount, checkPolicies } from './access.js';
 import { compare, describeMetric } from './condition.js';
 import { countOf } from './condition-clause.js';
 import { kindInfoOf, type ScenarioDependencies } from './dependencies.js';
-import { backingMeets, deploymentMeets, variableMeets } from './deployments.js';
+import { checkDeployment, checkServiceSelector, checkVariable } from './deployments.js';
 import { readObject } from './objects.js';
-import { copiesMeet, ingressMeets, isNodeReady, serviceMeets } from './probes.js';
-import type { Condition, FieldTest, Metric, Seen } from './scenario.js';
+import { checkIngress, checkPodCopies, checkService, isNodeReady } from './probes.js';
+import type { Condition, ConditionResult, FieldTest, Metric } from './scenario.js';
 
 /** The sources of information for conditions. Times are monotonic. */
-export interface Surroundings extends Omit<ScenarioDependencies, 'verdict'> {
+export interface EvaluationContext extends Omit<ScenarioDependencies, 'verdict'> {
   readonly nowMs: () => number;
   readonly leader: () => string | undefined;
   readonly verdict: () => VerdictReport;
@@ -34,66 +34,69 @@ export interface Surroundings extends Omit<ScenarioDependencies, 'verdict'> {
 }
 
 /** Writes count as working if one was acknowledged within this time, and as stopped if none was. */
-const writingMs = 2_000;
+const writeWindowMs = 2_000;
 
 /** Evaluates a condition, and describes what was observed. Does not reject if the apiserver fails. */
-export async function evaluate(condition: Condition, around: Surroundings): Promise<Seen> {
+export async function evaluate(condition: Condition, context: EvaluationContext): Promise<ConditionResult> {
   try {
-    return await look(condition, around);
+    return await checkCondition(condition, context);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return { holds: false, saw: `the apiserver returned: ${error.message}` };
   }
 }
 
-function look(condition: Condition, around: Surroundings): Promise<Seen> | Seen {
+function checkCondition(
+  condition: Condition,
+  context: EvaluationContext,
+): Promise<ConditionResult> | ConditionResult {
   switch (condition.is) {
     case 'ready':
-      return ready(around);
+      return checkReady(context);
     case 'leader':
-      return leader(condition.what, around);
+      return checkLeader(condition.what, context);
     case 'writes':
-      return writes(condition, around);
+      return checkWrites(condition, context);
     case 'pods':
-      return podsMeet(condition, around.client);
+      return checkPods(condition, context.client);
     case 'node':
-      return node(condition.name, condition.ready, around.client);
+      return checkNode(condition.name, condition.ready, context.client);
     case 'nodes':
-      return nodes(condition, around.client);
+      return checkNodes(condition, context.client);
     case 'component':
-      return component(condition, around);
+      return checkComponent(condition, context);
     case 'service':
-      return serviceMeets(condition, around);
+      return checkService(condition, context);
     case 'deployment':
-      return deploymentMeets(condition, around.client);
+      return checkDeployment(condition, context.client);
     case 'variable':
-      return variableMeets(condition, around.client);
+      return checkVariable(condition, context.client);
     case 'backing':
-      return backingMeets(condition, around.client);
+      return checkServiceSelector(condition, context.client);
     case 'ingress':
-      return ingressMeets(condition, around);
+      return checkIngress(condition, context);
     case 'copies':
-      return copiesMeet(condition, around);
+      return checkPodCopies(condition, context);
     case 'api':
-      return apiMeets(condition, around.client);
+      return checkApi(condition, context.client);
     case 'policies':
-      return policiesMeet(condition, around.client);
+      return checkPolicies(condition, context.client);
     case 'account':
-      return accountMeets(condition, around.client);
+      return checkAccount(condition, context.client);
     case 'verdict':
-      return verdict(condition.state, around.verdict());
+      return checkVerdict(condition.state, context.verdict());
     case 'hits':
-      return hitsMeet(condition, around.lastFault());
+      return checkHits(condition, context.lastFault());
     case 'report':
-      return reportMeets(condition, around.lastFault());
+      return checkReport(condition, context.lastFault());
     case 'object':
-      return object(condition, around.client);
+      return checkObject(condition, context.client);
     default:
       return condition satisfies never;
   }
 }
 
-async function apiMeets(condition: Condition & { is: 'api' }, client: Client): Promise<Seen> {
+async function checkApi(condition: Condition & { is: 'api' }, client: Client): Promise<ConditionResult> {
   const { namespace, serves } = condition;
   try {
     await client.for(kindInfoOf(condition)).list({ namespace });
@@ -104,7 +107,10 @@ async function apiMeets(condition: Condition & { is: 'api' }, client: Client): P
   }
 }
 
-function hitsMeet({ comparison, value }: Condition & { is: 'hits' }, fault: FaultRecord | undefined): Seen {
+function checkHits(
+  { comparison, value }: Condition & { is: 'hits' },
+  fault: FaultRecord | undefined,
+): ConditionResult {
   if (fault?.hits === undefined)
     return {
       holds: false,
@@ -114,7 +120,7 @@ function hitsMeet({ comparison, value }: Condition & { is: 'hits' }, fault: Faul
   return { holds: compare(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };
 }
 
-async function ready({ notReady, client }: Surroundings): Promise<Seen> {
+async function checkReady({ notReady, client }: EvaluationContext): Promise<ConditionResult> {
   const down = await notReady();
   const { items } = await client.for<Node>(nodeKind).list();
   const all = [
@@ -124,50 +130,59 @@ async function ready({ notReady, client }: Surroundings): Promise<Seen> {
   return { holds: all.length === 0, saw: all.length === 0 ? 'all ready' : `not ready: ${all.join(', ')}` };
 }
 
-function leader(what: 'changes' | 'stays' | 'is absent', { leader: now, leaderBefore }: Surroundings): Seen {
-  const leads = now();
-  const saw = leads === undefined ? 'there is no leader' : `${leads} is the leader`;
-  if (what === 'is absent') return { holds: leads === undefined, saw };
+function checkLeader(
+  what: 'changes' | 'stays' | 'is absent',
+  { leader: now, leaderBefore }: EvaluationContext,
+): ConditionResult {
+  const currentLeader = now();
+  const saw = currentLeader === undefined ? 'there is no leader' : `${currentLeader} is the leader`;
+  if (what === 'is absent') return { holds: currentLeader === undefined, saw };
   const before = leaderBefore === undefined ? '' : `; the previous leader was ${leaderBefore}`;
-  const holds = leads !== undefined && (leads === leaderBefore) === (what === 'stays');
+  const holds = currentLeader !== undefined && (currentLeader === leaderBefore) === (what === 'stays');
   return { holds, saw: `${saw}${before}` };
 }
 
-async function writes(condition: Condition & { is: 'writes' }, around: Surroundings): Promise<Seen> {
+async function checkWrites(
+  condition: Condition & { is: 'writes' },
+  context: EvaluationContext,
+): Promise<ConditionResult> {
   const wanted = condition.what === 'go on';
   const { through } = condition;
   if (through !== undefined) {
-    const member = through === 'former leader' ? around.leaderBefore : through;
+    const member = through === 'former leader' ? context.leaderBefore : through;
     if (member === undefined)
       return { holds: false, saw: 'there was no leader at the time of the last fault' };
-    const failure = await around.writeThrough(member);
+    const failure = await context.writeThrough(member);
     const saw =
       failure === undefined
         ? `a write through ${member} was acknowledged`
         : `a write through ${member} failed: ${failure}`;
     return { holds: (failure === undefined) === wanted, saw };
   }
-  const nowMs = around.nowMs();
-  const fromMs = Math.max(around.sinceMs, nowMs - writingMs);
-  const wrote = around.wroteAfter(fromMs);
+  const nowMs = context.nowMs();
+  const fromMs = Math.max(context.sinceMs, nowMs - writeWindowMs);
+  const wrote = context.wroteAfter(fromMs);
   // At the beginning, the period is too short to conclude that no writes succeed.
-  const isLong = nowMs - around.sinceMs >= writingMs;
+  const isLong = nowMs - context.sinceMs >= writeWindowMs;
   const saw = `${wrote ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
   return { holds: wanted ? wrote : !wrote && isLong, saw };
 }
 
-export async function podsMeet(condition: Condition & { is: 'pods' }, client: Client): Promise<Seen> {
+export async function checkPods(
+  condition: Condition & { is: 'pods' },
+  client: Client,
+): Promise<ConditionResult> {
   const { namespace, selector, what, node: on, count } = condition;
   const { items } = await client.for<Pod>(podKind).list({ namespace, labelSelector: selector });
-  const there = items.filter(
+  const candidates = items.filter(
     ({ metadata, spec }) =>
       metadata.deletionTimestamp === undefined && (on === undefined || spec?.nodeName === on),
   );
-  const fits = what === 'ready' ? there.filter(isReady) : there;
+  const matching = what === 'ready' ? candidates.filter(isReady) : candidates;
   const podTexts = items.map((pod) => podText(pod));
   return {
-    holds: fits.length === count,
-    saw: `${countOf(fits.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
+    holds: matching.length === count,
+    saw: `${countOf(matching.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
@@ -179,13 +194,13 @@ function podText(pod: Pod): string {
   return `${pod.metadata.name} ${place} is ${state}${owner}`;
 }
 
-async function node(name: string, wanted: boolean, client: Client): Promise<Seen> {
+async function checkNode(name: string, wanted: boolean, client: Client): Promise<ConditionResult> {
   const found = await client.for<Node>(nodeKind).get(undefined, name);
-  const is = isNodeReady(found);
-  return { holds: is === wanted, saw: `${name} is ${is ? 'Ready' : 'NotReady'}` };
+  const nodeIsReady = isNodeReady(found);
+  return { holds: nodeIsReady === wanted, saw: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
 }
 
-async function nodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<Seen> {
+async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<ConditionResult> {
   const { items } = await client.for<Node>(nodeKind).list();
   const others = items.filter(({ spec }) =>
     taint === undefined
@@ -199,15 +214,15 @@ async function nodes({ taint }: Condition & { is: 'nodes' }, client: Client): Pr
   };
 }
 
-async function component(
+async function checkComponent(
   { name, answers }: Condition & { is: 'component' },
-  { silence }: Surroundings,
-): Promise<Seen> {
+  { silence }: EvaluationContext,
+): Promise<ConditionResult> {
   const why = await silence(name);
   return { holds: (why === undefined) === answers, saw: why ?? `${name} responds` };
 }
 
-function verdict(state: string, now: VerdictReport): Seen {
+function checkVerdict(state: string, now: VerdictReport): ConditionResult {
   const { store, watch, controllers, services } = now;
   const why = [
     store.counterexample === undefined
@@ -240,7 +255,10 @@ const metricSubjects: Readonly<Partial<Record<Metric, string>>> = {
 };
 
 /** The result is final once the report exists. An unknown metric fulfils no expectation. */
-export function reportMeets(condition: Condition & { is: 'report' }, fault: FaultRecord | undefined): Seen {
+export function checkReport(
+  condition: Condition & { is: 'report' },
+  fault: FaultRecord | undefined,
+): ConditionResult {
   if (fault === undefined)
     return { holds: false, saw: 'no fault was injected before this step', isFinal: true };
   if (fault.report === undefined) {
@@ -258,14 +276,17 @@ export function reportMeets(condition: Condition & { is: 'report' }, fault: Faul
   return { holds, saw: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
 }
 
-async function object(condition: Condition & { is: 'object' }, client: Client): Promise<Seen> {
-  return fieldMeets(condition, await readObject(client, condition.name));
+async function checkObject(
+  condition: Condition & { is: 'object' },
+  client: Client,
+): Promise<ConditionResult> {
+  return checkField(condition, await readObject(client, condition.name));
 }
 
-export function fieldMeets(
+export function checkField(
   { name, path, test }: Condition & { is: 'object' },
   found: KubeObject | undefined,
-): Seen {
+): ConditionResult {
   const what = `${name.kind.kind} ${name.name}`;
   if (found === undefined) return { holds: test.is === 'absent', saw: `${what} does not exist` };
   const values = parseJsonPath(path)?.(found) ?? [];

@@ -26,7 +26,7 @@ export function textsOf(map: YamlMap, field: string): string[] {
   });
 }
 
-export function onlyFields(map: YamlMap, known: readonly string[], what: string): void {
+export function rejectUnknownFields(map: YamlMap, known: readonly string[], what: string): void {
   for (const [name, field] of map.fields)
     if (!known.includes(name))
       throw errorAt(field, `${what} has no field '${name}'; valid fields are ${known.join(', ')}`);

@@ -1,6 +1,6 @@
 import type { StepCause, Subject } from '@kubelab/telemetry';
 import type { ScenarioDependencies } from './dependencies.js';
-import type { Leftovers } from './leftovers.js';
+import type { UndoLog } from './leftovers.js';
 import type { Step } from './scenario.js';
 
 const kinds = {
@@ -17,35 +17,37 @@ const kinds = {
  */
 export class IncidentReporter {
   readonly #tracer: ScenarioDependencies['tracer'];
-  readonly #leftovers: Leftovers;
+  readonly #undoLog: UndoLog;
   #causes: StepCause[] = [];
   #lastMs = 0;
 
-  constructor(tracer: ScenarioDependencies['tracer'], leftovers: Leftovers) {
+  constructor(tracer: ScenarioDependencies['tracer'], undoLog: UndoLog) {
     this.#tracer = tracer;
-    this.#leftovers = leftovers;
+    this.#undoLog = undoLog;
   }
 
   /** Records a step that has passed, if the step has a role in the incident. */
-  async passed(step: Step, startedMs: number, saw: string): Promise<void> {
+  async passed(step: Step, startedMs: number, observation: string): Promise<void> {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;
-    const open = this.#leftovers.all.find((entry) => entry.is === 'symptom');
+    const openSymptom = this.#undoLog.all.find((entry) => entry.is === 'symptom');
     const kind = kinds[role];
     const isOutcome = role === 'symptom' || role === 'recovery';
-    const subject: Subject = isOutcome ? (open?.subject ?? subjectOf(step)) : `scenario/line/${step.line}`;
+    const subject: Subject = isOutcome
+      ? (openSymptom?.subject ?? subjectOf(step))
+      : `scenario/line/${step.line}`;
     this.#lastMs = Math.max(this.#lastMs + 1, role === 'change' ? startedMs : this.#tracer.nowMs());
-    if (role === 'symptom') await this.#leftovers.add({ is: 'symptom', subject });
+    if (role === 'symptom') await this.#undoLog.add({ is: 'symptom', subject });
     this.#tracer.step({
       kind,
       subject,
-      text: `${role === 'change' ? '' : 'finds that '}${text}${saw === '' ? '' : ` (${saw})`}`,
+      text: `${role === 'change' ? '' : 'finds that '}${text}${observation === '' ? '' : ` (${observation})`}`,
       timeMs: this.#lastMs,
       causes: this.#causes,
       title: role === 'symptom' ? text : undefined,
     });
     this.#causes = role === 'recovery' ? [] : [{ kind, subject, inferred: true }];
-    if (role === 'recovery' && open !== undefined) await this.#leftovers.remove(open);
+    if (role === 'recovery' && openSymptom !== undefined) await this.#undoLog.remove(openSymptom);
   }
 }
 

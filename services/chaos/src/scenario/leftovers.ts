@@ -4,7 +4,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { ObjectName } from './scenario.js';
 
 /** A change of a scenario that has to be undone. */
-export type Leftover =
+export type UndoEntry =
   | { readonly is: 'faults'; readonly reason: string }
   | { readonly is: 'quota' }
   /** chaos-0 can delete a `lentObject` only while the temporary grant of its scope exists. */
@@ -22,23 +22,23 @@ export type Leftover =
 const format = 1;
 
 /** The key ignores the uid: an object is recorded before it is created, and gets its uid afterwards. */
-const keyOf = (entry: Leftover) => JSON.stringify({ ...entry, uid: undefined });
+const keyOf = (entry: UndoEntry) => JSON.stringify({ ...entry, uid: undefined });
 
 /** A scenario records each change here before it makes it, so that chaos-0 can undo it after a crash. */
-export class Leftovers {
+export class UndoLog {
   readonly #file: { readonly disk: Disk; readonly path: string } | undefined;
-  #entries = new Map<string, Leftover>();
+  #entries = new Map<string, UndoEntry>();
 
   /** An exercise has a clean-up of its own, and needs no file. */
   constructor(file?: { readonly disk: Disk; readonly path: string }) {
     this.#file = file;
   }
 
-  get all(): Leftover[] {
+  get all(): UndoEntry[] {
     return [...this.#entries.values()];
   }
 
-  has(entry: Leftover): boolean {
+  has(entry: UndoEntry): boolean {
     return this.#entries.has(keyOf(entry));
   }
 
@@ -50,15 +50,15 @@ export class Leftovers {
     const content = decodeDocument(path, await disk.readFile(path), format);
     if (!isRecord(content) || !Array.isArray(content.leftovers))
       throw new DamagedDocumentError('no list of leftovers');
-    this.#entries = new Map(content.leftovers.map((entry: Leftover) => [keyOf(entry), entry]));
+    this.#entries = new Map(content.leftovers.map((entry: UndoEntry) => [keyOf(entry), entry]));
   }
 
-  async add(entry: Leftover): Promise<void> {
+  async add(entry: UndoEntry): Promise<void> {
     this.#entries.set(keyOf(entry), entry);
     await this.#save();
   }
 
-  async remove(entry: Leftover): Promise<void> {
+  async remove(entry: UndoEntry): Promise<void> {
     if (this.#entries.delete(keyOf(entry))) await this.#save();
   }
 

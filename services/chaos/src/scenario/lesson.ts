@@ -1,12 +1,12 @@
 /** Parses the explanatory fields of a scenario: lessons, dashboard hints and incident roles. */
 import type { YamlMap } from '@kubelab/api';
-import type { Stage } from '@kubelab/chaos';
-import { errorAt, fieldOf, onlyFields, requiredText, textOf, textsOf } from './fields.js';
+import type { Illustration } from '@kubelab/chaos';
+import { errorAt, fieldOf, rejectUnknownFields, requiredText, textOf, textsOf } from './fields.js';
 import { incidentRoles, type Step } from './scenario.js';
 
 export const stageFields = ['show', 'highlight', 'view'];
 
-export function stageOf(map: YamlMap): Stage {
+export function stageOf(map: YamlMap): Illustration {
   const view = textOf(map, 'view');
   if (view !== undefined && !/^\/(\w[\w/-]*)?$/.test(view))
     throw errorAt(map, `view must be a path like /raft, not '${view}'`);
@@ -21,7 +21,7 @@ export function lessonOf(step: YamlMap): Pick<Step, 'lesson'> {
   const node = fieldOf(step, 'lesson');
   if (node === undefined) return {};
   if (node.is !== 'map') throw errorAt(step, 'lesson must be a map with explain, ask and answer');
-  onlyFields(node, ['explain', 'ask', 'answer', 'look', ...stageFields], 'a lesson');
+  rejectUnknownFields(node, ['explain', 'ask', 'answer', 'look', ...stageFields], 'a lesson');
   const [explain, ask, answer] = ['explain', 'ask', 'answer'].map((field) => textOf(node, field));
   if (explain === undefined) throw errorAt(node, 'lesson: the field explain is missing');
   return {

@@ -2,7 +2,7 @@ import { kindOf, neededTargets, roleOf } from '@kubelab/chaos';
 import type { Condition, Scenario, Step } from './scenario.js';
 
 /** Returns the instances and kinds that a scenario breaks or looks at, and that `names` lacks. Pure. */
-export function missingFor({ steps }: Scenario, names: readonly string[]): string[] {
+export function componentsMissingFor({ steps }: Scenario, names: readonly string[]): string[] {
   return missingTargets(steps.flatMap(targetsOf), names);
 }
 

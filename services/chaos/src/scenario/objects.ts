@@ -9,7 +9,7 @@ import {
   StepFailure,
   withRetry,
 } from './dependencies.js';
-import type { Leftovers } from './leftovers.js';
+import type { UndoLog } from './leftovers.js';
 import type { ObjectName } from './scenario.js';
 
 /** Others may add keys to these maps, so the inverse of a patch removes only its own. */
@@ -17,18 +17,18 @@ const sharedMaps = ['labels', 'annotations', 'data', 'binaryData', 'nodeSelector
 const fieldManager = 'kubelab-scenario';
 
 /** Asks the scenario's user for permissions. Rejects with StepFailure. */
-export type Borrow = (grant: TemporaryGrant) => Promise<void>;
+export type RequestGrant = (grant: TemporaryGrant) => Promise<void>;
 
 /** Applies a scenario's objects, and requests a temporary grant for those that chaos-0 may not write. */
 export class ObjectWriter {
   readonly #dependencies: ScenarioDependencies;
-  readonly #leftovers: Leftovers;
-  readonly #borrow: Borrow | undefined;
+  readonly #undoLog: UndoLog;
+  readonly #requestGrant: RequestGrant | undefined;
 
-  constructor(dependencies: ScenarioDependencies, leftovers: Leftovers, borrow: Borrow | undefined) {
+  constructor(dependencies: ScenarioDependencies, undoLog: UndoLog, requestGrant: RequestGrant | undefined) {
     this.#dependencies = dependencies;
-    this.#leftovers = leftovers;
-    this.#borrow = borrow;
+    this.#undoLog = undoLog;
+    this.#requestGrant = requestGrant;
   }
 
   /** Retries while the cluster is unavailable, because a scenario may apply objects during a failover. */
@@ -38,35 +38,35 @@ export class ObjectWriter {
     const objects = client.for<KubeObject>(kindInfoOf(target));
     const send = () => applyManifest(objects, target, object, { fieldManager });
     const write = async (is: 'object' | 'lentObject') => {
-      const mayPass = is === 'object' ? isTransient : awaitsGrant;
-      const before = await withRetry(world, () => readObject(client, target), mayPass);
+      const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
+      const before = await withRetry(world, () => readObject(client, target), isRetryable);
       if (before !== undefined) {
-        const isOwn = this.#leftovers.all.some(
+        const isCreatedByScenario = this.#undoLog.all.some(
           (entry) => 'uid' in entry && entry.uid === before.metadata.uid,
         );
-        if (is === 'lentObject' && !isOwn)
+        if (is === 'lentObject' && !isCreatedByScenario)
           throw new StepFailure(
             `${target.kind.kind} ${target.name} already exists, and a scenario can borrow permissions only for objects that it creates`,
           );
         // An object of the user is changed, but never recorded for deletion.
-        await withRetry(world, send, mayPass);
+        await withRetry(world, send, isRetryable);
         return;
       }
-      await this.#leftovers.add({ is, target });
+      await this.#undoLog.add({ is, target });
       try {
-        const { metadata } = await withRetry(world, send, mayPass);
-        await this.#leftovers.add({ is, target, uid: metadata.uid });
+        const { metadata } = await withRetry(world, send, isRetryable);
+        await this.#undoLog.add({ is, target, uid: metadata.uid });
       } catch (error) {
-        if (error instanceof ApiError && !isTransient(error)) await this.#leftovers.remove({ is, target });
+        if (error instanceof ApiError && !isTransient(error)) await this.#undoLog.remove({ is, target });
         throw error;
       }
     };
-    if (this.#leftovers.has({ is: 'lentObject', target })) return write('lentObject');
+    if (this.#undoLog.has({ is: 'lentObject', target })) return write('lentObject');
     try {
       await write('object');
     } catch (error) {
-      if (!isDenied(error) || this.#borrow === undefined || !target.name) throw error;
-      await this.#borrowFor(target, this.#borrow);
+      if (!isDenied(error) || this.#requestGrant === undefined || !target.name) throw error;
+      await this.#requestGrantFor(target, this.#requestGrant);
       await write('lentObject');
     }
   }
@@ -76,22 +76,22 @@ export class ObjectWriter {
    */
   async delete(target: ObjectName): Promise<void> {
     await deleteObject(this.#dependencies, target);
-    await this.#leftovers.remove({ is: 'object', target });
+    await this.#undoLog.remove({ is: 'object', target });
   }
 
   async patchTemporarily(target: ObjectName, merge: unknown): Promise<void> {
     const before = await withRetry(this.#dependencies.world, () =>
       readObject(this.#dependencies.client, target),
     );
-    const position = this.#leftovers.all.length;
+    const position = this.#undoLog.all.length;
     if (before !== undefined)
-      await this.#leftovers.add({ is: 'patch', target, inverse: inverseOf(merge, before), position });
+      await this.#undoLog.add({ is: 'patch', target, inverse: inverseOf(merge, before), position });
     await patchObject(this.#dependencies, target, merge);
   }
 
-  async #borrowFor(target: ObjectName, borrow: Borrow): Promise<void> {
+  async #requestGrantFor(target: ObjectName, requestGrant: RequestGrant): Promise<void> {
     const { namespace } = target;
-    const earlier = this.#leftovers.all.flatMap((entry) =>
+    const earlier = this.#undoLog.all.flatMap((entry) =>
       entry.is === 'lentObject' && entry.target.namespace === namespace ? [entry.target] : [],
     );
     const objects = [...earlier, target].map((granted) => ({
@@ -99,8 +99,8 @@ export class ObjectWriter {
       resource: kindInfoOf(granted).resource,
       name: granted.name,
     }));
-    await this.#leftovers.add({ is: 'loan', namespace });
-    await borrow({ namespace, objects });
+    await this.#undoLog.add({ is: 'loan', namespace });
+    await requestGrant({ namespace, objects });
   }
 }
 
@@ -110,7 +110,7 @@ export function isDenied(error: unknown): boolean {
 }
 
 /** An apiserver learns of a new binding a moment after it was written. */
-function awaitsGrant(error: ApiError): boolean {
+function isRetryableAfterGrant(error: ApiError): boolean {
   return isTransient(error) || isDenied(error);
 }
 
@@ -126,7 +126,7 @@ function inverseOf(merge: unknown, before: unknown): unknown {
 }
 
 export function readObject(client: Client, target: ObjectName): Promise<KubeObject | undefined> {
-  return client.for<KubeObject>(kindInfoOf(target)).get(target.namespace, target.name).catch(unlessMissing);
+  return client.for<KubeObject>(kindInfoOf(target)).get(target.namespace, target.name).catch(ignoreNotFound);
 }
 
 export async function patchObject(
@@ -149,11 +149,11 @@ export async function deleteObject(
   const options = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) };
   await withRetry(world, () => objects.delete(target, options)).catch((error: unknown) => {
     // A namespace that is already being deleted gives a conflict, too.
-    if (!isConflict(error)) unlessMissing(error);
+    if (!isConflict(error)) ignoreNotFound(error);
   });
 }
 
-export function unlessMissing(error: unknown): undefined {
+export function ignoreNotFound(error: unknown): undefined {
   if (!isNotFound(error)) throw error;
   return undefined;
 }

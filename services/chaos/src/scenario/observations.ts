@@ -4,14 +4,14 @@ import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 
 /** Reads the request of `scenario.observe`. Throws WireError. */
-export function observationsIn(head: unknown): Observation[] {
+export function parseObservations(head: unknown): Observation[] {
   const { observations } = propertiesOf(head);
   if (Array.isArray(observations) && observations.length <= observationsPerCallMax)
-    return observations.map(observationOf);
+    return observations.map(parseObservation);
   throw new WireError('invalidArgument', `expected a list of at most ${observationsPerCallMax} observations`);
 }
 
-function observationOf(given: unknown): Observation {
+function parseObservation(given: unknown): Observation {
   const fields = propertiesOf(given);
   const invalid = (name: string) => new WireError('invalidArgument', `an observation has an invalid ${name}`);
   const text = (name: string, pattern: RegExp) => {

@@ -13,7 +13,7 @@ import {
 import { describeFault, FaultError, formatDuration, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
 import { conditionAdvice, isPattern, parseCondition } from './condition.js';
-import { choice, errorAt, fieldOf, itemsOf, onlyFields, textOf, textsOf } from './fields.js';
+import { choice, errorAt, fieldOf, itemsOf, rejectUnknownFields, textOf, textsOf } from './fields.js';
 import { incidentOf, lessonOf, stageFields, stageOf } from './lesson.js';
 import { needsVerdict } from './needs.js';
 import {
@@ -94,28 +94,32 @@ export interface ParseOptions {
 
 /** Parses a scenario. Throws ScenarioError with the line. */
 export function parseScenario(text: string, files: ScenarioFiles = {}, options: ParseOptions = {}): Scenario {
-  const top = topOf(text);
-  if (top.fields.has('symptom'))
-    throw errorAt(top, "this is an exercise; run it with 'kubelab exercise start'");
-  const client = top.fields.get('client');
+  const root = parseRootMap(text);
+  if (root.fields.has('symptom'))
+    throw errorAt(root, "this is an exercise; run it with 'kubelab exercise start'");
+  const client = root.fields.get('client');
   if (client !== undefined && !options.isFailoverTest)
     throw errorAt(client, "this is a failover test; run it with 'kubelab test --scenario FILE'");
-  onlyFields(top, [...scenarioFields, ...(options.isFailoverTest ? failoverFields : [])], 'a scenario');
-  const parser = new StepParser(files, { namespace: textOf(top, 'namespace'), ...options });
-  const steps = itemsOf(top, 'steps', stepsMax).map((step) => parser.step(step));
-  const judged = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
-  const usesVerdict = client === undefined || judged !== undefined;
-  const hasVerdict = choice(top, 'verdict', [usesVerdict, !usesVerdict]);
-  if (!hasVerdict && judged !== undefined)
-    throw errorAt(judged, "this condition needs the live verdict; remove 'verdict: false'");
+  rejectUnknownFields(
+    root,
+    [...scenarioFields, ...(options.isFailoverTest ? failoverFields : [])],
+    'a scenario',
+  );
+  const parser = new StepParser(files, { namespace: textOf(root, 'namespace'), ...options });
+  const steps = itemsOf(root, 'steps', stepsMax).map((step) => parser.step(step));
+  const verdictStep = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
+  const usesVerdict = client === undefined || verdictStep !== undefined;
+  const hasVerdict = choice(root, 'verdict', [usesVerdict, !usesVerdict]);
+  if (!hasVerdict && verdictStep !== undefined)
+    throw errorAt(verdictStep, "this condition needs the live verdict; remove 'verdict: false'");
   return {
-    title: textOf(top, 'title') ?? 'a scenario',
-    goal: textOf(top, 'goal') ?? '',
-    look: textsOf(top, 'look'),
-    stage: stageOf(top),
+    title: textOf(root, 'title') ?? 'a scenario',
+    goal: textOf(root, 'goal') ?? '',
+    look: textsOf(root, 'look'),
+    stage: stageOf(root),
     hasVerdict,
     hasClient: client !== undefined,
-    runsInTab: choice(top, 'tab', [true, false]),
+    runsInTab: choice(root, 'tab', [true, false]),
     steps,
   };
 }
@@ -125,7 +129,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
  * ScenarioError if the text is not a YAML map.
  */
 export function filesOf(text: string): string[] {
-  const steps = fieldOf(topOf(text), 'steps');
+  const steps = fieldOf(parseRootMap(text), 'steps');
   return (steps?.is === 'list' ? steps.items : []).flatMap((step) => {
     const given = fieldOf(step, 'apply');
     return given?.is === 'scalar' && isFileName(given.value) ? [given.value] : [];
@@ -136,19 +140,19 @@ function isFileName(value: unknown): value is `${string}.${string}` {
   return typeof value === 'string' && !value.includes('\n') && /\.(ya?ml|json)$/i.test(value);
 }
 
-export function topOf(text: string): YamlMap {
-  const [top, second] = documentsOf(text);
+export function parseRootMap(text: string): YamlMap {
+  const [root, second] = documentsOf(text);
   if (second !== undefined)
     throw new ScenarioError(second.line, 'a scenario must be one YAML document, but a second begins here');
-  if (top?.is !== 'map')
+  if (root?.is !== 'map')
     throw new ScenarioError(
-      top?.line ?? 1,
+      root?.line ?? 1,
       `a scenario is a map with the fields ${scenarioFields.join(', ')}`,
     );
   // Checked here, so that an oversized file is parsed only once.
-  const steps = fieldOf(top, 'steps');
-  if (steps?.is === 'list' && steps.items.length > 0) itemsOf(top, 'steps', stepsMax);
-  return top;
+  const steps = fieldOf(root, 'steps');
+  if (steps?.is === 'list' && steps.items.length > 0) itemsOf(root, 'steps', stepsMax);
+  return root;
 }
 
 function documentsOf(text: string): YamlNode[] {
@@ -181,39 +185,49 @@ export class StepParser {
       throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this step has ${names || 'nothing'}`);
     }
     if (given.length > 1) throw errorAt(node, `a step must have only one action, not ${given.join(' and ')}`);
-    onlyFields(node, [kind, ...(furtherFields[kind] ?? []), 'lesson', ...incidentRoles], `a step '${kind}'`);
-    const at = fieldOf(node, kind) ?? node;
-    return { line: node.line, ...this.#stepOf(kind, node, at), ...lessonOf(node), ...incidentOf(node) };
+    rejectUnknownFields(
+      node,
+      [kind, ...(furtherFields[kind] ?? []), 'lesson', ...incidentRoles],
+      `a step '${kind}'`,
+    );
+    const valueNode = fieldOf(node, kind) ?? node;
+    return {
+      line: node.line,
+      ...this.#stepOf(kind, node, valueNode),
+      ...lessonOf(node),
+      ...incidentOf(node),
+    };
   }
 
-  #stepOf(kind: StepKind, node: YamlMap, at: YamlNode) {
-    const value = plainValue(at);
+  #stepOf(kind: StepKind, node: YamlMap, valueNode: YamlNode) {
+    const value = plainValue(valueNode);
     switch (kind) {
       case 'apply': {
-        const objects = typeof value === 'string' ? this.#manifests(value, at) : this.#objects(at);
+        const objects =
+          typeof value === 'string' ? this.#manifests(value, valueNode) : this.#objects(valueNode);
         const names = objects.map((object) => `${object.kind} ${object.metadata.name}`);
         return { do: kind, objects, text: `apply ${names.join(', ')}` };
       }
       case 'patch':
-        return this.#patch(value, at);
+        return this.#patch(value, valueNode);
       case 'delete': {
         const namespace = textOf(node, 'namespace');
-        const targets = this.#list(value).map((name) => this.#objectName(name, namespace, at));
+        const targets = this.#list(value).map((name) => this.#objectName(name, namespace, valueNode));
         return { do: kind, targets, text: `delete ${this.#list(value).join(', ')}` };
       }
       case 'rewrite':
-        return this.#rewrite(value, at);
+        return this.#rewrite(value, valueNode);
       case 'store':
-        return storeStep(String(value), at);
+        return storeStep(String(value), valueNode);
       case 'certificate':
         return this.#certificate(String(value), node);
       case 'fault':
-        return this.#fault(node, at);
+        return this.#fault(node, valueNode);
       case 'heal': {
         const as = value === 'all' || value === null ? undefined : String(value);
         if (as !== undefined && !this.#faultNames.has(as))
           throw errorAt(
-            at,
+            valueNode,
             `heal: no earlier fault is called '${as}'; add 'as: ${as}' to the fault, or use 'heal: all'`,
           );
         return { do: kind, as, text: as === undefined ? 'heal all' : `heal ${as}` };
@@ -221,21 +235,21 @@ export class StepParser {
       case 'sleep': {
         const ms = parseDuration(String(value));
         if (ms === undefined || ms < 0)
-          throw errorAt(at, `sleep must be a time like 2s, not '${String(value)}'`);
-        this.#limitTimes(at, ms);
+          throw errorAt(valueNode, `sleep must be a time like 2s, not '${String(value)}'`);
+        this.#limitTimes(valueNode, ms);
         return { do: kind, ms, text: `sleep ${formatDuration(ms)}` };
       }
       case 'outOfService':
       case 'inService': {
         if (typeof value !== 'string' || !/^[a-z0-9][-a-z0-9.]*$/.test(value))
-          throw errorAt(at, `${kind} needs the name of a node, such as node-2`);
+          throw errorAt(valueNode, `${kind} needs the name of a node, such as node-2`);
         const text = `declare ${value} ${kind === 'inService' ? 'in' : 'out of'} service`;
         return { do: kind, node: value, text };
       }
       case 'wait':
       case 'expect': {
-        const { expectation, text } = this.expectation(kind, value, at);
-        this.#limitTimes(at, expectation.withinMs, expectation.forMs);
+        const { expectation, text } = this.expectation(kind, value, valueNode);
+        this.#limitTimes(valueNode, expectation.withinMs, expectation.forMs);
         return { do: 'expect' as const, expectation, text: `${kind} ${text}` };
       }
       default:
@@ -244,35 +258,35 @@ export class StepParser {
   }
 
   /** Parses `{ object: deployment/web, merge: { spec: { replicas: 2 } } }`. */
-  #patch(value: unknown, at: YamlNode) {
-    if (at.is !== 'map' || !isObject(value) || !isObject(value.merge))
+  #patch(value: unknown, valueNode: YamlNode) {
+    if (valueNode.is !== 'map' || !isObject(value) || !isObject(value.merge))
       throw errorAt(
-        at,
+        valueNode,
         'patch must be a map like { object: deployment/web, merge: { spec: { replicas: 2 } } }',
       );
-    onlyFields(at, ['object', 'namespace', 'merge', 'temporary'], 'a patch');
-    const target = this.#objectName(value.object, value.namespace, at);
+    rejectUnknownFields(valueNode, ['object', 'namespace', 'merge', 'temporary'], 'a patch');
+    const target = this.#objectName(value.object, value.namespace, valueNode);
     const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
-    const isTemporary = choice(at, 'temporary', [false, true]);
+    const isTemporary = choice(valueNode, 'temporary', [false, true]);
     return { do: 'patch' as const, target, merge: value.merge, isTemporary, text };
   }
 
-  #rewrite(value: unknown, at: YamlNode) {
-    if (at.is !== 'map' || !isObject(value) || typeof value.configMap !== 'string')
-      throw errorAt(at, 'rewrite must be a map like { configMap: report, kibibytes: 300, times: 5 }');
-    onlyFields(at, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
+  #rewrite(value: unknown, valueNode: YamlNode) {
+    if (valueNode.is !== 'map' || !isObject(value) || typeof value.configMap !== 'string')
+      throw errorAt(valueNode, 'rewrite must be a map like { configMap: report, kibibytes: 300, times: 5 }');
+    rejectUnknownFields(valueNode, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
     const amount = (field: keyof typeof rewriteLimits) => {
       const given = value[field];
       if (typeof given === 'number' && Number.isInteger(given) && given >= 1 && given <= rewriteLimits[field])
         return given;
-      throw errorAt(at, `${field} must be a whole number from 1 to ${rewriteLimits[field]}`);
+      throw errorAt(valueNode, `${field} must be a whole number from 1 to ${rewriteLimits[field]}`);
     };
     return {
       do: 'rewrite' as const,
-      target: this.#objectName(`configmap/${value.configMap}`, value.namespace, at),
+      target: this.#objectName(`configmap/${value.configMap}`, value.namespace, valueNode),
       bytes: amount('kibibytes') * 1024,
       times: amount('times'),
-      untilFull: choice(at, 'untilFull', [false, true]),
+      untilFull: choice(valueNode, 'untilFull', [false, true]),
       text: `overwrite ConfigMap ${value.configMap} with ${amount('kibibytes')} KiB`,
     };
   }
@@ -288,53 +302,63 @@ export class StepParser {
     };
   }
 
-  #fault(node: YamlMap, at: YamlNode) {
+  #fault(node: YamlMap, valueNode: YamlNode) {
     const as = textOf(node, 'as');
     if (as !== undefined) this.#faultNames.add(as);
     try {
-      const fault = faultOf(at);
+      const fault = faultOf(valueNode);
       return { do: 'fault' as const, fault, as, text: describeFault(fault) };
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       const field = /^fault\.(\w+)/.exec(error.path)?.[1];
-      throw errorAt(fieldOf(at, field ?? '') ?? at, error.message);
+      throw errorAt(fieldOf(valueNode, field ?? '') ?? valueNode, error.message);
     }
   }
 
   expectation(
     kind: 'wait' | 'expect',
     value: unknown,
-    at: YamlNode,
+    valueNode: YamlNode,
   ): { expectation: Expectation; text: string } {
     const withinDefault = kind === 'wait' ? waitMsDefault : 0;
     if (typeof value === 'string') {
       const parsed = parseCondition(value, this.#namespace);
-      if (parsed === undefined) throw errorAt(at, `'${value}' is not a condition; ${conditionAdvice(value)}`);
+      if (parsed === undefined)
+        throw errorAt(valueNode, `'${value}' is not a condition; ${conditionAdvice(value)}`);
       const { condition, forMs = 0 } = parsed;
-      const otherwise = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
-      const withinMs = parsed.withinMs ?? otherwise;
+      const defaultMs = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
+      const withinMs = parsed.withinMs ?? defaultMs;
       return { expectation: { condition, withinMs, forMs }, text: value };
     }
-    if (at.is !== 'map' || !isObject(value)) throw errorAt(at, `${kind} needs a condition`);
-    return this.#field(kind, value, at, withinDefault);
+    if (valueNode.is !== 'map' || !isObject(value)) throw errorAt(valueNode, `${kind} needs a condition`);
+    return this.#fieldExpectation(kind, value, valueNode, withinDefault);
   }
 
   /** Parses `{ object: deployment/web, path: ..., equals: 3, within: 5s }`. */
-  #field(kind: string, value: Readonly<Record<string, unknown>>, at: YamlMap, withinDefault: number) {
+  #fieldExpectation(
+    kind: string,
+    value: Readonly<Record<string, unknown>>,
+    valueNode: YamlMap,
+    withinDefault: number,
+  ) {
     const tests = ['equals', 'matches', 'atLeast', 'atMost', 'absent'] as const;
-    onlyFields(at, ['object', 'namespace', 'path', 'within', 'for', ...tests], `${kind} of a field`);
-    const name = this.#objectName(value.object, value.namespace, at);
+    rejectUnknownFields(
+      valueNode,
+      ['object', 'namespace', 'path', 'within', 'for', ...tests],
+      `${kind} of a field`,
+    );
+    const name = this.#objectName(value.object, value.namespace, valueNode);
     const path = String(value.path ?? '').replace(/^\{(.*)\}$/, '$1');
     if (path === '' || parseJsonPath(path) === undefined)
-      throw errorAt(at, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
+      throw errorAt(valueNode, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
     const given = tests.filter((key) => value[key] !== undefined);
     const [testName] = given;
     if (testName === undefined || given.length > 1)
-      throw errorAt(at, `the condition needs exactly one of ${tests.join(', ')}`);
-    const test = this.#fieldTest(testName, value[testName], at);
+      throw errorAt(valueNode, `the condition needs exactly one of ${tests.join(', ')}`);
+    const test = this.#fieldTest(testName, value[testName], valueNode);
     const condition = { is: 'object' as const, name, path, test };
-    const withinMs = this.#time(value.within, withinDefault, at);
-    const forMs = this.#time(value.for, 0, at);
+    const withinMs = this.#time(value.within, withinDefault, valueNode);
+    const forMs = this.#time(value.for, 0, valueNode);
     const within = value.within === undefined ? '' : ` within ${String(value.within)}`;
     const text = `${String(value.object)} ${path} ${testName} ${testName === 'absent' ? '' : String(value[testName])}${within}`;
     return { expectation: { condition, withinMs, forMs }, text };
@@ -343,35 +367,35 @@ export class StepParser {
   #fieldTest(
     is: 'equals' | 'matches' | 'atLeast' | 'atMost' | 'absent',
     value: unknown,
-    at: YamlNode,
+    valueNode: YamlNode,
   ): FieldTest {
     if (is === 'absent') return { is };
     if (is === 'equals')
       return { is, value: typeof value === 'object' ? JSON.stringify(value) : String(value) };
     if (is === 'matches') {
       if (isPattern(String(value))) return { is, pattern: new RegExp(String(value)).source };
-      throw errorAt(at, `matches: '${String(value)}' is not a regular expression`);
+      throw errorAt(valueNode, `matches: '${String(value)}' is not a regular expression`);
     }
-    if (typeof value !== 'number') throw errorAt(at, `${is} must be a number`);
+    if (typeof value !== 'number') throw errorAt(valueNode, `${is} must be a number`);
     return { is, value };
   }
 
-  #limitTimes(at: YamlNode, ...timesMs: readonly number[]): void {
+  #limitTimes(valueNode: YamlNode, ...timesMs: readonly number[]): void {
     if (timesMs.some((ms) => ms > timeMsMax))
-      throw errorAt(at, `a duration must be at most ${formatDuration(timeMsMax)}`);
+      throw errorAt(valueNode, `a duration must be at most ${formatDuration(timeMsMax)}`);
   }
 
-  #time(value: unknown, otherwise: number, at: YamlNode): number {
-    if (value === undefined) return otherwise;
+  #time(value: unknown, defaultMs: number, valueNode: YamlNode): number {
+    if (value === undefined) return defaultMs;
     const ms = parseDuration(String(value));
-    if (ms === undefined || ms < 0) throw errorAt(at, `'${String(value)}' is not a time like 5s`);
+    if (ms === undefined || ms < 0) throw errorAt(valueNode, `'${String(value)}' is not a time like 5s`);
     return ms;
   }
 
   /** `value` is the name of a file, or the text of manifests. */
-  #manifests(value: string, at: YamlNode): readonly KubeObject[] {
+  #manifests(value: string, valueNode: YamlNode): readonly KubeObject[] {
     const text = isFileName(value) ? this.#files[value] : value;
-    if (text === undefined) throw errorAt(at, `apply: the file ${value} does not exist`);
+    if (text === undefined) throw errorAt(valueNode, `apply: the file ${value} does not exist`);
     try {
       return parseManifests(text).map((object) => withNamespace(object, this.#namespace));
     } catch (error) {
@@ -379,18 +403,18 @@ export class StepParser {
       // The text of a block begins on the line after its `|`.
       if (!isFileName(value))
         throw new ScenarioError(
-          at.line + (value.includes('\n') ? (error.line ?? 0) : 0),
+          valueNode.line + (value.includes('\n') ? (error.line ?? 0) : 0),
           `apply: ${error.reason}`,
         );
       throw errorAt(
-        at,
+        valueNode,
         `apply: ${new UserFileError({ file: value, line: error.line }, error.reason).message}`,
       );
     }
   }
 
-  #objects(at: YamlNode): readonly KubeObject[] {
-    return (at.is === 'list' ? at.items : [at]).map((node) => {
+  #objects(valueNode: YamlNode): readonly KubeObject[] {
+    return (valueNode.is === 'list' ? valueNode.items : [valueNode]).map((node) => {
       const object = objectOf(node);
       if (isKubeObject(object)) return withNamespace(object, this.#namespace);
       throw errorAt(node, 'apply needs an object with apiVersion, kind and metadata, or the name of a file');
@@ -398,14 +422,14 @@ export class StepParser {
   }
 
   /** Parses names like kubectl: `deployment/web`, `deploy/web`. */
-  #objectName(value: unknown, namespace: unknown, at: YamlNode): ObjectName {
+  #objectName(value: unknown, namespace: unknown, valueNode: YamlNode): ObjectName {
     const [, resource = '', name = ''] = /^([\w.-]+)\/([\w.:-]+)$/.exec(String(value)) ?? [];
     const custom = { group: '', version: '', kind: resource, namespaced: true };
     const found =
       findResourceByName(resource.toLowerCase()) ?? (this.#options.customKinds ? custom : undefined);
     if (found === undefined || name === '')
       throw errorAt(
-        at,
+        valueNode,
         `an object must be named as KIND/NAME, such as deployment/web, not '${String(value)}'`,
       );
     const { group, version, kind } = found;
@@ -418,13 +442,13 @@ export class StepParser {
   }
 }
 
-function storeStep(value: string, at: YamlNode) {
+function storeStep(value: string, valueNode: YamlNode) {
   const common = { do: 'store' as const, text: `store: ${value}` };
   const action = (['compact', 'defragment', 'disarm'] as const).find((known) => known === value);
   if (action !== undefined) return { ...common, request: { action } };
   const room = /^leave (\d{1,4}) MiB$/.exec(value)?.[1];
   if (room === undefined)
-    throw errorAt(at, "store needs compact, defragment, disarm, or a quota such as 'leave 4 MiB'");
+    throw errorAt(valueNode, "store needs compact, defragment, disarm, or a quota such as 'leave 4 MiB'");
   return { ...common, request: { action: 'limit' as const, roomBytes: Number(room) * 2 ** 20 } };
 }
 

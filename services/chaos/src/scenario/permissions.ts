@@ -19,13 +19,16 @@ export interface Permission {
 
 const rbac = 'rbac.authorization.k8s.io';
 /** The end of a scenario deletes the objects that it has applied. */
-const applying = ['create', 'patch', 'delete'];
+const applyVerbs = ['create', 'patch', 'delete'];
 
 /** Returns the user of a call. Only dashboard-0 may name another one, because it may impersonate anyway. */
 export function userOf(peer: Identity, head: unknown): Identity {
-  const visitor = peer.commonName === 'dashboard-0' && isRecord(head) ? head.as : undefined;
-  if (!isRecord(visitor) || !Array.isArray(visitor.organizations)) return peer;
-  return { commonName: String(visitor.commonName), organizations: visitor.organizations.map(String) };
+  const dashboardUser = peer.commonName === 'dashboard-0' && isRecord(head) ? head.as : undefined;
+  if (!isRecord(dashboardUser) || !Array.isArray(dashboardUser.organizations)) return peer;
+  return {
+    commonName: String(dashboardUser.commonName),
+    organizations: dashboardUser.organizations.map(String),
+  };
 }
 
 /** Rejects with ApiError. */
@@ -66,7 +69,7 @@ export async function requirePermissions(
         continue;
       throw new WireError(
         'permissionDenied',
-        `this file needs a permission that ${user.commonName} lacks: ${describeRight(permission)}`,
+        `this file needs a permission that ${user.commonName} lacks: ${describePermission(permission)}`,
       );
     }
   } catch (error) {
@@ -75,7 +78,7 @@ export async function requirePermissions(
   }
 }
 
-export function describeRight({ verb, resource, name, namespace }: Permission): string {
+export function describePermission({ verb, resource, name, namespace }: Permission): string {
   return `${verb} ${resource}${name ? `/${name}` : ''}${namespace ? ` in ${namespace}` : ''}`;
 }
 
@@ -83,9 +86,9 @@ export function describeRight({ verb, resource, name, namespace }: Permission): 
 export function permissionsOf(step: Step): Permission[] {
   switch (step.do) {
     case 'apply':
-      return step.objects.flatMap((object) => permissionsFor(objectNameOf(object), applying));
+      return step.objects.flatMap((object) => permissionsFor(objectNameOf(object), applyVerbs));
     case 'certificate':
-      return permissionsFor(step.target, applying);
+      return permissionsFor(step.target, applyVerbs);
     case 'patch':
     case 'rewrite':
       return permissionsFor(step.target, ['patch']);
@@ -135,8 +138,8 @@ function permissionsFor(target: ObjectName, verbs: readonly string[]): Permissio
   const permissions: Permission[] = verbs.map((verb) => ({ verb, group, resource, namespace, name }));
   if (group !== rbac || !verbs.includes('patch')) return permissions;
   // The API lets chaos-0 pass on its own permissions, which the user may lack.
-  const passing = resource.endsWith('bindings')
+  const grantPermissions = resource.endsWith('bindings')
     ? ['roles', 'clusterroles'].map((roles) => ({ verb: 'bind', group, resource: roles, namespace }))
     : [{ verb: 'escalate', group, resource, namespace }];
-  return [...permissions, ...passing];
+  return [...permissions, ...grantPermissions];
 }

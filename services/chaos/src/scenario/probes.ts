@@ -4,25 +4,25 @@ import { kindOf } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ScenarioDependencies } from './dependencies.js';
-import type { Condition, Seen } from './scenario.js';
+import type { Condition, ConditionResult } from './scenario.js';
 
 const ingressKind = knownKind('networking.k8s.io', 'v1', 'Ingress');
 
 type Dependencies = Pick<ScenarioDependencies, 'client' | 'get' | 'calls'>;
 
-export async function serviceMeets(
+export async function checkService(
   { namespace, name, answers }: Condition & { is: 'service' },
   dependencies: Dependencies,
-): Promise<Seen> {
-  const failure = await failureOf(dependencies, { namespace, name });
+): Promise<ConditionResult> {
+  const failure = await probeService(dependencies, { namespace, name });
   return { holds: (failure === undefined) === answers, saw: failure ?? `${name} responds through each node` };
 }
 
 /** Evaluates the Ingress rules itself, because a cluster in a browser tab has no Ingress controller. */
-export async function ingressMeets(
+export async function checkIngress(
   { namespace, name, host }: Condition & { is: 'ingress' },
   dependencies: Dependencies,
-): Promise<Seen> {
+): Promise<ConditionResult> {
   const { spec } = await dependencies.client.for<Ingress>(ingressKind).get(namespace, name);
   const rules = [host, host.replace(/^[^.]+/, '*'), undefined].flatMap((wanted) =>
     (spec?.rules ?? []).filter((rule) => rule.host === wanted),
@@ -32,7 +32,7 @@ export async function ingressMeets(
   const failure =
     backend === undefined
       ? `no rule matches http://${host}/`
-      : await failureOf(
+      : await probeService(
           dependencies,
           { namespace, name: backend.name },
           backend.port?.name || backend.port?.number,
@@ -41,7 +41,7 @@ export async function ingressMeets(
 }
 
 /** Sends a GET through each Ready node in parallel, by default to the first port. Returns the first error. */
-async function failureOf(
+async function probeService(
   dependencies: Dependencies,
   service: { readonly namespace: string; readonly name: string },
   wanted?: string | number,
@@ -67,10 +67,10 @@ async function failureOf(
   return (await Promise.all(requests)).find((failure) => failure !== undefined);
 }
 
-export async function copiesMeet(
+export async function checkPodCopies(
   { namespace, name, count }: Condition & { is: 'copies' },
   dependencies: Dependencies,
-): Promise<Seen> {
+): Promise<ConditionResult> {
   const nodes = dependencies.calls.names.filter((instance) => kindOf(instance) === 'kubelet');
   const responses = await Promise.all(
     nodes.map((node) => callKubelet(dependencies, node, 'debug.pod.runs', { namespace, name })),

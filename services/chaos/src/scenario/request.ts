@@ -22,7 +22,7 @@ export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles 
   return Object.fromEntries(texts);
 }
 
-export function refuseWrongFile(error: unknown): never {
+export function rethrowAsInvalidArgument(error: unknown): never {
   if (!(error instanceof UserFileError)) throw error;
   throw new WireError('invalidArgument', error.message, { cause: error });
 }

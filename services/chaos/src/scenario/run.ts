@@ -3,9 +3,9 @@ import { aborted } from '@kubelab/world';
 import { CallerTasks } from './caller-tasks.js';
 import { isStepError, type ScenarioDependencies } from './dependencies.js';
 import { IncidentReporter } from './incident.js';
-import { Leftovers } from './leftovers.js';
+import { UndoLog } from './leftovers.js';
 import type { Scenario } from './scenario.js';
-import { lookEveryMs, StepRunner } from './steps.js';
+import { pollIntervalMs, StepRunner } from './steps.js';
 import { undo } from './undo.js';
 
 /** LiveVerdict.report() takes at most this long. */
@@ -26,7 +26,7 @@ export class ScenarioRun {
   readonly #scenario: Scenario;
   readonly #emit: (event: ScenarioEvent) => void;
   readonly #isStepwise: boolean;
-  readonly #leftovers: Leftovers;
+  readonly #undoLog: UndoLog;
   #continue: (() => void) | undefined;
 
   /** With `stepwise`, the run waits for proceed() before each step that has a lesson. */
@@ -34,12 +34,12 @@ export class ScenarioRun {
     dependencies: ScenarioDependencies,
     scenario: Scenario,
     emit: (event: ScenarioEvent) => void,
-    { stepwise = false, leftovers = new Leftovers() } = {},
+    { stepwise = false, leftovers = new UndoLog() } = {},
   ) {
     this.#dependencies = dependencies;
     this.#scenario = scenario;
     this.#emit = emit;
-    this.#leftovers = leftovers;
+    this.#undoLog = leftovers;
     this.grants = new CallerTasks(dependencies.world);
     this.#isStepwise = stepwise;
   }
@@ -63,12 +63,14 @@ export class ScenarioRun {
     const startedMs = world.clock.monotonicMs();
     let passed = 0;
     let failed = 0;
-    const at = (step: number, state: 'running' | 'passed' | 'failed', text: string, more = {}) =>
+    const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, more = {}) =>
       this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text, ...more });
-    const runner = new StepRunner(this.#dependencies, title, this.#leftovers, (grant) =>
-      this.#borrow(grant, signal, (id) => at(passed + 1, 'running', steps[passed]?.text ?? '', { loan: id })),
+    const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
+      this.#requestGrant(grant, signal, (id) =>
+        emitStep(passed + 1, 'running', steps[passed]?.text ?? '', { loan: id }),
+      ),
     );
-    const incident = new IncidentReporter(tracer, this.#leftovers);
+    const incident = new IncidentReporter(tracer, this.#undoLog);
     try {
       if (hasVerdict) {
         verdict.start();
@@ -79,37 +81,37 @@ export class ScenarioRun {
         if (this.#isStepwise && lesson !== undefined) {
           const atMs = Math.round(world.clock.monotonicMs() - startedMs);
           this.#emit({ atMs, step: index + 1, state: 'waiting', text, lesson });
-          await this.#untilContinued(signal);
+          await this.#waitForProceed(signal);
         }
-        at(index + 1, 'running', step.text);
+        emitStep(index + 1, 'running', step.text);
         try {
           const beganMs = tracer.nowMs();
           if (hasClient) await runner.requireTargets(step);
-          const saw = await runner.take(step, signal);
-          await incident.passed(step, beganMs, saw);
+          const observation = await runner.take(step, signal);
+          await incident.passed(step, beganMs, observation);
           passed += 1;
-          at(index + 1, 'passed', saw === '' ? step.text : `${step.text}: ${saw}`);
+          emitStep(index + 1, 'passed', observation === '' ? step.text : `${step.text}: ${observation}`);
           if (hasClient && step === steps.at(-1)) await runner.untilFaultsExpire(signal);
         } catch (error) {
           if (!isStepError(error)) throw error;
           failed += 1;
-          at(index + 1, 'failed', `line ${step.line}: ${step.text}: ${error.message}`);
+          emitStep(index + 1, 'failed', `line ${step.line}: ${step.text}: ${error.message}`);
           break;
         }
       }
     } finally {
-      const left = await undo(this.#dependencies, this.#leftovers);
-      if (hasVerdict || !hasClient) await this.#untilReported(runner.faultIds);
+      const undoFailures = await undo(this.#dependencies, this.#undoLog);
+      if (hasVerdict || !hasClient) await this.#waitForReports(runner.faultIds);
       // stop() judges the last operations too, so a verdict that was started here covers the whole run.
       const report = wasOff ? await verdict.stop() : verdict.status();
       const last = this.#scenario.steps.length + 1;
-      if (left.length > 0) {
+      if (undoFailures.length > 0) {
         failed += 1;
-        at(last, 'failed', `left behind: ${left.join('; ')}`);
+        emitStep(last, 'failed', `left behind: ${undoFailures.join('; ')}`);
       }
       if (hasVerdict && report.state === 'violated' && !this.#expectsViolation()) {
         failed += 1;
-        at(last, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
+        emitStep(last, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
       }
       const faults = runner.faultIds.flatMap((id) => this.#dependencies.engine.find(id) ?? []);
       this.#emit({ done: true, passed, failed, faults, verdict: report });
@@ -129,7 +131,11 @@ export class ScenarioRun {
     );
   }
 
-  async #borrow(grant: TemporaryGrant, signal: AbortSignal, announce: (id: string) => void): Promise<void> {
+  async #requestGrant(
+    grant: TemporaryGrant,
+    signal: AbortSignal,
+    announce: (id: string) => void,
+  ): Promise<void> {
     try {
       await this.grants.request(grant, signal, announce);
     } finally {
@@ -137,7 +143,7 @@ export class ScenarioRun {
     }
   }
 
-  async #untilContinued(signal: AbortSignal): Promise<void> {
+  async #waitForProceed(signal: AbortSignal): Promise<void> {
     const continued = new Promise<void>((resolve) => {
       this.#continue = resolve;
     });
@@ -152,18 +158,18 @@ export class ScenarioRun {
       return verdict.wroteAfter(startedMs) && (requests > 0 || skipped !== undefined);
     };
     while (!isWarm() && world.clock.monotonicMs() < untilMs && !signal.aborted)
-      await world.timers.sleep(lookEveryMs);
+      await world.timers.sleep(pollIntervalMs);
   }
 
   /** Waits for the reports of the scenario's faults, which are created after the cluster has recovered. */
-  async #untilReported(faultIds: readonly string[]): Promise<void> {
+  async #waitForReports(faultIds: readonly string[]): Promise<void> {
     const { world, engine } = this.#dependencies;
     const untilMs = world.clock.monotonicMs() + reportMaxMs;
-    const isOpen = (id: string) => {
+    const awaitsReport = (id: string) => {
       const record = engine.find(id);
       return record?.state === 'healed' && record.report === undefined;
     };
-    while (faultIds.some(isOpen) && world.clock.monotonicMs() < untilMs)
-      await world.timers.sleep(lookEveryMs);
+    while (faultIds.some(awaitsReport) && world.clock.monotonicMs() < untilMs)
+      await world.timers.sleep(pollIntervalMs);
   }
 }

@@ -1,5 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
-import type { Fault, Lesson, Stage } from '@kubelab/chaos';
+import type { Fault, Illustration, Lesson } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
 
 /** A parsed scenario: actions and expectations, in order. */
@@ -9,7 +9,7 @@ export interface Scenario {
   readonly goal: string;
   /** Commands with which the user can watch the cluster while the scenario runs. */
   readonly look: readonly string[];
-  readonly stage: Stage;
+  readonly stage: Illustration;
   /** Whether the live verdict runs alongside the steps. */
   readonly hasVerdict: boolean;
   /** The caller measures its own client during the steps, so each of them must take full effect. */
@@ -19,7 +19,7 @@ export interface Scenario {
   readonly steps: readonly Step[];
 }
 
-interface Placed {
+interface StepBase {
   /** The line in the file, counted from 1. */
   readonly line: number;
   /** A one-line description. */
@@ -37,7 +37,7 @@ export type StoreAction =
   | { readonly action: 'compact' | 'defragment' | 'disarm' | 'unlimit' }
   | { readonly action: 'limit'; readonly roomBytes: number };
 
-export type Step = Placed &
+export type Step = StepBase &
   (
     | { readonly do: 'apply'; readonly objects: readonly KubeObject[] }
     /** `merge` is a JSON merge patch (RFC 7386). A temporary one is undone at the end. */
@@ -200,7 +200,7 @@ export type FieldTest =
   | { readonly is: 'absent' };
 
 /** The result of a condition. */
-export interface Seen {
+export interface ConditionResult {
   readonly holds: boolean;
   /** A description of what was observed. */
   readonly saw: string;

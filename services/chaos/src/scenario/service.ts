@@ -6,14 +6,14 @@ import type { Identity, Timer, World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ScenarioDependencies } from './dependencies.js';
 import { Labs } from './labs.js';
-import { Leftovers } from './leftovers.js';
-import { missingFor } from './needs.js';
+import { UndoLog } from './leftovers.js';
+import { componentsMissingFor } from './needs.js';
 import { parseScenario } from './parse.js';
 import { permissionsOf, requirePermissions, userOf } from './permissions.js';
-import { filesOfRequest, refuseWrongFile } from './request.js';
+import { filesOfRequest, rethrowAsInvalidArgument } from './request.js';
 import { lateGrantMs, ScenarioRun } from './run.js';
 import type { Scenario } from './scenario.js';
-import { describeLeftover, undo } from './undo.js';
+import { describeUndoEntry, undo } from './undo.js';
 
 interface ServiceDependencies {
   readonly world: World;
@@ -28,11 +28,11 @@ interface ServiceDependencies {
 export class Scenarios {
   readonly #dependencies: ServiceDependencies;
   readonly #labs: Labs;
-  readonly #leftovers: Leftovers;
+  readonly #undoLog: UndoLog;
   readonly #loaded: Promise<void>;
   #current: ScenarioRun | undefined;
   #timer: Timer | undefined;
-  #unreadable: string | undefined;
+  #loadError: string | undefined;
   #isStopped = false;
 
   constructor(dependencies: ServiceDependencies) {
@@ -40,12 +40,12 @@ export class Scenarios {
     const path = `${dependencies.dataDirectory}/scenario.json`;
     this.#dependencies = dependencies;
     this.#labs = new Labs(world, dependencies.labsDirectory);
-    this.#leftovers = new Leftovers({ disk: world.disk, path });
-    this.#loaded = this.#leftovers.load().then(
+    this.#undoLog = new UndoLog({ disk: world.disk, path });
+    this.#loaded = this.#undoLog.load().then(
       () => this.#undoLater(),
       (error: unknown) => {
         log.error({ path, error }, 'the last scenario cannot be undone');
-        this.#unreadable = `${path} cannot be read (${String(error)}); remove it, and restart chaos-0`;
+        this.#loadError = `${path} cannot be read (${String(error)}); remove it, and restart chaos-0`;
       },
     );
   }
@@ -56,7 +56,8 @@ export class Scenarios {
     return {
       authorize: requireOperator,
       unary: {
-        [liveMethods.labs]: async () => toResponse({ labs: await this.#labs.list().catch(refuseWrongFile) }),
+        [liveMethods.labs]: async () =>
+          toResponse({ labs: await this.#labs.list().catch(rethrowAsInvalidArgument) }),
         [liveMethods.loan]: ({ head }) => toResponse(this.#current?.grants.pending(idOf(head)) ?? {}),
         [liveMethods.proceed]: ({ head }) => {
           if (this.#current !== undefined && idOf(head) !== undefined) this.#current.grants.finish(head);
@@ -82,11 +83,11 @@ export class Scenarios {
     try {
       await requirePermissions(dependencies.client, user, () => scenario.steps.flatMap(permissionsOf));
       await this.#loaded;
-      const obstacle = this.#obstacleOf(scenario, dependencies.calls.names);
-      if (obstacle !== undefined) throw new WireError('failedPrecondition', obstacle);
+      const reason = this.#reasonNotToRun(scenario, dependencies.calls.names);
+      if (reason !== undefined) throw new WireError('failedPrecondition', reason);
       const emit = (event: ScenarioEvent) => void stream.send({ head: event, payload: noBytes });
       const stepwise = isRecord(head) && head.step === true;
-      this.#current = new ScenarioRun(dependencies, scenario, emit, { stepwise, leftovers: this.#leftovers });
+      this.#current = new ScenarioRun(dependencies, scenario, emit, { stepwise, leftovers: this.#undoLog });
       await this.#current.run(stream.signal).finally(() => {
         this.#current = undefined;
         this.#undoLater();
@@ -96,24 +97,24 @@ export class Scenarios {
     }
   }
 
-  #obstacleOf(scenario: Scenario, names: readonly string[]): string | undefined {
-    const missing = missingFor(scenario, names).join(' and ');
+  #reasonNotToRun(scenario: Scenario, names: readonly string[]): string | undefined {
+    const missing = componentsMissingFor(scenario, names).join(' and ');
     if (missing !== '')
       return `'${scenario.title}' needs ${missing}, which this cluster does not have; add components with 'kubelab add'`;
     if (this.#current !== undefined)
       return `the scenario '${this.#current.title}' is running: wait for it to finish`;
-    if (this.#timer === undefined) return this.#unreadable;
-    const left = this.#leftovers.all.map(describeLeftover).join(', ');
+    if (this.#timer === undefined) return this.#loadError;
+    const left = this.#undoLog.all.map(describeUndoEntry).join(', ');
     return `chaos-0 is still undoing the last scenario (${left}); if this persists, see 'kubelab logs chaos-0'`;
   }
 
   #undoLater(): void {
     const { world, log, surroundings } = this.#dependencies;
     this.#timer = undefined;
-    if (this.#isStopped || this.#leftovers.all.length === 0) return;
+    if (this.#isStopped || this.#undoLog.all.length === 0) return;
     this.#timer = world.timers.setTimeout(async () => {
       const { dependencies, close } = surroundings();
-      const failures = await undo(dependencies, this.#leftovers)
+      const failures = await undo(dependencies, this.#undoLog)
         .finally(close)
         .catch((error: unknown) => [String(error)]);
       if (failures.length > 0) log.warn({ failures }, 'the last scenario was not completely undone');
@@ -142,6 +143,6 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
       isFailoverTest: isFailoverTest === true,
     });
   } catch (error) {
-    return refuseWrongFile(error);
+    return rethrowAsInvalidArgument(error);
   }
 }

@@ -1,21 +1,21 @@
 import { Certificates } from './certificates.js';
 import { type ScenarioDependencies, StepFailure, withRetry } from './dependencies.js';
-import { evaluate, type Surroundings } from './evaluate.js';
-import { Leftovers } from './leftovers.js';
-import { type Borrow, ObjectWriter, patchObject, readObject } from './objects.js';
+import { type EvaluationContext, evaluate } from './evaluate.js';
+import { UndoLog } from './leftovers.js';
+import { ObjectWriter, patchObject, type RequestGrant, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { Expectation, Step } from './scenario.js';
 import { maintainStore, rewrite } from './store.js';
 
 /** The interval at which conditions are evaluated. */
-export const lookEveryMs = 100;
+export const pollIntervalMs = 100;
 
 /** Runs the steps of a scenario or an exercise, and records their changes for the clean-up. */
 export class StepRunner {
   readonly #dependencies: ScenarioDependencies;
   readonly #reason: string;
   readonly #faults = new Map<string, string | undefined>();
-  readonly #leftovers: Leftovers;
+  readonly #undoLog: UndoLog;
   readonly #writer: ObjectWriter;
   readonly #certificates = new Certificates();
   #leaderBefore: string | undefined;
@@ -24,11 +24,11 @@ export class StepRunner {
   constructor(
     dependencies: ScenarioDependencies,
     reason: string,
-    leftovers = new Leftovers(),
-    borrow?: Borrow,
+    undoLog = new UndoLog(),
+    requestGrant?: RequestGrant,
   ) {
-    this.#leftovers = leftovers;
-    this.#writer = new ObjectWriter(dependencies, leftovers, borrow);
+    this.#undoLog = undoLog;
+    this.#writer = new ObjectWriter(dependencies, undoLog, requestGrant);
     this.#dependencies = dependencies;
     this.#reason = reason;
   }
@@ -57,7 +57,7 @@ export class StepRunner {
       case 'rewrite':
         return rewrite(this.#dependencies, step);
       case 'store':
-        if (step.request.action === 'limit') await this.#leftovers.add({ is: 'quota' });
+        if (step.request.action === 'limit') await this.#undoLog.add({ is: 'quota' });
         return maintainStore(this.#dependencies, step.request);
       case 'fault':
         return this.#inject(step);
@@ -99,7 +99,7 @@ export class StepRunner {
 
   async #inject(step: Step & { do: 'fault' }): Promise<string> {
     const { engine, verdict } = this.#dependencies;
-    await this.#leftovers.add({ is: 'faults', reason: this.#reason });
+    await this.#undoLog.add({ is: 'faults', reason: this.#reason });
     this.#leaderBefore = verdict.raft.leader;
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#reason });
     this.#faults.set(record.id, step.as);
@@ -108,9 +108,9 @@ export class StepRunner {
   }
 
   async #setOutOfService(node: string, isOut: boolean): Promise<void> {
-    if (isOut) await this.#leftovers.add({ is: 'taint', node });
+    if (isOut) await this.#undoLog.add({ is: 'taint', node });
     await withRetry(this.#dependencies.world, () => setOutOfService(this.#dependencies.client, node, isOut));
-    if (!isOut) await this.#leftovers.remove({ is: 'taint', node });
+    if (!isOut) await this.#undoLog.remove({ is: 'taint', node });
   }
 
   async #heal(as: string | undefined): Promise<string> {
@@ -119,8 +119,8 @@ export class StepRunner {
     for (const id of chosen) {
       const response = await this.#dependencies.engine.heal(id);
       healed.push(...response.healed);
-      const [left] = response.notHealed;
-      if (left !== undefined) throw new StepFailure(`${left.id} is not healed: ${left.why}`);
+      const [unhealed] = response.notHealed;
+      if (unhealed !== undefined) throw new StepFailure(`${unhealed.id} is not healed: ${unhealed.why}`);
     }
     return healed.join(', ');
   }
@@ -129,10 +129,10 @@ export class StepRunner {
   async expect({ condition, withinMs, forMs }: Expectation, signal: AbortSignal): Promise<string> {
     const { clock } = this.#dependencies.world;
     const startedMs = clock.monotonicMs();
-    const around = this.#surroundings(startedMs);
+    const context = this.#evaluationContext(startedMs);
     let heldSinceMs: number | undefined;
     for (;;) {
-      const { holds, saw, isFinal = false } = await evaluate(condition, around);
+      const { holds, saw, isFinal = false } = await evaluate(condition, context);
       const nowMs = clock.monotonicMs();
       if (holds) {
         heldSinceMs ??= nowMs;
@@ -149,11 +149,11 @@ export class StepRunner {
           throw new StepFailure(`seen${waited}: ${saw}`, saw);
         }
       }
-      await this.#sleep(lookEveryMs, signal);
+      await this.#sleep(pollIntervalMs, signal);
     }
   }
 
-  #surroundings(sinceMs: number): Surroundings {
+  #evaluationContext(sinceMs: number): EvaluationContext {
     const { verdict, engine, world } = this.#dependencies;
     const lastId = [...this.#faults.keys()].at(-1);
     return {

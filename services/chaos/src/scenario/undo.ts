@@ -8,14 +8,14 @@ import {
   StepFailure,
   withRetry,
 } from './dependencies.js';
-import type { Leftover, Leftovers } from './leftovers.js';
-import { deleteObject, isDenied, patchObject, readObject, unlessMissing } from './objects.js';
+import type { UndoEntry, UndoLog } from './leftovers.js';
+import { deleteObject, ignoreNotFound, isDenied, patchObject, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { ObjectName } from './scenario.js';
 import { restoreQuota } from './store.js';
 
 /** Faults, a full store and objects such as webhooks can block the rest, so they go first. */
-const order: readonly Leftover['is'][] = [
+const order: readonly UndoEntry['is'][] = [
   'faults',
   'quota',
   'lentObject',
@@ -30,29 +30,29 @@ const order: readonly Leftover['is'][] = [
 const finalizedKinds = ['CustomResourceDefinition', 'PersistentVolume'];
 
 /** Tries to undo everything, and describes each failure. An entry stays if a later attempt may succeed. */
-export async function undo(dependencies: ScenarioDependencies, leftovers: Leftovers): Promise<string[]> {
+export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog): Promise<string[]> {
   const failures: string[] = [];
-  const rank = (entry: Leftover) =>
+  const rank = (entry: UndoEntry) =>
     order.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
-  for (const entry of leftovers.all.reverse().sort((a, b) => rank(a) - rank(b))) {
-    if (entry.is === 'loan' && leftovers.all.some(({ is }) => is === 'lentObject')) continue;
+  for (const entry of undoLog.all.reverse().sort((a, b) => rank(a) - rank(b))) {
+    if (entry.is === 'loan' && undoLog.all.some(({ is }) => is === 'lentObject')) continue;
     try {
       await undoEntry(dependencies, entry);
     } catch (error) {
       if (!isStepError(error)) throw error;
-      failures.push(`${describeLeftover(entry)}: ${error.message}`);
+      failures.push(`${describeUndoEntry(entry)}: ${error.message}`);
       const isWorthRetry =
         entry.is === 'loan' ||
         error instanceof WireError ||
         (error instanceof ApiError && isTransient(error));
       if (isWorthRetry) continue;
     }
-    await leftovers.remove(entry);
+    await undoLog.remove(entry);
   }
   return failures;
 }
 
-export function describeLeftover(entry: Leftover): string {
+export function describeUndoEntry(entry: UndoEntry): string {
   if ('target' in entry) return `${entry.target.kind.kind} ${entry.target.name}`;
   if (entry.is === 'taint') return `the taint of ${entry.node}`;
   return {
@@ -63,7 +63,7 @@ export function describeLeftover(entry: Leftover): string {
   }[entry.is];
 }
 
-async function undoEntry(dependencies: ScenarioDependencies, entry: Leftover): Promise<unknown> {
+async function undoEntry(dependencies: ScenarioDependencies, entry: UndoEntry): Promise<unknown> {
   switch (entry.is) {
     case 'faults':
       return healFaults(dependencies.engine, entry.reason);
@@ -85,9 +85,9 @@ async function undoEntry(dependencies: ScenarioDependencies, entry: Leftover): P
     case 'taint':
       return withRetry(dependencies.world, () =>
         setOutOfService(dependencies.client, entry.node, false),
-      ).catch(unlessMissing);
+      ).catch(ignoreNotFound);
     case 'patch':
-      return patchObject(dependencies, entry.target, entry.inverse).catch(unlessMissing);
+      return patchObject(dependencies, entry.target, entry.inverse).catch(ignoreNotFound);
     case 'object':
       return deleteObject(dependencies, entry.target, entry.uid);
     case 'symptom':
@@ -123,7 +123,7 @@ async function deleteWithGrant(
     // With a finalizer, a binding or a webhook would stay in force.
     const existing = await withRetry(dependencies.world, () => readObject(dependencies.client, target));
     if (existing !== undefined && (uid === undefined || existing.metadata.uid === uid))
-      await patchObject(dependencies, target, { metadata: { finalizers: null } }).catch(unlessMissing);
+      await patchObject(dependencies, target, { metadata: { finalizers: null } }).catch(ignoreNotFound);
   } catch (error) {
     if (!isDenied(error) || target.namespace === undefined) throw error;
     // A namespace that is deleted takes both the temporary grant and the object with it.

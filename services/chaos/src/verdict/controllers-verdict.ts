@@ -23,10 +23,10 @@ import { type Client, Informer } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { ReadinessLog } from '../report/readiness-log.js';
-import { isReady, judgedKinds, ownerOf, waitingFor } from './convergence.js';
+import { checkedKindCount, isReady, ownerOf, waitingFor } from './convergence.js';
 
 /** The interval of checks while objects change. */
-const lookEveryMs = 250;
+const checkIntervalMs = 250;
 /** Limit of reported problems. */
 const waitingForMax = 20;
 
@@ -60,25 +60,25 @@ export class ControllersVerdict {
     this.#dependencies = dependencies;
     const { world, log, client } = dependencies;
     const all: Informer<KubeObject>[] = [];
-    const inform = <T extends KubeObject>(kind: KindInfo): Informer<T> => {
+    const createInformer = <T extends KubeObject>(kind: KindInfo): Informer<T> => {
       const informer = new Informer<T>(client, kind, { world, log });
-      const dirty = () => {
+      const markDirty = () => {
         this.#isDirty = true;
       };
-      informer.handle({ changed: dirty, deleted: dirty });
+      informer.handle({ changed: markDirty, deleted: markDirty });
       all.push(informer);
       return informer;
     };
     this.#informers = {
-      deployments: inform<Deployment>(deploymentKind),
-      replicaSets: inform<ReplicaSet>(replicaSetKind),
-      statefulSets: inform<StatefulSet>(knownKind('apps', 'v1', 'StatefulSet')),
-      daemonSets: inform<DaemonSet>(knownKind('apps', 'v1', 'DaemonSet')),
-      pods: inform<Pod>(podKind),
-      services: inform<Service>(serviceKind),
-      endpointSlices: inform<EndpointSlice>(endpointSliceKind),
-      endpoints: inform<Endpoints>(endpointsKind),
-      nodes: inform<Node>(nodeKind),
+      deployments: createInformer<Deployment>(deploymentKind),
+      replicaSets: createInformer<ReplicaSet>(replicaSetKind),
+      statefulSets: createInformer<StatefulSet>(knownKind('apps', 'v1', 'StatefulSet')),
+      daemonSets: createInformer<DaemonSet>(knownKind('apps', 'v1', 'DaemonSet')),
+      pods: createInformer<Pod>(podKind),
+      services: createInformer<Service>(serviceKind),
+      endpointSlices: createInformer<EndpointSlice>(endpointSliceKind),
+      endpoints: createInformer<Endpoints>(endpointsKind),
+      nodes: createInformer<Node>(nodeKind),
     };
     this.#all = all;
     this.#sinceMs = world.clock.monotonicMs();
@@ -86,7 +86,10 @@ export class ControllersVerdict {
 
   start(): void {
     for (const informer of this.#all) informer.start();
-    this.#timer = this.#dependencies.world.timers.setInterval(() => this.#look(), lookEveryMs);
+    this.#timer = this.#dependencies.world.timers.setInterval(
+      () => this.#checkConvergence(),
+      checkIntervalMs,
+    );
   }
 
   stop(): void {
@@ -96,7 +99,7 @@ export class ControllersVerdict {
 
   status(): ControllersStatus {
     return {
-      kinds: judgedKinds,
+      kinds: checkedKindCount,
       converged: this.#converged,
       waitingFor: this.#waitingFor.slice(0, waitingForMax),
       sinceMs: this.#sinceMs,
@@ -113,8 +116,8 @@ export class ControllersVerdict {
       .filter(({ status }) =>
         status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
       );
-    const staying = ready.filter(({ spec }) => spec?.unschedulable !== true);
-    return (staying.length > 0 ? staying : ready).flatMap(
+    const schedulable = ready.filter(({ spec }) => spec?.unschedulable !== true);
+    return (schedulable.length > 0 ? schedulable : ready).flatMap(
       ({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [],
     );
   }
@@ -149,16 +152,16 @@ export class ControllersVerdict {
     return wanted;
   }
 
-  #look(): void {
+  #checkConvergence(): void {
     if (!this.#all.every((informer) => informer.synced)) {
-      this.#set(['the first check of the cluster']);
+      this.#setWaitingFor(['the first check of the cluster']);
       return;
     }
     if (!this.#isDirty) return;
     this.#isDirty = false;
     const { deployments, replicaSets, statefulSets, daemonSets, pods } = this.#informers;
     const { services, endpointSlices, endpoints } = this.#informers;
-    this.#set(
+    this.#setWaitingFor(
       waitingFor({
         deployments: deployments.list(),
         replicaSets: replicaSets.list(),
@@ -170,17 +173,17 @@ export class ControllersVerdict {
         endpoints: endpoints.list(),
       }),
     );
-    this.#count();
+    this.#recordReadyPods();
   }
 
-  #set(waiting: readonly string[]): void {
+  #setWaitingFor(waiting: readonly string[]): void {
     const converged = waiting.length === 0;
     if (converged !== this.#converged) this.#sinceMs = this.#dependencies.world.clock.monotonicMs();
     this.#converged = converged;
     this.#waitingFor = waiting;
   }
 
-  #count(): void {
+  #recordReadyPods(): void {
     const { replicaSets, statefulSets, daemonSets, pods } = this.#informers;
     const labels = new Map([
       ...replicaSets.list().map((set) => [set.metadata.uid, labelOf('ReplicaSet', set)] as const),

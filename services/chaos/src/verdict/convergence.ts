@@ -26,7 +26,7 @@ export interface ClusterObjects {
 }
 
 /** Deployments, ReplicaSets, StatefulSets, DaemonSets, Endpoints and EndpointSlices. */
-export const judgedKinds = 6;
+export const checkedKindCount = 6;
 const serviceLabel = 'kubernetes.io/service-name';
 
 /**
@@ -36,15 +36,15 @@ const serviceLabel = 'kubernetes.io/service-name';
 export function waitingFor(objects: ClusterObjects): string[] {
   const podsOf = groupByOwner(objects.pods.filter(isActive));
   return [
-    ...objects.deployments.flatMap(deployment),
-    ...objects.replicaSets.flatMap((set) => replicaSet(set, podsOf)),
-    ...objects.statefulSets.flatMap((set) => statefulSet(set, podsOf)),
-    ...objects.daemonSets.flatMap(daemonSet),
-    ...services(objects),
+    ...objects.deployments.flatMap(checkDeployment),
+    ...objects.replicaSets.flatMap((set) => checkReplicaSet(set, podsOf)),
+    ...objects.statefulSets.flatMap((set) => checkStatefulSet(set, podsOf)),
+    ...objects.daemonSets.flatMap(checkDaemonSet),
+    ...checkServices(objects),
   ];
 }
 
-function deployment(object: Deployment): string[] {
+function checkDeployment(object: Deployment): string[] {
   const { metadata, spec, status } = object;
   if (spec?.paused === true) return [];
   const wanted = spec?.replicas ?? 1;
@@ -52,15 +52,20 @@ function deployment(object: Deployment): string[] {
   if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
   if (isDeploymentSettled(object)) return [];
   const counts = `${availableReplicas} of ${wanted} available, ${updatedReplicas} updated, ${replicas} total`;
-  return [`Deployment ${nameOf(metadata)}: ${counts}${why(status?.conditions)}`];
+  return [`Deployment ${nameOf(metadata)}: ${counts}${stallReason(status?.conditions)}`];
 }
 
-function why(conditions: readonly { type: string; status: string; reason?: string }[] | undefined): string {
+function stallReason(
+  conditions: readonly { type: string; status: string; reason?: string }[] | undefined,
+): string {
   const stuck = conditions?.find(({ type, status }) => type === 'Progressing' && status === 'False');
   return stuck?.reason === undefined ? '' : ` (${stuck.reason})`;
 }
 
-function replicaSet({ metadata, spec, status }: ReplicaSet, podsOf: ReadonlyMap<string, Pod[]>): string[] {
+function checkReplicaSet(
+  { metadata, spec, status }: ReplicaSet,
+  podsOf: ReadonlyMap<string, Pod[]>,
+): string[] {
   const wanted = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
   if (!isObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
@@ -75,7 +80,10 @@ function replicaSet({ metadata, spec, status }: ReplicaSet, podsOf: ReadonlyMap<
   return [`ReplicaSet ${nameOf(metadata)}: ${available} of ${wanted} available`];
 }
 
-function statefulSet({ metadata, spec, status }: StatefulSet, podsOf: ReadonlyMap<string, Pod[]>): string[] {
+function checkStatefulSet(
+  { metadata, spec, status }: StatefulSet,
+  podsOf: ReadonlyMap<string, Pod[]>,
+): string[] {
   const wanted = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
   if (!isObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
@@ -89,7 +97,7 @@ function statefulSet({ metadata, spec, status }: StatefulSet, podsOf: ReadonlyMa
   return [`StatefulSet ${nameOf(metadata)} is updating from ${currentRevision} to ${updateRevision}`];
 }
 
-function daemonSet({ metadata, spec, status }: DaemonSet): string[] {
+function checkDaemonSet({ metadata, spec, status }: DaemonSet): string[] {
   const { desiredNumberScheduled = 0, numberReady = 0, updatedNumberScheduled = 0 } = status ?? {};
   const misscheduled = status?.numberMisscheduled ?? 0;
   if (!isObserved(metadata, status)) return [`DaemonSet ${nameOf(metadata)} is not reconciled yet`];
@@ -103,7 +111,7 @@ function daemonSet({ metadata, spec, status }: DaemonSet): string[] {
 }
 
 /** Checks that Endpoints and EndpointSlices contain exactly the ready pods of each Service. */
-function services({ services: all, pods, endpointSlices, endpoints }: ClusterObjects): string[] {
+function checkServices({ services: all, pods, endpointSlices, endpoints }: ClusterObjects): string[] {
   const podsIn = groupBy(pods.filter(isServing), ({ metadata }) => metadata.namespace ?? '');
   const slicesOf = groupBy(
     endpointSlices,
@@ -112,8 +120,8 @@ function services({ services: all, pods, endpointSlices, endpoints }: ClusterObj
   const endpointsOf = groupBy(endpoints, ({ metadata }) => nameOf(metadata));
   return all.flatMap(({ metadata, spec }) => {
     const selector = spec?.selector;
-    const isOurs = selector !== undefined && Object.keys(selector).length > 0;
-    if (!isOurs || spec?.publishNotReadyAddresses === true || spec?.type === 'ExternalName') return [];
+    const hasSelector = selector !== undefined && Object.keys(selector).length > 0;
+    if (!hasSelector || spec?.publishNotReadyAddresses === true || spec?.type === 'ExternalName') return [];
     const chosen = (podsIn.get(metadata.namespace ?? '') ?? []).filter((pod) =>
       matchesSelector({ matchLabels: selector }, pod.metadata.labels),
     );
@@ -125,18 +133,18 @@ function services({ services: all, pods, endpointSlices, endpoints }: ClusterObj
       .map(({ ip }) => ip);
     return [
       ...[first, ...others].flatMap((family) =>
-        differs(
+        describeMismatch(
           `EndpointSlices of ${nameOf(metadata)}`,
-          readyIn(slices, family),
+          readyAddresses(slices, family),
           addressesOf(chosen, family),
         ),
       ),
-      ...differs(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(chosen, first)),
+      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(chosen, first)),
     ];
   });
 }
 
-function readyIn(slices: readonly EndpointSlice[], family: string): string[] {
+function readyAddresses(slices: readonly EndpointSlice[], family: string): string[] {
   return slices
     .filter(({ addressType }) => addressType === family)
     .flatMap((slice) => slice.endpoints ?? [])
@@ -150,7 +158,7 @@ function addressesOf(pods: readonly Pod[], family: string): string[] {
     .filter((ip) => ipFamilyOf(ip) === family);
 }
 
-function differs(what: string, found: readonly string[], wanted: readonly string[]): string[] {
+function describeMismatch(what: string, found: readonly string[], wanted: readonly string[]): string[] {
   const text = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
   return text(found) === text(wanted)
     ? []

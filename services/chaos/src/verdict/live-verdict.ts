@@ -38,7 +38,7 @@ const followEveryMs = 500;
  * long after the end of the fault.
  */
 const recoveryMaxMs = 30_000;
-const lookEveryMs = 100;
+const pollIntervalMs = 100;
 /** If controllers have not converged this long after the last fault, the verdict becomes undecided. */
 const convergenceMaxMs = 120_000;
 
@@ -59,7 +59,7 @@ export interface LiveVerdictDependencies {
 type FinishedFault = Pick<FaultRecord, 'id' | 'text' | 'injectedAtMs' | 'healedAtMs'> &
   Partial<Pick<FaultRecord, 'fault' | 'hits'>>;
 
-interface Running {
+interface RunningCheckers {
   readonly store: StoreVerdict;
   readonly watch: WatchVerdict;
   readonly controllers: ControllersVerdict;
@@ -79,9 +79,9 @@ export class LiveVerdict {
   readonly #memberList: MayChange<readonly Address[]>;
   readonly #apiservers: Addresses;
   readonly #poller: RaftPoller;
-  #measured: Measurements = measurements();
-  #running: Running | undefined;
-  #last: VerdictReport = off;
+  #measured: Measurements = emptyMeasurements();
+  #running: RunningCheckers | undefined;
+  #last: VerdictReport = offReport;
   #polling: Timer | undefined;
   readonly #active = new Set<string>();
   /** Monotonic time of the last injection or healing. */
@@ -95,7 +95,7 @@ export class LiveVerdict {
     this.#members = derived(dependencies.components, membersOf);
     this.#memberList = derived(this.#members, Object.values<Address>);
     this.#apiservers = derived(dependencies.apiservers, (list) =>
-      named(list, currentOf(dependencies.components)),
+      nameAddresses(list, currentOf(dependencies.components)),
     );
     this.#poller = new RaftPoller(dependencies.context, dependencies.tls, this.#members);
   }
@@ -114,7 +114,7 @@ export class LiveVerdict {
     if (this.#running !== undefined) return this.status();
     const { context, tls, components } = this.#dependencies;
     const { world, telemetry } = context;
-    this.#measured = { ...measurements(), raft: this.#measured.raft };
+    this.#measured = { ...emptyMeasurements(), raft: this.#measured.raft };
     const { operations, watches, readiness, failures } = this.#measured;
     const store = new StoreVerdict({
       world,
@@ -231,12 +231,12 @@ export class LiveVerdict {
     const wanted = () => running?.controllers.wantedPods() ?? new Map<string, number>();
     const until = async (holds: () => boolean) => {
       while (!holds() && clock.monotonicMs() < healedMs + recoveryMaxMs && !this.#closed)
-        await timers.sleep(lookEveryMs);
+        await timers.sleep(pollIntervalMs);
       return clock.monotonicMs();
     };
     // Wait at least half a second after the healing, because the effects of a fault may appear late.
-    const isCalm = () => clock.monotonicMs() > healedMs + lookEveryMs * 5;
-    const toMs = await until(() => isCalm() && this.#hasRecovered(fromMs, healedMs, wanted()));
+    const hasSettled = () => clock.monotonicMs() > healedMs + pollIntervalMs * 5;
+    const toMs = await until(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, wanted()));
     const span = { fromMs, toMs, healedMs, wanted: wanted() };
     // A stopped verdict does not judge any more operations.
     if (running !== undefined)
@@ -260,13 +260,13 @@ export class LiveVerdict {
     const { raft, watches, readiness } = this.#measured;
     if (raft.leader === undefined) return false;
     if (this.#running === undefined) return true;
-    const isWhole = readiness
+    const arePodsRecovered = readiness
       .losses(fromMs, wanted)
       .every(({ wholeAtMs }) => wholeAtMs < Number.POSITIVE_INFINITY);
-    return this.wroteAfter(healedMs) && !watches.isOpen() && isWhole;
+    return this.wroteAfter(healedMs) && !watches.isOpen() && arePodsRecovered;
   }
 
-  #reportOf({ store, watch, controllers, services, sinceMs }: Running): VerdictReport {
+  #reportOf({ store, watch, controllers, services, sinceMs }: RunningCheckers): VerdictReport {
     const judged = store.status();
     const { finding } = judged;
     const counterexample =
@@ -315,12 +315,12 @@ export class LiveVerdict {
     // All operations that were called during a fault have been judged.
     const isJudged =
       report.store.linearizable === true && clock.nowMs() - report.store.checkedTo < sinceFaultMs;
-    const isCalm = this.#active.size === 0;
+    const hasNoFaults = this.#active.size === 0;
     const { converged } = report.controllers;
-    if (isCalm && isJudged && converged && isServed && report.watch.events > 0) return 'clean';
+    if (hasNoFaults && isJudged && converged && isServed && report.watch.events > 0) return 'clean';
     const runsSinceMs = clock.nowMs() - report.sinceMs;
     const waitedMs = Math.min(sinceFaultMs, runsSinceMs);
-    return isCalm && !converged && waitedMs > convergenceMaxMs ? 'undecided' : 'watching';
+    return hasNoFaults && !converged && waitedMs > convergenceMaxMs ? 'undecided' : 'watching';
   }
 
   /**
@@ -358,7 +358,7 @@ function membersOf(components: ByName): ByName {
 }
 
 /** Names each address after its component, or else `HOST:PORT`. */
-function named(addresses: readonly Address[], components: ByName): ByName {
+function nameAddresses(addresses: readonly Address[], components: ByName): ByName {
   const textOf = ({ host, port }: Address) => `${host}:${port}`;
   const names = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));
   return Object.fromEntries(
@@ -366,7 +366,7 @@ function named(addresses: readonly Address[], components: ByName): ByName {
   );
 }
 
-function measurements(): Measurements {
+function emptyMeasurements(): Measurements {
   return {
     operations: new OperationLog(),
     raft: new RaftLog(),
@@ -381,7 +381,7 @@ function isViolated({ store, watch, services }: VerdictReport): boolean {
   return store.linearizable === false || isWatchWrong || services.outageMs !== undefined;
 }
 
-const off: VerdictReport = {
+const offReport: VerdictReport = {
   state: 'off',
   sinceMs: 0,
   store: { operations: 0, unknown: 0, checkedTo: 0, linearizable: null },

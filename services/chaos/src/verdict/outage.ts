@@ -10,7 +10,7 @@ const failuresMin = 100;
  * Finds out whether a Service was down although the API listed ready endpoints. The loss of a node or of a
  * kube-proxy does not count as long as requests through another node succeed.
  */
-export class Outage {
+export class OutageDetector {
   /** Monotonic time of the first failed request after the last success. */
   #fromMs: number | undefined;
   #failures = 0;

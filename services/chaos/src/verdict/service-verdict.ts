@@ -12,15 +12,15 @@ import type { VerdictReport } from '@kubelab/chaos';
 import { type Client, isNotFound } from '@kubelab/client';
 import type { Timer, World } from '@kubelab/world';
 import type { FailureLog } from '../report/failure-log.js';
-import { Outage } from './outage.js';
+import { OutageDetector } from './outage.js';
 
-const everyMs = 50;
+const requestIntervalMs = 50;
 const timeoutMs = 2_000;
 /**
  * Limit of concurrent requests. A request beyond it counts as failed, because
  * the Service responds too slowly.
  */
-const underWayMax = 60;
+const inFlightMax = 60;
 const retryMs = 500;
 const name = 'verdict-echo';
 
@@ -53,13 +53,13 @@ export class ServiceVerdict {
   #deploying: Promise<void> | undefined;
   #requests = 0;
   #failed = 0;
-  #underWay = 0;
-  #turn = 0;
+  #inFlight = 0;
+  #nodeIndex = 0;
   /** True after the first successful request. Failures count only from then on. */
   #isUp = false;
-  #isWell = false;
+  #lastSucceeded = false;
   #lastFailure: string | undefined;
-  readonly #outage = new Outage();
+  readonly #outage = new OutageDetector();
 
   constructor(dependencies: ServiceVerdictDependencies) {
     this.#dependencies = dependencies;
@@ -72,7 +72,7 @@ export class ServiceVerdict {
   async start(): Promise<void> {
     const { namespace, client } = this.#dependencies;
     const { signal } = this.#stopping;
-    await this.#untilDone(() =>
+    await this.#createWithRetry(() =>
       client.for<Namespace>(namespaceKind).create(namespaceObject(namespace), { signal }),
     );
     this.#deploying = this.#deploy();
@@ -87,12 +87,14 @@ export class ServiceVerdict {
     const { namespace, client, world } = this.#dependencies;
     const { signal } = this.#stopping;
     while (this.#missing().length > 0 && !signal.aborted) await world.timers.sleep(retryMs);
-    await this.#untilDone(() =>
+    await this.#createWithRetry(() =>
       client.for<Deployment>(deploymentKind).create(deployment(namespace), { signal }),
     );
-    await this.#untilDone(() => client.for<Service>(serviceKind).create(service(namespace), { signal }));
+    await this.#createWithRetry(() =>
+      client.for<Service>(serviceKind).create(service(namespace), { signal }),
+    );
     if (signal.aborted) return;
-    this.#timer = world.timers.setInterval(() => void this.#request(), everyMs);
+    this.#timer = world.timers.setInterval(() => void this.#request(), requestIntervalMs);
   }
 
   /** Deletes everything that start() created. */
@@ -125,7 +127,7 @@ export class ServiceVerdict {
     return {
       requests: this.#requests,
       failed: this.#failed,
-      isWell: this.#isWell,
+      isWell: this.#lastSucceeded,
       ...(this.#lastFailure === undefined ? {} : { lastFailure: this.#lastFailure }),
       ...(violationMs === undefined ? {} : { outageMs: Math.round(violationMs) }),
     };
@@ -135,7 +137,7 @@ export class ServiceVerdict {
    * Retries until the object exists. Objects of an earlier verdict are reused, but a namespace that
    * is being deleted is waited for.
    */
-  async #untilDone(create: () => Promise<unknown>): Promise<void> {
+  async #createWithRetry(create: () => Promise<unknown>): Promise<void> {
     const { world } = this.#dependencies;
     while (!this.#stopping.signal.aborted) {
       try {
@@ -163,11 +165,11 @@ export class ServiceVerdict {
   async #request(): Promise<void> {
     const { world, failures } = this.#dependencies;
     const atMs = world.clock.monotonicMs();
-    this.#underWay += 1;
-    const failure = await this.#failureOfOne();
-    this.#underWay -= 1;
+    this.#inFlight += 1;
+    const failure = await this.#probeOnce();
+    this.#inFlight -= 1;
     if (this.#stopping.signal.aborted) return;
-    this.#isWell = failure === undefined;
+    this.#lastSucceeded = failure === undefined;
     if (failure === undefined) this.#isUp = true;
     if (!this.#isUp) return;
     this.#requests += 1;
@@ -180,18 +182,18 @@ export class ServiceVerdict {
   }
 
   /** Returns the error of one request. A request without a Ready node counts as failed. */
-  async #failureOfOne(): Promise<string | undefined> {
+  async #probeOnce(): Promise<string | undefined> {
     const target = this.#target();
     if (target === undefined) return 'no node is Ready';
-    if (this.#underWay > underWayMax) return `${underWayMax} requests are already waiting`;
+    if (this.#inFlight > inFlightMax) return `${inFlightMax} requests are already waiting`;
     return this.#dependencies.request(target, timeoutMs);
   }
 
   #target(): { host: string; port: number; path: string } | undefined {
     const { nodeAddresses, service: find, namespace } = this.#dependencies;
     const nodes = nodeAddresses();
-    this.#turn += 1;
-    const host = nodes[this.#turn % Math.max(1, nodes.length)];
+    this.#nodeIndex += 1;
+    const host = nodes[this.#nodeIndex % Math.max(1, nodes.length)];
     const port = find(`${namespace}/${name}`)?.spec?.ports?.[0]?.nodePort;
     return host === undefined || port === undefined ? undefined : { host, port, path: '/healthz' };
   }

@@ -12,7 +12,7 @@ import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 import { currentOf, PerEntry } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
-import { fatesOfWrites, type OperationLog } from '../report/operation-log.js';
+import { type OperationLog, writeOutcomes } from '../report/operation-log.js';
 
 const encoder = new TextEncoder();
 /** The length of a window, whose operations are judged together. Later windows do not use its keys. */
@@ -88,25 +88,25 @@ export class StoreVerdict {
   #closing: Promise<void> = Promise.resolve();
   #waiting = 0;
   /** Windows that are not judged yet. */
-  readonly #leaving = new Set<Window>();
+  readonly #closingWindows = new Set<Window>();
   readonly #clients = new Set<Promise<void>>();
-  #ofMembers: { stop(): void } | undefined;
+  #memberClients: { stop(): void } | undefined;
   /**
    * Counts the members that have had each name. If a name is reused, its client gets a suffix, because the
    * checker tells clients apart by name.
    */
-  readonly #uses = new Map<string, number>();
+  readonly #nameUseCounts = new Map<string, number>();
   #timer: Timer | undefined;
   #operations = 0;
   #unknown = 0;
   /** Milliseconds since the epoch. `judgedToMs` is the same moment in monotonic time. */
   #checkedToMs = 0;
   #judgedToMs = Number.NEGATIVE_INFINITY;
-  #judged = 0;
+  #judgedWindows = 0;
   #latest: RevisionEntry | undefined;
   #undecided: string[] = [];
   #finding: Finding | undefined;
-  #closer: Store | undefined;
+  #maintenanceStore: Store | undefined;
   #watchStores: Store[] = [];
 
   constructor(dependencies: StoreVerdictDependencies) {
@@ -117,9 +117,9 @@ export class StoreVerdict {
   /** Resolves after the first response of the store. The clients then run until stop(). */
   async start(): Promise<void> {
     const { world, members, clients } = this.#dependencies;
-    const first = this.#store();
-    this.#closer = first;
-    this.#watchStores = [this.#store(), this.#store()];
+    const first = this.#connectStore();
+    this.#maintenanceStore = first;
+    this.#watchStores = [this.#connectStore(), this.#connectStore()];
     this.#checkedToMs = world.clock.nowMs();
     const revision = await this.#revision(first);
     if (revision === undefined || this.#stopping.signal.aborted) return;
@@ -127,9 +127,9 @@ export class StoreVerdict {
     for (let at = 0; at < clients; at += 1) this.#startClient(`client-${at}`);
     // One client for each member, to catch stale responses: it keeps asking a disconnected leader while the
     // other members have elected a new one.
-    this.#ofMembers = new PerEntry(members, (member, address) => {
-      const uses = (this.#uses.get(member) ?? 0) + 1;
-      this.#uses.set(member, uses);
+    this.#memberClients = new PerEntry(members, (member, address) => {
+      const uses = (this.#nameUseCounts.get(member) ?? 0) + 1;
+      this.#nameUseCounts.set(member, uses);
       return this.#startClient(`client-of-${member}${uses > 1 ? `-${uses}` : ''}`, address);
     });
     this.#timer = world.timers.setInterval(() => this.#rotateWindow(), windowMs);
@@ -139,7 +139,7 @@ export class StoreVerdict {
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#timer?.cancel();
-    this.#ofMembers?.stop();
+    this.#memberClients?.stop();
     await Promise.all(this.#clients);
     const last = this.#window;
     this.#window = undefined;
@@ -155,7 +155,7 @@ export class StoreVerdict {
       operations: this.#operations + open.reduce((sum, { recorder }) => sum + recorder.answered, 0),
       unknown: this.#unknown + open.reduce((sum, { recorder }) => sum + recorder.unknown, 0),
       checkedTo: Math.round(this.#checkedToMs),
-      linearizable: this.#finding !== undefined ? false : this.#judged > 0 ? true : null,
+      linearizable: this.#finding !== undefined ? false : this.#judgedWindows > 0 ? true : null,
       undecided: this.#undecided,
       finding: this.#finding,
     };
@@ -172,7 +172,7 @@ export class StoreVerdict {
   }
 
   #unjudged(): readonly Window[] {
-    return [...this.#leaving, ...(this.#window === undefined ? [] : [this.#window])];
+    return [...this.#closingWindows, ...(this.#window === undefined ? [] : [this.#window])];
   }
 
   async #revision(store: Store): Promise<number | undefined> {
@@ -222,7 +222,7 @@ export class StoreVerdict {
   #startClient(name: string, only?: Address): { end(): void } {
     const store = this.#dependencies.connect(only);
     let isFinished = false;
-    const running = this.#client(name, store, () => isFinished || this.#stopping.signal.aborted)
+    const running = this.#runClient(name, store, () => isFinished || this.#stopping.signal.aborted)
       .then(() => store.close())
       .finally(() => this.#clients.delete(running));
     this.#clients.add(running);
@@ -233,19 +233,19 @@ export class StoreVerdict {
     };
   }
 
-  async #client(name: string, store: Store, isOver: () => boolean): Promise<void> {
+  async #runClient(name: string, store: Store, isOver: () => boolean): Promise<void> {
     const { world, clients, members } = this.#dependencies;
     for (let window = this.#window; window !== undefined && !isOver(); window = this.#window) {
       const thinkMsMax =
         (2_000 * (clients + Object.keys(currentOf(members)).length)) /
         (this.#dependencies.operationsPerSecond ?? operationsPerSecondDefault);
-      const mine = window;
-      const { recorder, prefix } = mine;
+      const current = window;
+      const { recorder, prefix } = current;
       const workload: Workload = { ...workloadDefault, prefix, thinkMsMax, deadlineMs };
-      mine.clients.add(name);
-      const stop = () => isOver() || this.#window !== mine;
+      current.clients.add(name);
+      const stop = () => isOver() || this.#window !== current;
       await runClient({ name, world, store, recorder, workload, stop });
-      mine.clients.delete(name);
+      current.clients.delete(name);
     }
   }
 
@@ -255,7 +255,7 @@ export class StoreVerdict {
     // Operations that start from now on belong to the next window.
     const closedAt = { epochMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
     this.#waiting += 1;
-    this.#leaving.add(window);
+    this.#closingWindows.add(window);
     this.#closing = this.#closing
       .then(() => this.#judge(window, closedAt))
       .finally(() => {
@@ -272,7 +272,7 @@ export class StoreVerdict {
     await Promise.all(window.watchers);
     const { revisions } = recorder;
     log.take(recorder);
-    log.judged(fatesOfWrites(recorder));
+    log.judged(writeOutcomes(recorder));
     const count = recorder.answered;
     if (this.#latest !== undefined) revisions.push(this.#latest);
     const bounds = { lateMs: 0, earlyMs: 0, disturbedAtMs: [] };
@@ -281,10 +281,10 @@ export class StoreVerdict {
       (latest, entry) => (latest === undefined || entry.revision > latest.revision ? entry : latest),
       undefined,
     );
-    this.#leaving.delete(window);
+    this.#closingWindows.delete(window);
     this.#operations += count;
     this.#unknown += recorder.unknown;
-    this.#judged += 1;
+    this.#judgedWindows += 1;
     this.#checkedToMs = closedAt.epochMs;
     this.#judgedToMs = closedAt.monotonicMs;
     this.#undecided = [...this.#undecided, ...undecided].slice(-undecidedMax);
@@ -304,7 +304,10 @@ export class StoreVerdict {
     const untilMs = clock.monotonicMs() + closingMs;
     try {
       const put = { type: 'put' as const, key, value: key };
-      const response = await this.#closer?.txn({ compare: [], success: [put], failure: [] }, { deadlineMs });
+      const response = await this.#maintenanceStore?.txn(
+        { compare: [], success: [put], failure: [] },
+        { deadlineMs },
+      );
       const revision = response?.header.revision ?? 0;
       const isLate = () => recorder.watches.some((watch) => watch.complete < revision);
       while (isLate() && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
@@ -318,13 +321,13 @@ export class StoreVerdict {
     const key = encoder.encode(prefix);
     const success = [{ type: 'deleteRange' as const, key, rangeEnd: prefixEnd(key) }];
     try {
-      await this.#closer?.txn({ compare: [], success, failure: [] }, { deadlineMs });
+      await this.#maintenanceStore?.txn({ compare: [], success, failure: [] }, { deadlineMs });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
     }
   }
 
-  #store(): Store {
+  #connectStore(): Store {
     const store = this.#dependencies.connect();
     this.#stores.push(store);
     return store;

@@ -22,7 +22,7 @@ export interface LedgerCounts {
   readonly forgotten: number;
 }
 
-interface Known {
+interface KnownEvent {
   readonly event: SeenEvent;
   readonly source: string;
   readonly seenBy: Set<string>;
@@ -50,7 +50,7 @@ const settleEvery = 50;
  * events that every watch has passed are judged and forgotten.
  */
 export class WatchLedger {
-  readonly #known = new Map<number, Known>();
+  readonly #known = new Map<number, KnownEvent>();
   readonly #positions = new Map<string, Position>();
   /** All versions up to this one have been judged and forgotten. */
   #settledTo = 0;
@@ -100,22 +100,22 @@ export class WatchLedger {
       // The events up to this version have been judged and dropped, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
         this.#backwards += 1;
-        this.#note(`${delivery} after it had delivered everything up to ${position.completeTo}`);
+        this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
       }
       position.lastVersion = Math.max(position.lastVersion, resourceVersion);
       position.completeTo = Math.max(position.completeTo, resourceVersion);
       return;
     }
-    const known = this.#know(event, watch);
+    const known = this.#register(event, watch);
     if (known.seenBy.has(watch) || resourceVersion === position.lastVersion) {
       this.#duplicates += 1;
-      this.#note(`${delivery} twice`);
+      this.#recordProblem(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
       this.#backwards += 1;
-      this.#note(`${delivery} after it had delivered everything up to ${position.completeTo}`);
+      this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
     } else if (known.event.type !== event.type || known.event.content !== event.content) {
       this.#gaps += 1;
-      this.#note(`${delivery}; ${known.source} saw it as ${describe(known.event)}`);
+      this.#recordProblem(`${delivery}; ${known.source} saw it as ${describe(known.event)}`);
     }
     known.seenBy.add(watch);
     position.lastVersion = Math.max(position.lastVersion, resourceVersion);
@@ -128,14 +128,16 @@ export class WatchLedger {
     if (position === undefined) return;
     if (resourceVersion < position.completeTo) {
       this.#backwards += 1;
-      this.#note(`${watch} had a bookmark at ${resourceVersion} after reaching ${position.completeTo}`);
+      this.#recordProblem(
+        `${watch} had a bookmark at ${resourceVersion} after reaching ${position.completeTo}`,
+      );
     }
     position.completeTo = Math.max(position.completeTo, resourceVersion);
     this.#settle();
   }
 
   wrote(write: AcknowledgedWrite): void {
-    if (write.resourceVersion > this.#settledTo) this.#know(write, 'its writer');
+    if (write.resourceVersion > this.#settledTo) this.#register(write, 'its writer');
   }
 
   /** Also judges the latest events. To be called at the end. */
@@ -154,13 +156,13 @@ export class WatchLedger {
     };
   }
 
-  #know(event: SeenEvent, source: string): Known {
+  #register(event: SeenEvent, source: string): KnownEvent {
     const known = this.#known.get(event.resourceVersion);
     if (known !== undefined) return known;
-    const fresh: Known = { event, source, seenBy: new Set() };
+    const fresh: KnownEvent = { event, source, seenBy: new Set() };
     this.#known.set(event.resourceVersion, fresh);
     // If a watch had already passed this version before it was known, #settle finds the missing event.
-    if (this.#known.size > knownMax) this.#forget();
+    if (this.#known.size > knownMax) this.#dropOldest();
     return fresh;
   }
 
@@ -180,17 +182,23 @@ export class WatchLedger {
     this.#settledTo = Math.max(this.#settledTo, until);
   }
 
-  #judgeFor(watch: string, { startVersion, completeTo }: Position, { event, source, seenBy }: Known): void {
+  #judgeFor(
+    watch: string,
+    { startVersion, completeTo }: Position,
+    { event, source, seenBy }: KnownEvent,
+  ): void {
     if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;
     this.#gaps += 1;
-    this.#note(`${watch} skipped ${describe(event)}, which ${source} saw, and continued to ${completeTo}`);
+    this.#recordProblem(
+      `${watch} skipped ${describe(event)}, which ${source} saw, and continued to ${completeTo}`,
+    );
   }
 
   /**
    * Forgets the oldest tenth of the events if a watch is disconnected for too long. That watch
    * can be checked only from here on.
    */
-  #forget(): void {
+  #dropOldest(): void {
     const oldest = [...this.#known.keys()].sort((a, b) => a - b).slice(0, knownMax / 10);
     for (const version of oldest) this.#known.delete(version);
     const until = oldest.at(-1) ?? 0;
@@ -202,7 +210,7 @@ export class WatchLedger {
     }
   }
 
-  #note(what: string): void {
+  #recordProblem(what: string): void {
     this.#example ??= what;
   }
 }

@@ -7,7 +7,7 @@ import type { Addresses } from '../component-calls.js';
 import type { GapLog } from '../report/gap-log.js';
 import { type LedgerCounts, type SeenEvent, WatchLedger } from './watch-ledger.js';
 
-const objects = 8;
+const objectCount = 8;
 const writeEveryMs = 200;
 /** One of this many writes deletes an object. */
 const deleteEvery = 15;
@@ -36,7 +36,7 @@ export interface WatchVerdictDependencies {
   readonly gaps: GapLog;
 }
 
-interface Watching {
+interface WatchSpec {
   readonly name: string;
   readonly client: Client;
   /** Ends the watch. */
@@ -56,7 +56,7 @@ export class WatchVerdict {
   readonly #ledger = new WatchLedger();
   readonly #stopping = new AbortController();
   readonly #running = new Set<Promise<unknown>>();
-  #ofApiservers: PerEntry<Address, { stop(): void; end(): void }> | undefined;
+  #apiserverWatches: PerEntry<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
   readonly #lastEventMs = new Map<string, number>();
 
@@ -71,25 +71,25 @@ export class WatchVerdict {
     const client = new Client(transport);
     this.#running.add(this.#write());
     this.#running.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
-    this.#ofApiservers = new PerEntry(apiservers, (name, address) => this.#watchThrough(name, address));
+    this.#apiserverWatches = new PerEntry(apiservers, (name, address) => this.#watchThrough(name, address));
   }
 
   #watchThrough(apiserver: string, address: Address): { stop(): void; end(): void } {
     const transport = this.#dependencies.connect(address);
-    const over = new AbortController();
-    const common = { client: new Client(transport), signal: over.signal };
-    const watches: readonly Watching[] = [
+    const controller = new AbortController();
+    const common = { client: new Client(transport), signal: controller.signal };
+    const watches: readonly WatchSpec[] = [
       { ...common, name: `watch of ${apiserver}` },
       { ...common, name: `reconnecting watch of ${apiserver}`, leaves: true },
     ];
-    const running = Promise.all(watches.map((watching) => this.#watch(watching)))
+    const running = Promise.all(watches.map((spec) => this.#watch(spec)))
       .then(() => transport.close())
       .finally(() => this.#running.delete(running));
     this.#running.add(running);
     return {
-      stop: () => over.abort(),
+      stop: () => controller.abort(),
       end: () => {
-        over.abort();
+        controller.abort();
         for (const { name } of watches) this.#ledger.end(name);
       },
     };
@@ -97,14 +97,14 @@ export class WatchVerdict {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.#ofApiservers?.stop();
-    for (const watches of this.#ofApiservers?.values() ?? []) watches.stop();
+    this.#apiserverWatches?.stop();
+    for (const watches of this.#apiserverWatches?.values() ?? []) watches.stop();
     await Promise.all(this.#running);
     this.#ledger.finish();
   }
 
   status(): LedgerCounts & { readonly watches: number } {
-    const watches = this.#ofApiservers === undefined ? 0 : 1 + 2 * this.#ofApiservers.values().length;
+    const watches = this.#apiserverWatches === undefined ? 0 : 1 + 2 * this.#apiserverWatches.values().length;
     return { watches, ...this.#ledger.counts() };
   }
 
@@ -113,7 +113,7 @@ export class WatchVerdict {
     const { signal } = this.#stopping;
     const maps = new Client(transport).for<ConfigMap>(configMapKind);
     for (let turn = 1; !signal.aborted; turn += 1) {
-      const name = `watched-${world.random.int(objects)}`;
+      const name = `watched-${world.random.int(objectCount)}`;
       try {
         if (turn % deleteEvery === 0) await maps.delete({ namespace, name }, {}, { signal });
         else await this.#put(maps, name, `${turn}`);
@@ -143,16 +143,16 @@ export class WatchVerdict {
       };
       try {
         wrote('ADDED', await maps.create(map, { signal }));
-      } catch (created) {
-        if (!isConflict(created)) throw created;
+      } catch (createError) {
+        if (!isConflict(createError)) throw createError;
       }
     }
   }
 
-  async #watch(watching: Watching): Promise<void> {
-    const { name, client, signal, isMeasured = false } = watching;
+  async #watch(spec: WatchSpec): Promise<void> {
+    const { name, client, signal, isMeasured = false } = spec;
     const { world, gaps } = this.#dependencies;
-    const broke = () => {
+    const recordInterruption = () => {
       if (isMeasured && !signal.aborted)
         gaps.begin(name, this.#lastEventMs.get(name) ?? world.clock.monotonicMs());
     };
@@ -168,46 +168,49 @@ export class WatchVerdict {
           if (signal.aborted) return;
           this.#ledger.begin(name, from);
         }
-        await this.#watchOnce(watching, maps);
-        broke();
+        await this.#watchOnce(spec, maps);
+        recordInterruption();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (signal.aborted) return;
         // The watch's history was compacted. After its restart it must report only later events.
         if (error.code === 410) from = undefined;
-        broke();
+        recordInterruption();
         await pause(world, retryMs, signal);
       }
     }
   }
 
-  async #watchOnce({ name, signal, leaves }: Watching, maps: ReturnType<typeof mapsOf>): Promise<void> {
+  async #watchOnce({ name, signal, leaves }: WatchSpec, maps: ReturnType<typeof mapsOf>): Promise<void> {
     const { world, namespace, gaps } = this.#dependencies;
-    const leave = new AbortController();
-    const stopped = () => leave.abort();
+    const disconnect = new AbortController();
+    const stopped = () => disconnect.abort();
     signal.addEventListener('abort', stopped, { once: true });
     const resourceVersion = `${this.#ledger.resumeFrom(name) ?? 0}`;
     const timer = leaves
       ? world.timers.setTimeout(stopped, world.random.next() * leaveAfterMsMax)
       : undefined;
     try {
-      for await (const event of maps.watch({ namespace, labelSelector, resourceVersion }, leave.signal)) {
-        if (leave.signal.aborted) return;
+      for await (const event of maps.watch(
+        { namespace, labelSelector, resourceVersion },
+        disconnect.signal,
+      )) {
+        if (disconnect.signal.aborted) return;
         const nowMs = world.clock.monotonicMs();
         this.#lastEventMs.set(name, nowMs);
         gaps.end(name, nowMs);
-        this.#take(name, event);
+        this.#recordEvent(name, event);
       }
       // The server closed the watch normally; the caller resumes it.
     } catch (error) {
-      if (!leave.signal.aborted || !(error instanceof ApiError)) throw error;
+      if (!disconnect.signal.aborted || !(error instanceof ApiError)) throw error;
     } finally {
       timer?.cancel();
       signal.removeEventListener('abort', stopped);
     }
   }
 
-  #take(watch: string, { type, object }: TracedEvent<ConfigMap>): void {
+  #recordEvent(watch: string, { type, object }: TracedEvent<ConfigMap>): void {
     const resourceVersion = versionOf(object);
     if (type === 'BOOKMARK') this.#ledger.bookmark(watch, resourceVersion);
     else if (type !== 'ERROR')

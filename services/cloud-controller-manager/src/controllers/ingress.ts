@@ -17,9 +17,9 @@ import {
   ingressKind,
 } from '../ingress/kinds.js';
 import {
+  ensureNodePorts,
   type IngressNodePorts,
   ingressServiceKey,
-  keepNodePorts,
   publishServer,
   type ServerAddress,
   shownPorts,
@@ -47,17 +47,17 @@ export function ingressController(options: IngressOptions): CloudController {
     workers: 1,
     start: (context, queue) => {
       const reconcileSoon = () => queue.addAfter('all', settleMs);
-      const all = { changed: reconcileSoon, deleted: reconcileSoon };
-      context.informer<Ingress>(ingressKind).handle(all);
-      context.informer<IngressClass>(ingressClassKind).handle(all);
+      const handlers = { changed: reconcileSoon, deleted: reconcileSoon };
+      context.informer<Ingress>(ingressKind).handle(handlers);
+      context.informer<IngressClass>(ingressClassKind).handle(handlers);
       const wanted = [options.nodePorts?.http, options.nodePorts?.https];
-      const matters = (service: Service | undefined) =>
+      const isRelevant = (service: Service | undefined) =>
         service !== undefined &&
         (keyOf(service) === ingressServiceKey ||
           service.spec?.ports?.some(({ nodePort = 0 }) => wanted.includes(nodePort)) === true);
       context.informer<Service>(serviceKind).handle({
-        changed: (service, old) => (matters(service) || matters(old)) && reconcileSoon(),
-        deleted: (service) => matters(service) && reconcileSoon(),
+        changed: (service, old) => (isRelevant(service) || isRelevant(old)) && reconcileSoon(),
+        deleted: (service) => isRelevant(service) && reconcileSoon(),
       });
       reconcileSoon();
       const reconciler = new IngressReconciler(context, options, reconcileSoon);
@@ -88,7 +88,7 @@ class IngressReconciler {
 
   async reconcile(call: CallContext): Promise<void> {
     const { client } = this.#context;
-    await this.#keepClass(call);
+    await this.#ensureClass(call);
     const all = this.#context.informer<Ingress>(ingressKind).list();
     const served = all.filter((ingress) => this.#isManaged(ingress));
     const service = this.#context.informer<Service>(serviceKind).get(ingressServiceKey);
@@ -102,15 +102,15 @@ class IngressReconciler {
       this.#front.front.serve(served);
       this.#reportSecrets(this.#front.front, served, call);
       await publishServer(client, service, this.#front.address, call);
-      if (service !== undefined) await this.#keepNodePorts(service, call);
+      if (service !== undefined) await this.#ensureNodePorts(service, call);
     }
     for (const ingress of all) {
       const published = ingress.status?.loadBalancer?.ingress ?? [];
       // An Ingress that changed to another class must not keep this address.
       const isStale =
         address !== undefined && published.length > 0 && published.every(({ ip }) => ip === address);
-      if (served.includes(ingress)) await this.#publish(ingress, address, call);
-      else if (isStale) await this.#publish(ingress, undefined, call);
+      if (served.includes(ingress)) await this.#publishAddress(ingress, address, call);
+      else if (isStale) await this.#publishAddress(ingress, undefined, call);
     }
   }
 
@@ -140,11 +140,11 @@ class IngressReconciler {
   }
 
   /** Ingresses work without their NodePorts, so a port that is taken is only reported. */
-  async #keepNodePorts(service: Service, call: CallContext): Promise<void> {
+  async #ensureNodePorts(service: Service, call: CallContext): Promise<void> {
     const { client, events } = this.#context;
     const { nodePorts } = this.#options;
     if (nodePorts === undefined) return;
-    const refusal = await keepNodePorts(client, service, nodePorts, call);
+    const refusal = await ensureNodePorts(client, service, nodePorts, call);
     if (refusal === undefined) return;
     const need = `Ingresses need the NodePorts ${nodePorts.http} and ${nodePorts.https}`;
     const message = `${need}. Give other ones to the Service that has them. ${refusal}`;
@@ -158,13 +158,16 @@ class IngressReconciler {
     const address = await front.start();
     if (address === undefined) return undefined;
     // Watch the slice, because a former leader that was paused may write its own address once more.
-    const written = (slice: EndpointSlice) => keyOf(slice) === ingressServiceKey && this.#reconcileSoon();
-    this.#context.informer<EndpointSlice>(endpointSliceKind).handle({ changed: written, deleted: written });
+    const onSliceChanged = (slice: EndpointSlice) =>
+      keyOf(slice) === ingressServiceKey && this.#reconcileSoon();
+    this.#context
+      .informer<EndpointSlice>(endpointSliceKind)
+      .handle({ changed: onSliceChanged, deleted: onSliceChanged });
     this.#options.serving?.(true);
     return { front, address };
   }
 
-  async #publish(ingress: Ingress, address: string | undefined, call: CallContext): Promise<void> {
+  async #publishAddress(ingress: Ingress, address: string | undefined, call: CallContext): Promise<void> {
     const wanted = address === undefined ? [] : [{ ip: address }];
     if (deepEqual(ingress.status?.loadBalancer?.ingress ?? [], wanted)) return;
     const { namespace, name, resourceVersion } = ingress.metadata;
@@ -195,7 +198,7 @@ class IngressReconciler {
    * Creates the class `kubelab` when this controller starts. It is the default class as long as there is no
    * other one: with two default classes, the API refuses Ingresses without a class.
    */
-  async #keepClass(call: CallContext): Promise<void> {
+  async #ensureClass(call: CallContext): Promise<void> {
     const classes = this.#context.informer<IngressClass>(ingressClassKind).list();
     const client = this.#context.client.for<IngressClass>(ingressClassKind);
     const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultAnnotation] === 'true';

@@ -3,12 +3,13 @@ import type { CallContext } from '@kubelab/client';
 import type { CloudContext, CloudController } from '../controller.js';
 import type { InstanceMetadata, Instances } from '../provider.js';
 
-const uninitialized = 'node.cloudprovider.kubernetes.io/uninitialized';
+const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialized';
 
 /**
  * Updates Nodes from the provider's machines, like Kubernetes' cloud-node and cloud-node-lifecycle
  * controllers:
- * - A node with the taint `uninitialized` gets its provider ID, labels and addresses, and loses the taint.
+ * - A node with the taint `uninitializedTaint` gets its provider ID, labels and addresses, and loses the
+ *   taint.
  * - Other nodes only get their provider ID.
  * - A node that is not ready is deleted if its machine is gone for good.
  */
@@ -20,7 +21,8 @@ export const nodeController: CloudController = {
     const nodes = context.informer<Node>(nodeKind);
     nodes.handle({
       changed: (node, _old, trace) => {
-        if (isTainted(node) || idOf(node) === '' || !isReady(node)) queue.add(node.metadata.name, trace);
+        if (isUninitialized(node) || providerIdOf(node) === '' || !isReady(node))
+          queue.add(node.metadata.name, trace);
       },
     });
     const stopFollowing = instances?.onChange?.(() => {
@@ -49,36 +51,36 @@ async function reconcile(
     await client.delete({ name }, { preconditions: { uid } }, call);
     return;
   }
-  if (!isTainted(node) && idOf(node) !== '') return;
+  if (!isUninitialized(node) && providerIdOf(node) !== '') return;
   const metadata = await instances.metadata(node);
   if (metadata === undefined) return;
   const { addresses } = metadata;
   const current =
-    isTainted(node) && addresses !== undefined
+    isUninitialized(node) && addresses !== undefined
       ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, call)
       : node;
-  await client.patch({ name }, 'merge', changesOf(current, metadata), call);
+  await client.patch({ name }, 'merge', patchFor(current, metadata), call);
 }
 
-function changesOf(node: Node, metadata: InstanceMetadata): object {
+function patchFor(node: Node, metadata: InstanceMetadata): object {
   const { resourceVersion } = node.metadata;
-  const providerID = idOf(node) === '' ? metadata.providerId : idOf(node);
-  if (!isTainted(node)) return { metadata: { resourceVersion }, spec: { providerID } };
+  const providerID = providerIdOf(node) === '' ? metadata.providerId : providerIdOf(node);
+  if (!isUninitialized(node)) return { metadata: { resourceVersion }, spec: { providerID } };
   const labels = {
     'node.kubernetes.io/instance-type': metadata.instanceType,
     'topology.kubernetes.io/zone': metadata.zone,
     'topology.kubernetes.io/region': metadata.region,
   };
-  const taints = (node.spec?.taints ?? []).filter(({ key }) => key !== uninitialized);
+  const taints = (node.spec?.taints ?? []).filter(({ key }) => key !== uninitializedTaint);
   return { metadata: { resourceVersion, labels }, spec: { providerID, taints } };
 }
 
-function idOf({ spec }: Node): string {
+function providerIdOf({ spec }: Node): string {
   return spec?.providerID ?? '';
 }
 
-function isTainted({ spec }: Node): boolean {
-  return spec?.taints?.some(({ key }) => key === uninitialized) === true;
+function isUninitialized({ spec }: Node): boolean {
+  return spec?.taints?.some(({ key }) => key === uninitializedTaint) === true;
 }
 
 function isReady({ status }: Node): boolean {

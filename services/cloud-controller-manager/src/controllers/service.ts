@@ -47,22 +47,22 @@ export const serviceController: CloudController = {
         void balancers?.ensureDeleted(service);
       },
     });
-    const usable = () => nodes.list().filter(isUsable);
-    const revisit = () => {
+    const usableNodes = () => nodes.list().filter(isUsable);
+    const enqueueAll = () => {
       for (const service of services.list()) if (wantsBalancer(service)) queue.add(keyOf(service));
     };
     nodes.handle({
       changed: (node, old) => {
-        if (isUsable(node) !== (old !== undefined && isUsable(old))) revisit();
+        if (isUsable(node) !== (old !== undefined && isUsable(old))) enqueueAll();
       },
-      deleted: revisit,
+      deleted: enqueueAll,
     });
     return async (key, call) => {
       const service = services.get(key);
       if (service === undefined || balancers === undefined) return undefined;
       const isEdited = edited.delete(key);
-      const reconciler = new BalancerOf(context, balancers, service, call);
-      const problem = await reconciler.reconcile(usable(), isEdited);
+      const reconciler = new LoadBalancerReconciler(context, balancers, service, call);
+      const problem = await reconciler.reconcile(usableNodes(), isEdited);
       if (problem === undefined) {
         failures.delete(key);
         return undefined;
@@ -75,7 +75,7 @@ export const serviceController: CloudController = {
 };
 
 /** One reconciliation of one Service. */
-class BalancerOf {
+class LoadBalancerReconciler {
   readonly #context: CloudContext;
   readonly #balancers: LoadBalancers;
   readonly #service: Service;

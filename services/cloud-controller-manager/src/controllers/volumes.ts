@@ -13,7 +13,7 @@ import type { CloudContext, CloudController } from '../controller.js';
 import type { Disks } from '../provider.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from '../volumes/kinds.js';
 
-const offerKey = 'offer';
+const storageClassKey = 'offer';
 const loadKey = 'load';
 
 /**
@@ -27,18 +27,18 @@ export function volumeController(disks: Disks): CloudController {
     workers: 4,
     start: (context, queue) => {
       let loaded: Promise<Reconcile> | undefined;
-      const needed = (driver: string | undefined) => {
+      const loadIfNeeded = (driver: string | undefined) => {
         if (loaded === undefined && driver === disks.driver) queue.add(loadKey);
       };
       context
         .informer<PersistentVolumeClaim>(claimKind)
-        .handle({ changed: (claim) => needed(provisionerOf(claim)) });
+        .handle({ changed: (claim) => loadIfNeeded(provisionerOf(claim)) });
       context
         .informer<PersistentVolume>(volumeKind)
-        .handle({ changed: ({ spec }) => needed(spec?.csi?.driver) });
-      queue.add(offerKey);
+        .handle({ changed: ({ spec }) => loadIfNeeded(spec?.csi?.driver) });
+      queue.add(storageClassKey);
       return async (key, call) => {
-        if (key === offerKey) return offer(context, disks, call);
+        if (key === storageClassKey) return ensureStorageClass(context, disks, call);
         loaded ??= import('../volumes/start.js')
           .then(({ startVolumeControllers }) => startVolumeControllers(context, disks, queue))
           .catch((error: unknown) => {
@@ -53,7 +53,7 @@ export function volumeController(disks: Disks): CloudController {
 }
 
 /** Creates the CSIDriver and the StorageClass if they are missing. Changes by users are kept. */
-async function offer(
+async function ensureStorageClass(
   { client }: CloudContext,
   { driver, className }: Disks,
   call: CallContext,

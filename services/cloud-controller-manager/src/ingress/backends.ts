@@ -47,7 +47,8 @@ export function backendsOf(
       : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number }));
   });
   const ready = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
-  const chosen = ready.length > 0 ? ready : endpoints.filter(({ endpoint }) => isServingToTheEnd(endpoint));
+  const chosen =
+    ready.length > 0 ? ready : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
   return chosen.flatMap(({ endpoint, number }) => {
     const [host] = endpoint.addresses;
     const { nodeName, targetRef } = endpoint;
@@ -57,6 +58,6 @@ export function backendsOf(
   });
 }
 
-function isServingToTheEnd({ conditions }: Endpoint): boolean {
+function isServingWhileTerminating({ conditions }: Endpoint): boolean {
   return conditions?.serving === true && conditions.terminating === true;
 }

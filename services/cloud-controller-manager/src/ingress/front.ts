@@ -41,12 +41,12 @@ export class IngressFront {
   readonly #reports: RequestReports;
   readonly #server: IngressServer;
   readonly #slices: Informer<EndpointSlice>;
-  readonly #slicesOf: PacedSlices;
+  readonly #slicesByService: PacedSlices;
   readonly #secrets: Informer<Secret>;
   readonly #policies: PolicyFeed;
   readonly #checks: NodeChecks | undefined;
   /** The pod that NetworkPolicies treat as the source of the connections to backends. */
-  readonly #self: Pod;
+  readonly #controllerPod: Pod;
   #ingresses: readonly Ingress[] = [];
   #routes = new RouteTable([]);
   #certificates: ReadonlyMap<string, Certificate> | undefined;
@@ -56,15 +56,15 @@ export class IngressFront {
     this.#context = context;
     this.#options = options;
     this.#slices = context.informer<EndpointSlice>(endpointSliceKind);
-    this.#slicesOf = new PacedSlices(world, this.#slices);
+    this.#slicesByService = new PacedSlices(world, this.#slices);
     const fieldSelector = 'type=kubernetes.io/tls';
     this.#secrets = new Informer<Secret>(client, secretKind, { world, log, fieldSelector });
-    const forget = () => {
+    const invalidateCertificates = () => {
       this.#certificates = undefined;
       options.secretsChanged?.();
     };
-    this.#secrets.handle({ changed: forget, deleted: forget });
-    this.#self = ingressControllerAt(options.host);
+    this.#secrets.handle({ changed: invalidateCertificates, deleted: invalidateCertificates });
+    this.#controllerPod = ingressControllerAt(options.host);
     this.#policies = new PolicyFeed({
       copy: (kind) => new Informer(client, kind, { world, log }),
       slices: this.#slices,
@@ -102,7 +102,7 @@ export class IngressFront {
     try {
       // An informer that was stopped never syncs.
       await Promise.race([synced, aborted(stopping)]);
-      this.#slicesOf.start();
+      this.#slicesByService.start();
       const ports = stopping.aborted ? undefined : await this.#server.listen();
       if (ports !== undefined && !stopping.aborted) return { host: this.#options.host, ...ports };
     } catch (error) {
@@ -128,7 +128,7 @@ export class IngressFront {
   stop(): void {
     this.#server.close();
     this.#reports.flush();
-    this.#slicesOf.stop();
+    this.#slicesByService.stop();
     this.#secrets.stop();
     this.#policies.stop();
     this.#checks?.stop();
@@ -140,8 +140,8 @@ export class IngressFront {
     if (target === undefined) return undefined;
     const key = `${target.namespace}/${target.service}`;
     const service = this.#context.informer<Service>(serviceKind).get(key);
-    const all = backendsOf(service, this.#slicesOf.get(key), target.port);
-    const permitted = all.filter((backend) => this.#verdictOn(backend)?.allowed ?? true);
+    const all = backendsOf(service, this.#slicesByService.get(key), target.port);
+    const permitted = all.filter((backend) => this.#policyVerdictFor(backend)?.allowed ?? true);
     const backends = this.#checks?.usable(permitted) ?? permitted;
     return {
       service: key,
@@ -149,7 +149,7 @@ export class IngressFront {
       rule: target.rule,
       backends,
       forbidden: permitted.length === 0 ? all[0] : undefined,
-      policyFor: (backend) => verdictText(this.#verdictOn(backend)),
+      policyFor: (backend) => verdictText(this.#policyVerdictFor(backend)),
     };
   }
 
@@ -157,10 +157,11 @@ export class IngressFront {
    * Applies NetworkPolicies. kube-proxy cannot do that for these connections: they come from a node's
    * address, and a node may always reach its pods.
    */
-  #verdictOn({ host, port }: Backend): Verdict | undefined {
+  #policyVerdictFor({ host, port }: Backend): Verdict | undefined {
     const index = this.#policies.current();
     return (
-      index && allowed(index, { from: { pod: this.#self }, ...index.targetAt(host, port), protocol: 'TCP' })
+      index &&
+      allowed(index, { from: { pod: this.#controllerPod }, ...index.targetAt(host, port), protocol: 'TCP' })
     );
   }
 

@@ -25,7 +25,7 @@ export class NodeChecks {
   }
 
   /** Updates the list of checked nodes, and calls the callback once their health is known. */
-  whenKnown(then: () => void): void {
+  whenKnown(callback: () => void): void {
     this.#checks.follow(
       currentOf(this.#names).flatMap((name) => {
         const { addresses, daemonEndpoints } = this.#nodes.get(name)?.status ?? {};
@@ -34,13 +34,13 @@ export class NodeChecks {
         return host === undefined || port < 1 || port > 65_535 ? [] : [{ name, address: { host, port } }];
       }),
     );
-    this.#checks.whenKnown(then);
+    this.#checks.whenKnown(callback);
   }
 
   /** Returns all backends if none is on a node that responds, because pods can outlive their kubelet. */
   usable(backends: readonly Backend[]): readonly Backend[] {
-    const well = backends.filter(({ nodeName = '' }) => this.#checks.of(nodeName) === 'well');
-    return well.length > 0 ? well : backends;
+    const healthy = backends.filter(({ nodeName = '' }) => this.#checks.of(nodeName) === 'well');
+    return healthy.length > 0 ? healthy : backends;
   }
 
   stop(): void {

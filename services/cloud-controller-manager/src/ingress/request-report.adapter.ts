@@ -50,26 +50,26 @@ export class RequestReports {
     }));
     const writtenBefore = trace === undefined ? 0 : socket.bytesWritten;
     let outcome: CountedOutcome | undefined;
-    const settle = (result: CountedOutcome, status?: number) => {
+    const recordOutcome = (result: CountedOutcome, status?: number) => {
       if (outcome !== undefined) return;
       outcome = result;
       if (route !== undefined) this.#counter.add(route.service, result, Math.round(nowMs));
       if (trace !== undefined) trace.status = status;
     };
-    const tried = (backend: Backend, result: 'connected' | 'refused' | 'timeout' | 'denied') => {
+    const recordAttempt = (backend: Backend, result: 'connected' | 'refused' | 'timeout' | 'denied') => {
       if (trace === undefined) return;
       trace.policy = route?.policyFor?.(backend);
       trace.tried(backend, result);
     };
     return {
-      failed: (backend, error) => tried(backend, isRefusal(error) ? 'refused' : 'timeout'),
+      failed: (backend, error) => recordAttempt(backend, isRefusal(error) ? 'refused' : 'timeout'),
       answered: (backend, status) => {
-        tried(backend, 'connected');
-        settle('succeeded', status);
+        recordAttempt(backend, 'connected');
+        recordOutcome('succeeded', status);
       },
       refused: (status) => {
-        if (route?.forbidden !== undefined) tried(route.forbidden, 'denied');
-        settle(route?.forbidden === undefined ? 'failed' : 'denied', status);
+        if (route?.forbidden !== undefined) recordAttempt(route.forbidden, 'denied');
+        recordOutcome(route?.forbidden === undefined ? 'failed' : 'denied', status);
       },
       closed: (isComplete) => {
         trace?.count('sent', socket.bytesRead - (this.#readBefore.get(socket) ?? 0));

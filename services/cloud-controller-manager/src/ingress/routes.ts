@@ -42,12 +42,12 @@ export class RouteTable {
 
   /** `host` has no port, and `path` no query. Undefined: no rule matches. */
   find(host: string, path: string): Target | undefined {
-    const everywhere = this.#hosts.get('');
-    const found = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? everywhere;
+    const anyHost = this.#hosts.get('');
+    const found = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? anyHost;
     const rule = found?.paths.find((candidate) =>
       candidate.isExact ? candidate.path === path : hasPrefix(path, candidate.path),
     );
-    return rule?.target ?? found?.fallback ?? everywhere?.fallback;
+    return rule?.target ?? found?.fallback ?? anyHost?.fallback;
   }
 
   #add(ingress: Ingress): void {
@@ -85,8 +85,8 @@ export function wildcardOf(host: string): string {
  * not count.
  */
 function hasPrefix(path: string, prefix: string): boolean {
-  const whole = prefix.replace(/\/+$/, '');
-  return path === whole || path.startsWith(`${whole}/`);
+  const trimmed = prefix.replace(/\/+$/, '');
+  return path === trimmed || path.startsWith(`${trimmed}/`);
 }
 
 function targetOf(ingress: Ingress, { service }: IngressBackend, rule: string): Target {

@@ -29,7 +29,7 @@ const backendTimeoutMs = 120_000;
 const maxHeaderSize = 64 * 1024;
 
 /** The headers with which a client requests a protocol upgrade. */
-const offerHeaders: ReadonlySet<string> = new Set(['connection', 'upgrade', 'http2-settings']);
+const upgradeHeaders: ReadonlySet<string> = new Set(['connection', 'upgrade', 'http2-settings']);
 
 const idempotentMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
 
@@ -86,7 +86,7 @@ export class IngressServer {
     });
     const secure = createSecureServer({
       maxHeaderSize,
-      SNICallback: (name, done) => this.#select(name, done),
+      SNICallback: (name, done) => this.#selectCertificate(name, done),
       ...options.defaultCertificate,
     });
     this.#servers = [createServer({ maxHeaderSize }), secure];
@@ -127,15 +127,15 @@ export class IngressServer {
         whenKnown(() => void this.#upgrade(request, socket, head));
         return;
       }
-      const again = () => serveWithoutUpgrade(server, request, { socket, head });
+      const serveAsHttp = () => serveWithoutUpgrade(server, request, { socket, head });
       const latest = this.#latest.get(socket);
       if (latest === undefined || latest.closed) {
-        again();
+        serveAsHttp();
         return;
       }
       // The socket has no error listener while it waits, and an unhandled error would crash the process.
       socket.once('error', () => socket.destroy());
-      latest.once('close', again);
+      latest.once('close', serveAsHttp);
     });
   }
 
@@ -204,7 +204,7 @@ export class IngressServer {
     return this.#options.route(host, path);
   }
 
-  #select(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
+  #selectCertificate(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
     const certificate = this.#options.certificate(name.toLowerCase());
     if (certificate === undefined) {
       done(null);
@@ -250,7 +250,7 @@ function serveWithoutUpgrade(
   if (socket.destroyed) return;
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (const [at, name] of rawHeaders.entries())
-    if (at % 2 === 0 && !offerHeaders.has(name.toLowerCase())) lines.push(`${name}: ${rawHeaders[at + 1]}`);
+    if (at % 2 === 0 && !upgradeHeaders.has(name.toLowerCase())) lines.push(`${name}: ${rawHeaders[at + 1]}`);
   socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]));
   server.emit('encrypted' in socket ? 'secureConnection' : 'connection', socket);
 }

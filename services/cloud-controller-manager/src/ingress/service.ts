@@ -69,7 +69,7 @@ export interface IngressNodePorts {
 }
 
 /** Gives the ports 80 and 443 of the Service their NodePorts. Returns the reason if the API refuses them. */
-export async function keepNodePorts(
+export async function ensureNodePorts(
   client: Client,
   { metadata: { resourceVersion }, spec }: Service,
   nodePorts: IngressNodePorts,

@@ -63,13 +63,13 @@ export class MachineLoadBalancers implements LoadBalancers {
     const holder = holderOf(service);
     const pools = this.#poolsFor(service);
     for (const pool of this.#pools.values()) if (!pools.includes(pool)) pool.release(holder);
-    const addresses = pools.map((pool) => addressFrom(pool, service));
+    const addresses = pools.map((pool) => allocateAddress(pool, service));
     // Only IPv4 can be checked: the machine lacks an IPv6 address until a kube-proxy serves it.
-    const tried = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
-    if (tried !== undefined) {
-      if (!publishedAddresses(service).includes(tried) && this.#checked.get(holder) !== tried)
-        await this.#check(tried, service.spec?.ports ?? []);
-      this.#checked.set(holder, tried);
+    const ipv4Address = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
+    if (ipv4Address !== undefined) {
+      if (!publishedAddresses(service).includes(ipv4Address) && this.#checked.get(holder) !== ipv4Address)
+        await this.#checkPorts(ipv4Address, service.spec?.ports ?? []);
+      this.#checked.set(holder, ipv4Address);
     }
     return addresses.map((ip) => ({ ip, ipMode: 'VIP' }));
   }
@@ -100,7 +100,7 @@ export class MachineLoadBalancers implements LoadBalancers {
   }
 
   /** One port that works is enough. kube-proxies keep trying the others, and report them. */
-  async #check(address: string, ports: readonly ServicePort[]): Promise<void> {
+  async #checkPorts(address: string, ports: readonly ServicePort[]): Promise<void> {
     const tryPort = this.#tryPort;
     if (tryPort === undefined) return;
     const problems: string[] = [];
@@ -129,7 +129,7 @@ function explain(
 }
 
 /** Reserves the Service's loadBalancerIP, or else any free address. Throws CloudError. */
-function addressFrom(pool: AddressPool, service: Service): string {
+function allocateAddress(pool: AddressPool, service: Service): string {
   const { range } = pool;
   const wanted = service.spec?.loadBalancerIP ?? '';
   if (wanted !== '' && ipFamilyOf(wanted) === ipFamilyOf(range.split('/')[0] ?? '')) {

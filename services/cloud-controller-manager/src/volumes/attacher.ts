@@ -3,7 +3,7 @@ import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { CloudError } from '../provider.js';
-import { capabilityOf, finalizerPatch, refusalOf, retry, type VolumeContext } from './context.js';
+import { capabilityOf, failureMessageOf, finalizerPatch, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /** Names the disk, so that it can be detached after its PersistentVolume is gone. */
@@ -26,7 +26,7 @@ export async function reconcileAttachment(
     await (isDeleted ? detach : attach)(context, attachment, call);
     return isDeleted ? undefined : recheck;
   } catch (error) {
-    const message = refusalOf(error);
+    const message = failureMessageOf(error);
     const field = isDeleted ? 'detachError' : 'attachError';
     const status = { attached: isDeleted && attachment.status?.attached === true };
     const time = timestamp(context.world.clock.nowMs());
@@ -50,18 +50,20 @@ async function attach(
   const volumeId = volume.csi.volumeHandle;
   const finalizer = finalizerOf(context.driver);
   if (!metadata.finalizers?.includes(finalizer)) {
-    const marks = {
+    const metadataPatch = {
       ...finalizerPatch(attachment, finalizer, true),
       annotations: { [diskAnnotation]: volumeId },
     };
-    await context.client.for(volumeAttachmentKind).patch(metadata, 'merge', { metadata: marks }, call);
+    await context.client
+      .for(volumeAttachmentKind)
+      .patch(metadata, 'merge', { metadata: metadataPatch }, call);
   }
   const request = { volumeId, nodeId: spec.nodeName, volumeCapability: capabilityOf(volume) };
   try {
     await context.csi.controllerPublishVolume(request);
   } catch (error) {
     if (!(error instanceof GrpcError) || error.code !== grpcCode.failedPrecondition) throw error;
-    await releaseStrays(context, volumeId, call);
+    await detachFromStaleNodes(context, volumeId, call);
     await context.csi.controllerPublishVolume(request);
   }
   if (status?.attached !== true)
@@ -86,7 +88,7 @@ async function detach(
  * Detaches a disk from nodes that have no attachment for it, because a restore or a user removed the
  * VolumeAttachment.
  */
-export async function releaseStrays(
+export async function detachFromStaleNodes(
   context: VolumeContext,
   volumeId: string,
   call: CallContext,

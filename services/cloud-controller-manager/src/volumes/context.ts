@@ -14,7 +14,7 @@ export interface VolumeContext extends CloudContext {
 export const retry: ReconcileResult = { requeueAfterMs: 5_000 };
 
 /** Returns the Event text for a refused operation. Rethrows all other errors. */
-export function refusalOf(error: unknown): string {
+export function failureMessageOf(error: unknown): string {
   if (error instanceof GrpcError) return grpcErrorText(error);
   if (error instanceof CloudError) return error.message;
   throw error;

@@ -1,8 +1,8 @@
 import { type PersistentVolume, provisionedByAnnotation, type VolumeAttachment } from '@kubelab/api';
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
-import { releaseStrays } from './attacher.js';
-import { finalizerPatch, recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
+import { detachFromStaleNodes } from './attacher.js';
+import { failureMessageOf, finalizerPatch, recorderFor, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /** Ensures that the disk is deleted even if the volume is deleted before its claim (KEP-2644). */
@@ -19,7 +19,7 @@ export async function reclaim(
     return undefined;
   const client = context.client.for<PersistentVolume>(volumeKind);
   const { name, uid, deletionTimestamp, finalizers = [] } = metadata;
-  const keepFinalizer = async (isWanted: boolean) => {
+  const setFinalizer = async (isWanted: boolean) => {
     if (finalizers.includes(deletionFinalizer) === isWanted) return;
     await client.patch(
       { name },
@@ -31,21 +31,21 @@ export async function reclaim(
   const isDeleted = deletionTimestamp !== undefined;
   const deletesDisk = spec.persistentVolumeReclaimPolicy === 'Delete';
   if (!deletesDisk || (status?.phase !== 'Released' && !(isDeleted && spec.claimRef === undefined))) {
-    if (!deletesDisk || !isDeleted) await keepFinalizer(deletesDisk);
+    if (!deletesDisk || !isDeleted) await setFinalizer(deletesDisk);
     return undefined;
   }
   const attachments = context.informer<VolumeAttachment>(volumeAttachmentKind).list();
   if (attachments.some((attachment) => attachment.spec.source.persistentVolumeName === name))
     return undefined;
   try {
-    await releaseStrays(context, spec.csi.volumeHandle, call);
+    await detachFromStaleNodes(context, spec.csi.volumeHandle, call);
     await context.csi.deleteVolume({ volumeId: spec.csi.volumeHandle });
   } catch (error) {
-    recorderFor(context, volume, call)('Warning', 'VolumeFailedDelete', refusalOf(error));
+    recorderFor(context, volume, call)('Warning', 'VolumeFailedDelete', failureMessageOf(error));
     return retry;
   }
   // The watch reports the deletion as a change, and the next reconcile removes the finalizer.
-  if (isDeleted) await keepFinalizer(false);
+  if (isDeleted) await setFinalizer(false);
   else await client.delete({ name }, { preconditions: { uid } }, call);
   return undefined;
 }

@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
 import { CloudError } from '../provider.js';
-import { capabilityOf, recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
+import { capabilityOf, failureMessageOf, recorderFor, retry, type VolumeContext } from './context.js';
 import { deletionFinalizer } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
 
@@ -31,7 +31,7 @@ export async function provision(
   try {
     volumeHandle = await createDisk(context, { name, claim, storageClass });
   } catch (error) {
-    const message = `failed to provision volume with StorageClass "${className}": ${refusalOf(error)}`;
+    const message = `failed to provision volume with StorageClass "${className}": ${failureMessageOf(error)}`;
     record('Warning', 'ProvisioningFailed', message);
     return retry;
   }
@@ -61,17 +61,21 @@ export async function provision(
 
 async function createDisk(
   context: VolumeContext,
-  of: { readonly name: string; readonly claim: PersistentVolumeClaim; readonly storageClass: StorageClass },
+  request: {
+    readonly name: string;
+    readonly claim: PersistentVolumeClaim;
+    readonly storageClass: StorageClass;
+  },
 ): Promise<string> {
-  const { spec = {} } = of.claim;
-  const { parameters, mountOptions, allowedTopologies = [] } = of.storageClass;
+  const { spec = {} } = request.claim;
+  const { parameters, mountOptions, allowedTopologies = [] } = request.storageClass;
   if (spec.selector !== undefined) throw new CloudError('claim Selector is not supported');
   if (spec.volumeAttributesClassName) throw new CloudError('volumeAttributesClassName is not supported');
   if (allowedTopologies.length > 0)
     throw new CloudError('allowedTopologies is not supported: every node can attach every disk');
-  const source = sourceOf(context, of.claim);
+  const source = cloneSourceOf(context, request.claim);
   const { volume } = await context.csi.createVolume({
-    name: of.name,
+    name: request.name,
     capacityRange: { requiredBytes: Math.ceil(quantityValue(spec.resources?.requests?.storage)) },
     volumeCapabilities: [capabilityOf({ ...spec, mountOptions })],
     parameters,
@@ -82,7 +86,10 @@ async function createDisk(
 }
 
 /** Returns the disk that the claim is to be a clone of. Throws CloudError. */
-function sourceOf(context: VolumeContext, { metadata, spec }: PersistentVolumeClaim): string | undefined {
+function cloneSourceOf(
+  context: VolumeContext,
+  { metadata, spec }: PersistentVolumeClaim,
+): string | undefined {
   const source = spec?.dataSourceRef ?? spec?.dataSource;
   if (source === undefined) return undefined;
   if (source.kind !== claimKind.kind || source.apiGroup)

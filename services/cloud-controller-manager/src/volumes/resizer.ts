@@ -5,7 +5,7 @@ import {
   quantityValue,
 } from '@kubelab/api';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
-import { recorderFor, refusalOf, retry, type VolumeContext } from './context.js';
+import { failureMessageOf, recorderFor, retry, type VolumeContext } from './context.js';
 import { claimKind, volumeKind } from './kinds.js';
 
 /**
@@ -23,14 +23,14 @@ export async function resize(
   if (!isBound || compareQuantities(wanted, claim.status?.capacity?.storage ?? wanted) <= 0) return undefined;
   const record = recorderFor(context, claim, call);
   const { name } = volume.metadata;
-  const had = volume.spec?.capacity?.storage ?? '0';
-  const capacity = { storage: compareQuantities(wanted, had) > 0 ? wanted : had };
+  const currentSize = volume.spec?.capacity?.storage ?? '0';
+  const capacity = { storage: compareQuantities(wanted, currentSize) > 0 ? wanted : currentSize };
   record('Normal', 'Resizing', `External resizer is resizing volume ${name}`);
   try {
     const capacityRange = { requiredBytes: Math.ceil(quantityValue(capacity.storage)) };
     await csi.controllerExpandVolume({ volumeId: volume.spec?.csi?.volumeHandle, capacityRange });
   } catch (error) {
-    const message = `resize volume "${name}" by resizer "${context.driver}" failed: ${refusalOf(error)}`;
+    const message = `resize volume "${name}" by resizer "${context.driver}" failed: ${failureMessageOf(error)}`;
     record('Warning', 'VolumeResizeFailed', message);
     return retry;
   }

@@ -3,7 +3,7 @@ import { type CallContext, isNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf, controllerReference } from '../owners.js';
 
-export interface Claim<T extends KubeObject> {
+export interface OwnershipClaim<T extends KubeObject> {
   readonly owner: KubeObject;
   readonly ownerKind: KindInfo;
   readonly selector: SelectorLike | undefined;
@@ -23,7 +23,7 @@ export interface Claim<T extends KubeObject> {
  */
 export async function claimObjects<T extends KubeObject>(
   context: ControllerContext,
-  claim: Claim<T>,
+  claim: OwnershipClaim<T>,
   call: CallContext,
 ): Promise<T[]> {
   const { owner, selector, candidates, isMember } = claim;
@@ -41,7 +41,7 @@ export async function claimObjects<T extends KubeObject>(
       continue;
     }
     if (isOwnerDeleted || !selected || metadata.deletionTimestamp !== undefined) continue;
-    mayAdopt ??= isStillThere(context, claim, call);
+    mayAdopt ??= ownerStillExists(context, claim, call);
     if (!(await mayAdopt)) continue;
     const adopted = await adopt(context, claim, object, call);
     if (adopted !== undefined) owned.push(adopted);
@@ -49,9 +49,9 @@ export async function claimObjects<T extends KubeObject>(
   return owned;
 }
 
-async function isStillThere<T extends KubeObject>(
+async function ownerStillExists<T extends KubeObject>(
   context: ControllerContext,
-  { owner, ownerKind }: Claim<T>,
+  { owner, ownerKind }: OwnershipClaim<T>,
   call: CallContext,
 ): Promise<boolean> {
   const { namespace, name, uid } = owner.metadata;
@@ -66,7 +66,7 @@ async function isStillThere<T extends KubeObject>(
 
 async function adopt<T extends KubeObject>(
   context: ControllerContext,
-  { kind, owner, ownerKind, finalizer }: Claim<T>,
+  { kind, owner, ownerKind, finalizer }: OwnershipClaim<T>,
   { metadata }: T,
   call: CallContext,
 ): Promise<T | undefined> {
@@ -75,12 +75,12 @@ async function adopt<T extends KubeObject>(
   const finalizers =
     finalizer === undefined ? undefined : [...new Set([finalizer, ...(metadata.finalizers ?? [])])];
   const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  return unlessGone(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
+  return ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
 }
 
 async function release<T extends KubeObject>(
   context: ControllerContext,
-  { kind, owner, finalizer }: Claim<T>,
+  { kind, owner, finalizer }: OwnershipClaim<T>,
   { metadata }: T,
   call: CallContext,
 ): Promise<void> {
@@ -90,11 +90,11 @@ async function release<T extends KubeObject>(
   );
   const finalizers = metadata.finalizers?.filter((entry) => entry !== finalizer);
   const patch = { metadata: { uid, resourceVersion, ownerReferences, finalizers } };
-  await unlessGone(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
+  await ignoringNotFound(context.client.for<T>(kind).patch({ namespace, name }, 'merge', patch, call));
 }
 
 /** Returns undefined if the object no longer exists, in which case nothing is left to do. */
-export async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
+export async function ignoringNotFound<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {

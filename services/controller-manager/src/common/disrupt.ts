@@ -1,7 +1,7 @@
 import { conditionPatch, type Pod, podKind } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
-import { unlessGone } from './claim.js';
+import { ignoringNotFound } from './claim.js';
 
 /** Sets the condition DisruptionTarget, then deletes the pod. Returns false if it was already gone. */
 export async function disrupt(
@@ -15,7 +15,8 @@ export async function disrupt(
   const condition = { type: 'DisruptionTarget', status: 'True', observedGeneration: generation, ...why };
   const status = conditionPatch(pod.status?.conditions, condition, world.clock.nowMs());
   const target = { namespace, name, subresource: 'status' };
-  if (!(await unlessGone(pods.patch(target, 'strategic', { metadata: { uid }, status }, call)))) return false;
-  await unlessGone(pods.delete({ namespace, name }, { preconditions: { uid } }, call));
+  if (!(await ignoringNotFound(pods.patch(target, 'strategic', { metadata: { uid }, status }, call))))
+    return false;
+  await ignoringNotFound(pods.delete({ namespace, name }, { preconditions: { uid } }, call));
   return true;
 }

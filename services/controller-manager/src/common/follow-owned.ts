@@ -3,7 +3,7 @@ import { type CallContext, type Informer, keyOf, type WorkQueue } from '@kubelab
 import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 
-export interface Owners<T extends KubeObject> {
+export interface OwnerType<T extends KubeObject> {
   readonly kind: KindInfo;
   readonly selectorOf: (owner: T) => SelectorLike | undefined;
 }
@@ -11,7 +11,7 @@ export interface Owners<T extends KubeObject> {
 /** Returns the key of an object's controller, or for an orphan the keys of all that may adopt it. */
 export function ownerKeys<T extends KubeObject>(
   informer: Informer<T>,
-  { kind, selectorOf }: Owners<T>,
+  { kind, selectorOf }: OwnerType<T>,
   object: KubeObject,
 ): string[] {
   const { namespace, labels } = object.metadata;
@@ -28,13 +28,13 @@ export function ownerKeys<T extends KubeObject>(
  */
 export function followOwned<T extends KubeObject>(
   context: ControllerContext,
-  owners: Owners<T>,
+  ownerType: OwnerType<T>,
   kind: KindInfo,
   queue: WorkQueue,
 ): void {
-  const informer = context.informer<T>(owners.kind);
+  const informer = context.informer<T>(ownerType.kind);
   const enqueue = (object: KubeObject, trace: CallContext['trace']) => {
-    for (const key of ownerKeys(informer, owners, object)) queue.add(key, trace);
+    for (const key of ownerKeys(informer, ownerType, object)) queue.add(key, trace);
   };
   context.informer(kind).handle({
     changed: (object, old, trace) => {

@@ -3,7 +3,7 @@ import type { CallContext, WorkQueue } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf } from '../owners.js';
 import type { Expectations } from './expectations.js';
-import { type Owners, ownerKeys } from './follow-owned.js';
+import { type OwnerType, ownerKeys } from './follow-owned.js';
 import { lostPodsOf } from './lost-pods.js';
 
 /**
@@ -19,34 +19,38 @@ const podsPerMs = 50;
  */
 export function followPods<T extends KubeObject>(
   context: ControllerContext,
-  owners: Owners<T>,
+  ownerType: OwnerType<T>,
   queue: WorkQueue,
   expectations: Expectations,
 ): void {
-  const { kind } = owners;
+  const { kind } = ownerType;
   const informer = context.informer<T>(kind);
   const pods = context.informer<Pod>(podKind);
   lostPodsOf(context);
-  const lookAgain = (key: string, trace: CallContext['trace']) => {
+  const enqueue = (key: string, trace: CallContext['trace']) => {
     if (pods.size < manyPods) queue.add(key, trace);
     else queue.addAfter(key, pods.size / podsPerMs, trace);
   };
-  const seen = (pod: Pod, how: 'created' | 'changed' | 'deleted', trace: CallContext['trace']) => {
-    for (const key of ownerKeys(informer, owners, pod)) {
-      if (how === 'created' && controllerOf(pod) !== undefined) expectations.created(key);
-      if (how === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
+  const onPodEvent = (
+    pod: Pod,
+    eventType: 'created' | 'changed' | 'deleted',
+    trace: CallContext['trace'],
+  ) => {
+    for (const key of ownerKeys(informer, ownerType, pod)) {
+      if (eventType === 'created' && controllerOf(pod) !== undefined) expectations.created(key);
+      if (eventType === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
         expectations.deleted(key, pod.metadata.uid ?? '');
-      lookAgain(key, trace);
+      enqueue(key, trace);
     }
   };
   pods.handle({
     changed: (pod, old, trace) => {
-      seen(pod, old === undefined ? 'created' : 'changed', trace);
+      onPodEvent(pod, old === undefined ? 'created' : 'changed', trace);
       const before = old === undefined ? undefined : controllerOf(old);
       // The previous owner has lost this pod, and may need a replacement.
       if (before?.kind === kind.kind && before.uid !== controllerOf(pod)?.uid)
         queue.add(`${pod.metadata.namespace}/${before.name}`, trace);
     },
-    deleted: (pod, trace) => seen(pod, 'deleted', trace),
+    deleted: (pod, trace) => onPodEvent(pod, 'deleted', trace),
   });
 }

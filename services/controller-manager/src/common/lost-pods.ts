@@ -43,19 +43,24 @@ export class LostPods {
   /** By the uid of the pod, oldest first. */
   readonly #losses = new Map<string, Loss>();
   /** Uids of pods that their owner is deleting itself. */
-  readonly #unwanted = new Set<string>();
+  readonly #deletedByOwner = new Set<string>();
 
   constructor(context: ControllerContext, pods: Informer<Pod>) {
     this.#context = context;
     pods.handle({
       changed: (pod, old) => {
-        if (!isActive(pod) && (old === undefined || isActive(old))) this.#lose(pod, old === undefined);
-        if (old !== undefined && isOver(pod) && !isOver(old) && pod.metadata.deletionTimestamp === undefined)
+        if (!isActive(pod) && (old === undefined || isActive(old))) this.#recordLoss(pod, old === undefined);
+        if (
+          old !== undefined &&
+          isTerminal(pod) &&
+          !isTerminal(old) &&
+          pod.metadata.deletionTimestamp === undefined
+        )
           this.#recordEnd(pod, `has ${pod.status?.phase === 'Failed' ? 'failed' : 'finished'}`);
       },
       deleted: (pod) => {
-        if (isActive(pod)) this.#lose(pod, false);
-        this.#unwanted.delete(pod.metadata.uid ?? '');
+        if (isActive(pod)) this.#recordLoss(pod, false);
+        this.#deletedByOwner.delete(pod.metadata.uid ?? '');
         this.#recordEnd(pod, 'is gone');
       },
     });
@@ -63,7 +68,7 @@ export class LostPods {
 
   /** Call it before an owner deletes one of its pods. */
   unwanted({ metadata }: Pod): void {
-    this.#unwanted.add(metadata.uid ?? '');
+    this.#deletedByOwner.add(metadata.uid ?? '');
   }
 
   /** Records a pod that was created at `timeMs`, as the replacement of a lost one if there is any. */
@@ -72,18 +77,18 @@ export class LostPods {
     pod: Pod,
     { timeMs, trace }: { timeMs?: number | undefined; trace?: string | undefined },
   ): void {
-    const loss = this.#take(owner, pod);
+    const loss = this.#takeLoss(owner, pod);
     const inferred = loss?.isOld === true ? true : undefined;
     const kinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
     const subject = podSubject(loss?.pod ?? pod);
     const causes = kinds.map((kind): StepCause => ({ kind, subject, inferred, otherwise: true }));
     // A StatefulSet reuses the name, so the old pod's removal is a cause too.
     if (loss?.pod.metadata.name === pod.metadata.name) causes.unshift({ kind: 'pod.removed', subject });
-    const instead = loss === undefined ? '' : `, in place of ${loss.pod.metadata.name}`;
+    const replacementText = loss === undefined ? '' : `, in place of ${loss.pod.metadata.name}`;
     this.#context.tracer?.step({
       kind: 'pod.created',
       subject: podSubject(pod),
-      text: `creates pod ${keyOf(pod)} for ${controllerOf(pod)?.kind} ${owner.metadata.name}${instead}`,
+      text: `creates pod ${keyOf(pod)} for ${controllerOf(pod)?.kind} ${owner.metadata.name}${replacementText}`,
       causes: loss === undefined ? [] : causes,
       wait: loss !== undefined && controllerOf(pod)?.kind === 'Job' ? jobBackOff : undefined,
       timeMs,
@@ -91,7 +96,7 @@ export class LostPods {
     });
   }
 
-  #take({ metadata }: KubeObject, pod: Pod): Loss | undefined {
+  #takeLoss({ metadata }: KubeObject, pod: Pod): Loss | undefined {
     const oldestMs = this.#context.world.clock.monotonicMs() - replacedWithinMs;
     const hasFixedName = controllerOf(pod)?.kind === 'StatefulSet';
     for (const [uid, loss] of this.#losses) {
@@ -104,12 +109,12 @@ export class LostPods {
     return undefined;
   }
 
-  #lose(pod: Pod, isOld: boolean): void {
+  #recordLoss(pod: Pod, isOld: boolean): void {
     const { uid = '', namespace = '', name, deletionTimestamp } = pod.metadata;
     const owner = controllerOf(pod)?.uid;
     // A pod that succeeded needs no replacement. One that had failed before this term already has one.
     const isDone = (pod.status?.phase === 'Succeeded' || isOld) && deletionTimestamp === undefined;
-    if (owner === undefined || isDone || this.#unwanted.has(uid)) return;
+    if (owner === undefined || isDone || this.#deletedByOwner.has(uid)) return;
     const atMs = this.#context.world.clock.monotonicMs();
     this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, atMs, isOld });
     const [oldest = ''] = this.#losses.keys();
@@ -130,6 +135,6 @@ export class LostPods {
   }
 }
 
-function isOver({ status }: Pod): boolean {
+function isTerminal({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }

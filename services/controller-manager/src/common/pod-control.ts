@@ -6,7 +6,7 @@ import {
   type PodTemplateSpec,
   podKind,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceEnding, mayHaveHappened } from '@kubelab/client';
+import { type CallContext, isNamespaceTerminating, mayHaveHappened } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerReference } from '../owners.js';
 import { lostPodsOf } from './lost-pods.js';
@@ -17,7 +17,7 @@ export const burstMax = 500;
  * Limit of concurrent creations. More would exceed the apiserver's limit of concurrent requests, and
  * rejected requests wait for a second.
  */
-const underWayMax = 64;
+const inFlightMax = 64;
 /**
  * Only this many pods of a burst continue the trace of its cause. More would add no information, and each
  * span has a cost in every component.
@@ -68,7 +68,7 @@ export async function createPod(
     if (!(error instanceof ApiError)) throw error;
     const message = `Error creating: ${error.message}`;
     // A namespace that is being deleted rejects new pods. This needs no Event.
-    if (isNamespaceEnding(error)) return error;
+    if (isNamespaceTerminating(error)) return error;
     context.events.record(owner, { type: 'Warning', reason: 'FailedCreate', message, trace });
     const { namespace, name } = owner.metadata;
     context.log.info(
@@ -106,18 +106,18 @@ async function deletePod(
   }
 }
 
-/** Deletes pods concurrently. Calls `notDeleted` for each failure, and returns the first. */
+/** Deletes pods concurrently. Calls `onNotDeleted` for each failure, and returns the first. */
 export async function deletePods(
   context: ControllerContext,
   owner: KubeObject,
   pods: readonly Pod[],
   call: CallContext,
-  notDeleted: (uid: string) => void,
+  onNotDeleted: (uid: string) => void,
 ): Promise<ApiError | undefined> {
   const failures = await Promise.all(
     pods.map(async (pod) => {
       const failure = await deletePod(context, owner, pod, call);
-      if (failure !== undefined) notDeleted(pod.metadata.uid ?? '');
+      if (failure !== undefined) onNotDeleted(pod.metadata.uid ?? '');
       return failure;
     }),
   );
@@ -126,14 +126,14 @@ export async function deletePods(
 
 /**
  * Creates 1, 2, 4, ... 64 pods at a time, so that a creation that cannot succeed fails once instead of five
- * hundred times. Calls `notMade` for each expected pod that was certainly not created. If a response was
+ * hundred times. Calls `onNotCreated` for each expected pod that was certainly not created. If a response was
  * lost, the pod may still appear.
  */
 export async function slowStart<T>(
   items: readonly T[],
   call: CallContext,
   create: (item: T, call: CallContext) => Promise<ApiError | undefined>,
-  notMade: () => void,
+  onNotCreated: () => void,
 ): Promise<ApiError | undefined> {
   const { trace: _, ...untraced } = call;
   const count = items.length;
@@ -145,10 +145,10 @@ export async function slowStart<T>(
     const failures = (await Promise.all(calls)).filter((failure) => failure !== undefined);
     const [first] = failures;
     done += size;
-    batch = Math.min(2 * batch, underWayMax);
+    batch = Math.min(2 * batch, inFlightMax);
     if (first === undefined) continue;
     const failed = failures.filter((failure) => !mayHaveHappened(failure)).length;
-    for (let missing = failed + count - done; missing > 0; missing -= 1) notMade();
+    for (let missing = failed + count - done; missing > 0; missing -= 1) onNotCreated();
     return first;
   }
   return undefined;

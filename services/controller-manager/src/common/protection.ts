@@ -1,7 +1,7 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
 import { type CallContext, keyOf, type Reconcile, type WorkQueue } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
-import { unlessGone } from './claim.js';
+import { ignoringNotFound } from './claim.js';
 
 interface Protection<T> {
   readonly kind: KindInfo;
@@ -31,7 +31,7 @@ export function protect<T extends KubeObject>(
     const finalizers = isDeleted(object)
       ? known.filter((entry) => entry !== finalizer)
       : [...known, finalizer];
-    await unlessGone(
+    await ignoringNotFound(
       context.client
         .for(kind)
         .patch(object.metadata, 'merge', { metadata: { resourceVersion, finalizers } }, call),

@@ -11,7 +11,7 @@ import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerRevisionKind, daemonSetKind } from '../kinds.js';
 import { controllerReference } from '../owners.js';
-import { claimObjects, unlessGone } from './claim.js';
+import { claimObjects, ignoringNotFound } from './claim.js';
 import { isSameTemplate } from './templates.js';
 
 /** The label with which pods name their revision. Revisions of DaemonSets have it too. */
@@ -152,6 +152,6 @@ export async function truncateHistory(
   for (const { metadata } of excess) {
     const { namespace, name, uid } = metadata;
     const client = context.client.for(controllerRevisionKind);
-    await unlessGone(client.delete({ namespace, name }, { preconditions: { uid } }, call));
+    await ignoringNotFound(client.delete({ namespace, name }, { preconditions: { uid } }, call));
   }
 }

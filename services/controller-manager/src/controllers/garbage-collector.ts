@@ -9,16 +9,16 @@ import {
   servesKind,
 } from '@kubelab/api';
 import type { CallContext, WorkQueue } from '@kubelab/client';
-import { unlessGone } from '../common/claim.js';
+import { ignoringNotFound } from '../common/claim.js';
 import type { Controller, ControllerContext } from '../controller.js';
 import { findCustomKind, followCustomKinds } from '../custom-kinds.js';
 
 const foreground = 'foregroundDeletion';
 const orphan = 'orphan';
 /** Events are left out: they have no owners or dependents, and there are many. */
-const collected = kinds.filter(({ kind }) => kind !== 'Event');
+const collectedKinds = kinds.filter(({ kind }) => kind !== 'Event');
 
-interface Node {
+interface GraphNode {
   readonly kind: KindInfo;
   readonly object: KubeObject;
 }
@@ -45,7 +45,7 @@ export const garbageCollector: Controller = {
   workers: 2,
   start: (context, queue) => {
     const graph = new Graph(context, queue);
-    for (const kind of collected) if (servesKind(context.world, kind)) graph.follow(kind);
+    for (const kind of collectedKinds) if (servesKind(context.world, kind)) graph.follow(kind);
     followCustomKinds(context, {
       came: (kind) => {
         graph.follow(kind);
@@ -59,7 +59,8 @@ export const garbageCollector: Controller = {
     return async (uid, call) => {
       const node = graph.node(uid);
       if (node === undefined) return undefined;
-      if (isBeingDeleted(node.object)) await finishOwner(context, queue, node, graph.dependents(uid), call);
+      if (isBeingDeleted(node.object))
+        await processFinalizers(context, queue, node, graph.dependents(uid), call);
       else await collect(context, graph, node, call);
       return undefined;
     };
@@ -70,7 +71,7 @@ export const garbageCollector: Controller = {
 class Graph {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
-  readonly #nodes = new Map<string, Node>();
+  readonly #nodes = new Map<string, GraphNode>();
   readonly #dependents = new Map<string, Set<string>>();
   /**
    * The kinds of deleted objects that still have dependents. A custom kind may be removed together with its
@@ -83,11 +84,11 @@ class Graph {
     this.#queue = queue;
   }
 
-  node(uid: string): Node | undefined {
+  node(uid: string): GraphNode | undefined {
     return this.#nodes.get(uid);
   }
 
-  dependents(uid: string): Node[] {
+  dependents(uid: string): GraphNode[] {
     return [...(this.#dependents.get(uid) ?? [])].flatMap(
       (dependentUid) => this.#nodes.get(dependentUid) ?? [],
     );
@@ -153,11 +154,11 @@ class Graph {
 }
 
 /** Does the work that an object's finalizers wait for. */
-async function finishOwner(
+async function processFinalizers(
   context: ControllerContext,
   queue: WorkQueue,
-  { kind, object }: Node,
-  dependents: readonly Node[],
+  { kind, object }: GraphNode,
+  dependents: readonly GraphNode[],
   call: CallContext,
 ): Promise<void> {
   const uid = object.metadata.uid ?? '';
@@ -165,7 +166,7 @@ async function finishOwner(
     for (const dependent of dependents) await dropOwners(context, dependent, [uid], call);
     await removeFinalizer(context, { kind, object }, orphan, call);
   } else if (finalizersOf(object).includes(foreground)) {
-    const blocks = (dependent: Node) =>
+    const blocks = (dependent: GraphNode) =>
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
     const blocking = dependents.filter(blocks);
     if (blocking.length === 0) await removeFinalizer(context, { kind, object }, foreground, call);
@@ -183,17 +184,17 @@ async function finishOwner(
 async function collect(
   context: ControllerContext,
   graph: Graph,
-  node: Node,
+  node: GraphNode,
   call: CallContext,
 ): Promise<void> {
   const owners = ownersOf(node.object);
   const states = new Map<string, OwnerState>();
-  for (const owner of owners) states.set(owner.uid, await stateOf(context, graph, node, owner, call));
+  for (const owner of owners) states.set(owner.uid, await ownerStateOf(context, graph, node, owner, call));
   const has = (state: OwnerState) => [...states.values()].includes(state);
   if (owners.length === 0 || has('unknown')) return;
   if (has('solid')) {
-    const useless = [...states].flatMap(([uid, state]) => (state === 'solid' ? [] : [uid]));
-    if (useless.length > 0) await dropOwners(context, node, useless, call);
+    const staleOwnerUids = [...states].flatMap(([uid, state]) => (state === 'solid' ? [] : [uid]));
+    if (staleOwnerUids.length > 0) await dropOwners(context, node, staleOwnerUids, call);
     return;
   }
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
@@ -202,21 +203,21 @@ async function collect(
   // Objects that own each other would wait for each other forever, so clear blockOwnerDeletion. The patch
   // triggers another reconciliation.
   if (isChain && blocks && dependents.some(({ object }) => waitsForDependents(object))) {
-    const free = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
-    await patchOwners(context, node, free, call);
-  } else await remove(context, node, isChain ? 'Foreground' : ownPolicy(node.object), call);
+    const nonBlocking = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
+    await patchOwners(context, node, nonBlocking, call);
+  } else await remove(context, node, isChain ? 'Foreground' : propagationPolicyOf(node.object), call);
 }
 
 /** A finalizer selects in advance what happens to an object's dependents. */
-function ownPolicy(object: KubeObject): string {
+function propagationPolicyOf(object: KubeObject): string {
   if (finalizersOf(object).includes(orphan)) return 'Orphan';
   return finalizersOf(object).includes(foreground) ? 'Foreground' : 'Background';
 }
 
-async function stateOf(
+async function ownerStateOf(
   context: ControllerContext,
   graph: Graph,
-  { kind, object }: Node,
+  { kind, object }: GraphNode,
   owner: OwnerReference,
   call: CallContext,
 ): Promise<OwnerState> {
@@ -244,7 +245,7 @@ async function stateOf(
   const found =
     known?.kind === ownerKind && known.object.metadata.name === owner.name
       ? known.object
-      : await unlessGone(context.client.for(ownerKind).get(target, owner.name, call));
+      : await ignoringNotFound(context.client.for(ownerKind).get(target, owner.name, call));
   if (found === undefined || found.metadata.uid !== owner.uid) return 'absent';
   return waitsForDependents(found) ? 'waiting' : 'solid';
 }
@@ -260,18 +261,18 @@ function kindOf(context: ControllerContext, { apiVersion, kind }: OwnerReference
 /** Deletes the object only if it is unchanged, because it may have got another owner in the meantime. */
 async function remove(
   context: ControllerContext,
-  { kind, object }: Node,
+  { kind, object }: GraphNode,
   propagationPolicy: string,
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
   const options = { propagationPolicy, preconditions: { uid, resourceVersion } };
-  await unlessGone(context.client.for(kind).delete({ namespace, name }, options, call));
+  await ignoringNotFound(context.client.for(kind).delete({ namespace, name }, options, call));
 }
 
 function dropOwners(
   context: ControllerContext,
-  node: Node,
+  node: GraphNode,
   uids: readonly string[],
   call: CallContext,
 ): Promise<void> {
@@ -281,23 +282,23 @@ function dropOwners(
 
 async function patchOwners(
   context: ControllerContext,
-  { kind, object }: Node,
+  { kind, object }: GraphNode,
   ownerReferences: readonly OwnerReference[],
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
   const patch = { metadata: { uid, resourceVersion, ownerReferences } };
-  await unlessGone(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
+  await ignoringNotFound(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
 }
 
 async function removeFinalizer(
   context: ControllerContext,
-  { kind, object }: Node,
+  { kind, object }: GraphNode,
   finalizer: string,
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid, resourceVersion } = object.metadata;
   const finalizers = finalizersOf(object).filter((entry) => entry !== finalizer);
   const patch = { metadata: { uid, resourceVersion, finalizers } };
-  await unlessGone(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
+  await ignoringNotFound(context.client.for(kind).patch({ namespace, name }, 'merge', patch, call));
 }

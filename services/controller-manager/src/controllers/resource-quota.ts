@@ -1,7 +1,6 @@
 import {
   ApiError,
   addResources,
-  changingScopes,
   countedBy,
   deepEqual,
   type KindInfo,
@@ -10,6 +9,7 @@ import {
   kindsOf,
   knownKind,
   matchesQuotaScopes,
+  mutableScopeFields,
   quotaUsage,
   type ResourceQuota,
   type Resources,
@@ -50,17 +50,17 @@ export const resourceQuotaController: Controller = {
   workers: 2,
   start: (context, queue) => {
     const quotas = context.informer<ResourceQuota>(knownKind('', 'v1', 'ResourceQuota'));
-    const follow = follower(context, (namespace, kind) => {
+    const watchUsage = follower(context, (namespace, kind) => {
       for (const quota of quotas.list())
-        if (quota.metadata.namespace === namespace && concerns(quota, kind))
+        if (quota.metadata.namespace === namespace && limitsKind(quota, kind))
           queue.addAfter(keyOf(quota), settleMs);
     });
-    for (const kind of watched) follow(kind);
+    for (const kind of watched) watchUsage(kind);
     const served = new Set(kindsOf(context.world));
     const countedKinds = (quota: ResourceQuota) =>
-      [...served].filter((kind) => kind.namespaced && concerns(quota, kind));
+      [...served].filter((kind) => kind.namespaced && limitsKind(quota, kind));
     const recountFor = (kind: KindInfo) => {
-      for (const quota of quotas.list()) if (concerns(quota, kind)) queue.add(keyOf(quota));
+      for (const quota of quotas.list()) if (limitsKind(quota, kind)) queue.add(keyOf(quota));
     };
     followCustomKinds(context, {
       came: (kind) => {
@@ -82,34 +82,34 @@ export const resourceQuotaController: Controller = {
     return async (key, call) => {
       const quota = quotas.get(key);
       if (quota === undefined) return undefined;
-      for (const kind of countedKinds(quota)) follow(kind);
+      for (const kind of countedKinds(quota)) watchUsage(kind);
       return recount(context, quota, countedKinds, call);
     };
   },
 };
 
-/** Calls `freed` for each object that is deleted or whose usage or scopes have changed. */
+/** Calls `onUsageChange` for each object that is deleted or whose usage or scopes have changed. */
 function follower(
   context: ControllerContext,
-  freed: (namespace: string, kind: KindInfo) => void,
+  onUsageChange: (namespace: string, kind: KindInfo) => void,
 ): (kind: KindInfo) => void {
   const followed = new WeakSet<KindInfo>();
   return (kind) => {
     if (followed.has(kind)) return;
     followed.add(kind);
     const namespaceOf = (object: KubeObject) => object.metadata.namespace ?? '';
-    const chargeOf = (object: KubeObject) => [quotaUsage(kind, object), changingScopes(kind, object)];
+    const chargeOf = (object: KubeObject) => [quotaUsage(kind, object), mutableScopeFields(kind, object)];
     context.informer<KubeObject>(kind).handle({
       changed: (object, old) => {
         if (old !== undefined && !deepEqual(chargeOf(object), chargeOf(old)))
-          freed(namespaceOf(object), kind);
+          onUsageChange(namespaceOf(object), kind);
       },
-      deleted: (object) => freed(namespaceOf(object), kind),
+      deleted: (object) => onUsageChange(namespaceOf(object), kind),
     });
   };
 }
 
-function concerns({ spec }: ResourceQuota, kind: KindInfo): boolean {
+function limitsKind({ spec }: ResourceQuota, kind: KindInfo): boolean {
   return Object.keys(spec?.hard ?? {}).some((name) => countedBy(name, kind));
 }
 

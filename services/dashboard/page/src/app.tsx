@@ -1,7 +1,7 @@
 import { computed, useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import './styles/frame.css';
-import { fetchView, type Lazy, LazyView } from './lazy.js';
+import { type Lazy, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
 import { guidePath, hasOnlyCustomMaterial, isAtGuide } from './learn/open-guide.js';
 import { components, connection, startLive } from './live/live.js';
@@ -25,14 +25,14 @@ const startup: Lazy = { title: 'The cluster', load: () => import('./workbench/st
 const workbench: Lazy = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
 
 /** The cluster of this tab starts, replays or has failed. A guide can be read meanwhile. */
-const isClusterAway = computed(
+const isClusterUnavailable = computed(
   () => tab.value !== undefined && (session.value === undefined || tab.value.phase.value.type !== 'ready'),
 );
 
 export function App() {
   useEffect(() => {
     if (tab.value === undefined) return;
-    fetchView(workbench);
+    preloadView(workbench);
     if (location.hash === '') go(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
   }, []);
   useEffect(() => {
@@ -42,7 +42,7 @@ export function App() {
   if (session.value === undefined && tab.value === undefined) return <div class="loading" aria-busy="true" />;
   if (session.value === null) return <SignIn />;
   const guideView = guidePath.value === undefined ? undefined : viewOf(guidePath.value);
-  const isGuided = guideView !== undefined && refusalOf(guideView) === undefined;
+  const isGuided = guideView !== undefined && unavailableNotice(guideView) === undefined;
   return (
     <div class={`frame ${isGuided ? 'frame-guided' : ''}`}>
       <button type="button" class="skip button" onClick={() => document.getElementById('main')?.focus()}>
@@ -54,14 +54,14 @@ export function App() {
           <LazyView view={guide} />
         </aside>
       ) : null}
-      {isClusterAway.value ? (
+      {isClusterUnavailable.value ? (
         <main id="main" class="content startup prose" tabIndex={-1}>
           <LazyView view={startup} />
         </main>
       ) : (
         <Content />
       )}
-      {tab.value === undefined || isClusterAway.value ? null : <LazyView view={workbench} />}
+      {tab.value === undefined || isClusterUnavailable.value ? null : <LazyView view={workbench} />}
     </div>
   );
 }
@@ -106,7 +106,7 @@ const currentEntry = computed(() => {
 
 /** An entry leads to its first view that this user can have in this cluster. */
 function targetOf({ views }: MenuEntry): string {
-  return `#${(views.find((view) => refusalOf(view) === undefined) ?? views[0])?.path}`;
+  return `#${(views.find((view) => unavailableNotice(view) === undefined) ?? views[0])?.path}`;
 }
 
 function Navigation() {
@@ -131,7 +131,7 @@ function Navigation() {
       </ul>
       <div class="nav-foot">
         {session.value?.operator === true ? <Health /> : null}
-        {session.value?.operator === true && !isClusterAway.value ? <ServiceHealth /> : null}
+        {session.value?.operator === true && !isClusterUnavailable.value ? <ServiceHealth /> : null}
         <ThemeSwitch />
         <p class="nav-user" title={session.value?.groups.join(', ')}>
           {session.value?.user}
@@ -188,7 +188,11 @@ function Content() {
       <ViewTabs current={view} />
       <ClusterBanner />
       <ObjectsBanner />
-      {view === undefined ? <Nothing /> : (refusalOf(view) ?? <LazyView key={view.path} view={view} />)}
+      {view === undefined ? (
+        <NotFound />
+      ) : (
+        (unavailableNotice(view) ?? <LazyView key={view.path} view={view} />)
+      )}
     </main>
   );
 }
@@ -199,7 +203,7 @@ function ViewTabs({ current }: { readonly current: View | undefined }) {
   if (entry === undefined || entry.views.length === 1 || isAtGuide.value) return null;
   return (
     <nav class="view-tabs" aria-label={entry.title}>
-      {entry.views.filter(exists).map((view) => (
+      {entry.views.filter(isViewEnabled).map((view) => (
         <a key={view.path} href={`#${view.path}`} aria-current={view === current ? 'page' : undefined}>
           {view.title}
         </a>
@@ -208,12 +212,12 @@ function ViewTabs({ current }: { readonly current: View | undefined }) {
   );
 }
 
-function exists(view: View): boolean {
+function isViewEnabled(view: View): boolean {
   if (hasOnlyCustomMaterial && ['/start', '/course'].includes(view.path)) return false;
   return view.isOnlyInTab !== true || tab.value !== undefined;
 }
 
-function Nothing() {
+function NotFound() {
   return (
     <Notice title="Page not found">
       <a href="#/">Go to the topology</a>
@@ -222,8 +226,8 @@ function Nothing() {
 }
 
 /** Returns a notice if this user or this cluster cannot have the view. */
-function refusalOf(view: View) {
-  if (!exists(view)) return <Nothing />;
+function unavailableNotice(view: View) {
+  if (!isViewEnabled(view)) return <NotFound />;
   if (view.needs !== undefined && session.value?.isTestCluster === true)
     return (
       <Notice title={`${view.title}: not available in a test cluster`}>

@@ -21,14 +21,14 @@ export function openServerSocket(path: string, protocols: readonly string[] = []
   const token = localStorage.getItem(storageKey);
   // Without a session, a client certificate may be sufficient.
   if (token === null) return new WebSocket(url, [...protocols]);
-  const sealed = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  const encoded = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   return new WebSocket(url, [
     ...(protocols.length === 0 ? [pageProtocol] : protocols),
-    `${bearerProtocol}${sealed}`,
+    `${bearerProtocol}${encoded}`,
   ]);
 }
 
-export function remember(session: string): void {
+export function storeSession(session: string): void {
   localStorage.setItem(storageKey, session);
 }
 

@@ -22,30 +22,30 @@ function load(view: Lazy): ReturnType<Lazy['load']> {
 }
 
 /** Starts loading a view that will be shown soon. LazyView reports errors. */
-export function fetchView(view: Lazy | undefined): void {
+export function preloadView(view: Lazy | undefined): void {
   if (view !== undefined) load(view).catch(() => undefined);
 }
 
 /** Shows a view, which is loaded on first use. */
 export function LazyView({ view }: { readonly view: Lazy }) {
-  const now = useSignal(loaded.get(view));
+  const current = useSignal(loaded.get(view));
   const error = useSignal('');
   useEffect(() => {
-    let gone = false;
-    now.value = loaded.get(view);
+    let isCancelled = false;
+    current.value = loaded.get(view);
     error.value = '';
-    if (now.value !== undefined) return;
+    if (current.value !== undefined) return;
     load(view).then(
       ({ default: component }) => {
         loaded.set(view, component);
-        if (!gone) now.value = component;
+        if (!isCancelled) current.value = component;
       },
       (failure: unknown) => {
-        if (!gone) error.value = messageOf(failure);
+        if (!isCancelled) error.value = messageOf(failure);
       },
     );
     return () => {
-      gone = true;
+      isCancelled = true;
     };
   }, [view]);
   if (error.value !== '')
@@ -54,6 +54,6 @@ export function LazyView({ view }: { readonly view: Lazy }) {
         {error.value}. Reload the page to try again.
       </Notice>
     );
-  const Component = loaded.get(view) ?? now.value;
+  const Component = loaded.get(view) ?? current.value;
   return Component === undefined ? <div class="loading" aria-busy="true" /> : <Component />;
 }

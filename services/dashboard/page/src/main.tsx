@@ -4,7 +4,7 @@ import './styles/base.css';
 import './styles/ui.css';
 import { render } from 'preact';
 import { App } from './app.js';
-import { fetchView } from './lazy.js';
+import { preloadView } from './lazy.js';
 import { route } from './router.js';
 import { reloadAfterFailedLoad } from './second-try.js';
 import { loadSession } from './session.js';
@@ -17,7 +17,7 @@ reloadAfterFailedLoad();
 const build = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.
 void (build === undefined ? loadSession() : startTab(build).then(loadSession));
-fetchView(viewOf(route.value.path));
+preloadView(viewOf(route.value.path));
 startTheme();
 const root = document.getElementById('app');
 if (root === null) throw new Error('index.html has no element #app');

@@ -8,12 +8,13 @@ const delayMs = 1_000;
 export function reloadAfterFailedLoad(): void {
   const [visit] = performance.getEntriesByType('navigation');
   if (visit instanceof PerformanceNavigationTiming && visit.type === 'reload') return;
-  let isUsed = false;
-  const used = () => {
-    isUsed = true;
+  let hasInteracted = false;
+  const onInteraction = () => {
+    hasInteracted = true;
   };
-  for (const type of ['pointerdown', 'keydown']) addEventListener(type, used, { once: true, capture: true });
-  addEventListener('vite:preloadError', () => setTimeout(() => isUsed || location.reload(), delayMs), {
+  for (const type of ['pointerdown', 'keydown'])
+    addEventListener(type, onInteraction, { once: true, capture: true });
+  addEventListener('vite:preloadError', () => setTimeout(() => hasInteracted || location.reload(), delayMs), {
     once: true,
   });
 }

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { ApiError, json } from './api.js';
-import { authorization, forget, remember } from './credentials.js';
+import { authorization, forget, storeSession } from './credentials.js';
 
 export interface Session {
   readonly user: string;
@@ -17,18 +17,18 @@ export const sessionError = signal('');
 
 /** Signs in if the page was opened with a sign-in link, then loads the session. */
 export async function loadSession(): Promise<void> {
-  let refusedLink = '';
+  let linkError = '';
   let sentAuthorization = {};
   try {
-    refusedLink = await signInByLink();
+    linkError = await signInByLink();
     sentAuthorization = authorization();
     session.value = await json<Session>('/dashboard/session');
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-    const isNobody = error instanceof ApiError && error.code === 401;
-    if (isNobody) forget(sentAuthorization);
+    const isUnauthenticated = error instanceof ApiError && error.code === 401;
+    if (isUnauthenticated) forget(sentAuthorization);
     session.value = null;
-    sessionError.value = isNobody ? refusedLink : error.message;
+    sessionError.value = isUnauthenticated ? linkError : error.message;
   }
 }
 
@@ -39,14 +39,14 @@ export async function loadSession(): Promise<void> {
 async function signInByLink(): Promise<string> {
   if (location.pathname !== '/login') return '';
   const token = new URLSearchParams(location.search).get('token');
-  let refused = '';
+  let errorMessage = '';
   try {
     const login = await json<{ session: string }>('/dashboard/login', { method: 'POST', body: { token } });
-    remember(login.session);
+    storeSession(login.session);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    refused = error.message;
+    errorMessage = error.message;
   }
   history.replaceState(null, '', `/${location.hash}`);
-  return refused;
+  return errorMessage;
 }

@@ -1,5 +1,5 @@
 import { isObject, type JsonObject } from '@kubelab/api';
-import type { ChangeList, ObjectAtRevision, ObjectPlace, TraceList } from '@kubelab/history/changes';
+import type { ChangeList, ObjectAtRevision, ObjectLocation, TraceList } from '@kubelab/history/changes';
 import { keyOf } from '@kubelab/history/object-key';
 import { type Store, StoreError } from '@kubelab/store';
 import { isSampled, traceIdOf } from '@kubelab/telemetry';
@@ -22,13 +22,13 @@ export interface HistorySources {
  * offers.
  * - `changes` { group?, resource?, namespace?, name?, after?, without? } -> { revision, changes, ... }
  * - `object` { group, resource, namespace, name, revision } -> { revision, object?, modRevision? }
- * - `between` { from, to, namespace? } -> { differences }
+ * - `differencesBetween` { from, to, namespace? } -> { differences }
  */
 export async function handleHistory(sources: HistorySources, path: string, body: unknown): Promise<unknown> {
   const fields = isObject(body) ? body : {};
-  if (path === 'changes') return changes(sources, fields);
+  if (path === 'changes') return listChanges(sources, fields);
   if (path === 'object') return objectAt(sources, fields);
-  return path === 'between' ? between(sources, fields) : undefined;
+  return path === 'between' ? differencesBetween(sources, fields) : undefined;
 }
 
 /** Handles /dashboard/traces. The response keeps the fields of earlier releases. */
@@ -43,7 +43,7 @@ export async function listTraces({ query }: Pick<HistorySources, 'query'>): Prom
   };
 }
 
-async function changes({ world, store, query }: HistorySources, { after, ...filter }: JsonObject) {
+async function listChanges({ world, store, query }: HistorySources, { after, ...filter }: JsonObject) {
   const list = (await query('changes', { ...filter, afterRevision: after ?? 0 })) as ChangeList;
   const status = await queryStore(world, (signal) => store.status({ signal }));
   const revisions = list.changes.map(({ revision }) => revision);
@@ -62,7 +62,7 @@ async function changes({ world, store, query }: HistorySources, { after, ...filt
 }
 
 /** Prefers the store, which also has writes that the history lacks, such as those of etcdctl. */
-async function between({ store, query }: HistorySources, fields: JsonObject): Promise<unknown> {
+async function differencesBetween({ store, query }: HistorySources, fields: JsonObject): Promise<unknown> {
   const { from, to } = fields;
   const namespace = typeof fields.namespace === 'string' ? fields.namespace : undefined;
   const isRevision = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
@@ -75,7 +75,7 @@ async function between({ store, query }: HistorySources, fields: JsonObject): Pr
 /** The store is queried first. It also has the states that were written before the history began. */
 async function objectAt({ world, store, query }: HistorySources, fields: JsonObject) {
   const { revision } = fields;
-  const place = placeIn(fields);
+  const place = parseObjectRef(fields);
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
     throw new WireError('invalidArgument', "'revision' must be a revision of the store");
   const key = Buffer.from(keyOf(place));
@@ -93,13 +93,13 @@ async function objectAt({ world, store, query }: HistorySources, fields: JsonObj
   }
   const [kv] = stored.kvs;
   if (kv === undefined) return { revision };
-  const object = parsed(place, kv.value);
+  const object = parseStoredObject(place, kv.value);
   const metadata = { ...propertiesOf(object.metadata), resourceVersion: String(kv.modRevision) };
   return { revision, modRevision: kv.modRevision, object: { ...object, metadata } };
 }
 
 /** Returns {} if the value is not JSON: anybody with etcdctl can write to the store. */
-function parsed(place: ObjectPlace, value: Uint8Array): JsonObject {
+function parseStoredObject(place: ObjectLocation, value: Uint8Array): JsonObject {
   try {
     return propertiesOf(JSON.parse(withoutCredentials(place, Buffer.from(value).toString())));
   } catch (error) {
@@ -128,7 +128,7 @@ async function unlessUnavailable<T>(call: Promise<T>): Promise<T | undefined> {
   }
 }
 
-function placeIn({ group, resource, namespace, name }: JsonObject): ObjectPlace {
+function parseObjectRef({ group, resource, namespace, name }: JsonObject): ObjectLocation {
   if (typeof group === 'string' && typeof resource === 'string')
     if (typeof namespace === 'string' && typeof name === 'string')
       return { group, resource, namespace, name };

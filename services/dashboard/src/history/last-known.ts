@@ -2,7 +2,7 @@ import {
   ApiError,
   builtInOf,
   type CustomResourceDefinition,
-  definitionKind,
+  crdKind,
   findResource,
   type KubeObject,
   kinds,
@@ -85,7 +85,7 @@ function selectorsOf({ labelSelector, fieldSelector }: Readonly<Record<string, u
 }
 
 async function lastKnownKinds(queryHistory: HistorySources['query']): Promise<Kind[]> {
-  const { group, resource } = definitionKind;
+  const { group, resource } = crdKind;
   const { items } = (await queryHistory('objects', {
     group,
     resource,

@@ -1,5 +1,5 @@
-import type { ObjectPlace } from '@kubelab/history/changes';
-import { placeOf } from '@kubelab/history/object-key';
+import type { ObjectLocation } from '@kubelab/history/changes';
+import { parseObjectKey } from '@kubelab/history/object-key';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 
 const prefix = Buffer.from('/registry/');
@@ -8,7 +8,7 @@ const pageKeys = 2_000;
 const keysMax = 50_000;
 const deadlineMs = 3_000;
 
-interface Difference extends ObjectPlace {
+interface Difference extends ObjectLocation {
   readonly type: 'created' | 'updated' | 'deleted';
 }
 
@@ -24,14 +24,14 @@ export async function storeDifferences(
   return differences(await revisionsOf(store, from, namespace), await revisionsOf(store, to, namespace));
 }
 
-type Placed = ReadonlyMap<string, { readonly place: ObjectPlace; readonly modRevision: number }>;
+type ObjectRevisions = ReadonlyMap<string, { readonly place: ObjectLocation; readonly modRevision: number }>;
 
 async function revisionsOf(
   store: Pick<Store, 'range'>,
   revision: number,
   namespace: string | undefined,
-): Promise<Placed> {
-  const found = new Map<string, { place: ObjectPlace; modRevision: number }>();
+): Promise<ObjectRevisions> {
+  const found = new Map<string, { place: ObjectLocation; modRevision: number }>();
   let key: Uint8Array = prefix;
   for (let read = 0; read < keysMax; ) {
     const { kvs, more } = await store.range(
@@ -45,7 +45,7 @@ async function revisionsOf(
       { deadlineMs },
     );
     for (const { key: at, modRevision } of kvs) {
-      const place = placeOf(Buffer.from(at).toString());
+      const place = parseObjectKey(Buffer.from(at).toString());
       if (place === undefined || (namespace !== undefined && place.namespace !== namespace)) continue;
       found.set(`${place.group}/${place.resource}/${place.namespace}/${place.name}`, { place, modRevision });
     }
@@ -57,7 +57,7 @@ async function revisionsOf(
   throw new StoreError('requestTooLarge', `more than ${keysMax} objects: choose a namespace or an object`);
 }
 
-function differences(before: Placed, after: Placed): Difference[] {
+function differences(before: ObjectRevisions, after: ObjectRevisions): Difference[] {
   const out: Difference[] = [];
   for (const [key, { place, modRevision }] of after) {
     const old = before.get(key);

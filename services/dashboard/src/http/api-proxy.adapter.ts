@@ -103,13 +103,13 @@ function withAccept(path: string): Pick<Target, 'path' | 'accept'> {
  * impersonate others, and does so in each request.
  */
 export function createApiProxy(options: ApiProxyOptions): ApiProxy {
-  const proxy = new Proxying(options);
+  const proxy = new UpstreamPool(options);
   return {
     serve: async (request, response, path, identity) => {
       const visitor = impersonationHeaders(identity);
       if (visitor === undefined)
         return refuse(response, { code: 403, reason: 'Forbidden', message: cannotImpersonate });
-      const body = await bodyOf(request);
+      const body = await readBody(request);
       const address = proxy.preferred;
       if (body === undefined) response.writeHead(413, dataHeaders).end();
       else if (address === undefined)
@@ -135,7 +135,7 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
   };
 }
 
-class Proxying {
+class UpstreamPool {
   readonly #options: ApiProxyOptions;
   readonly #agent: Agent;
   #lastResponsive: Address | undefined;
@@ -154,7 +154,9 @@ class Proxying {
 
   /** The apiserver that responded last is tried first, as long as it is listed. */
   get preferred(): Address | undefined {
-    return this.#apiservers.find((address) => isSame(address, this.#lastResponsive)) ?? this.#apiservers[0];
+    return (
+      this.#apiservers.find((address) => isSameAddress(address, this.#lastResponsive)) ?? this.#apiservers[0]
+    );
   }
 
   get #apiservers(): readonly Address[] {
@@ -162,15 +164,15 @@ class Proxying {
   }
 
   leave(address: Address): void {
-    if (isSame(address, this.preferred)) this.#lastResponsive = this.#next(address);
-    for (const [socket, to] of this.#sockets) if (isSame(address, to)) socket.destroy();
+    if (isSameAddress(address, this.preferred)) this.#lastResponsive = this.#next(address);
+    for (const [socket, to] of this.#sockets) if (isSameAddress(address, to)) socket.destroy();
   }
 
   attempt(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
     const { log } = this.#options;
     const upstream = this.#open(request, target);
     const dial = watchDial(upstream);
-    const limit = isStream(target.path) || request.method !== 'GET' ? undefined : giveUpLater(upstream);
+    const limit = isStream(target.path) || request.method !== 'GET' ? undefined : startReadTimeout(upstream);
     upstream.on('close', () => clearTimeout(limit));
     upstream.on('response', (reply) => {
       clearTimeout(limit);
@@ -240,13 +242,13 @@ class Proxying {
       upgrade === undefined
         ? httpsRequest({ ...common, agent: this.#agent, headers })
         : httpsRequest({ ...common, agent: false, ca, cert, key, headers: upgrading });
-    upstream.on('socket', (socket) => this.#remember(socket, address));
+    upstream.on('socket', (socket) => this.#trackSocket(socket, address));
     return upstream;
   }
 
   #next(after: Address): Address {
     const all = this.#apiservers;
-    return all[all.findIndex((address) => isSame(address, after)) + 1] ?? all[0] ?? after;
+    return all[all.findIndex((address) => isSameAddress(address, after)) + 1] ?? all[0] ?? after;
   }
 
   #nextAttempt(target: Target): Target {
@@ -254,14 +256,14 @@ class Proxying {
   }
 
   /** Tracks the socket until it closes. A kept-alive socket is passed in again for each of its requests. */
-  #remember(socket: Socket, address: Address): void {
+  #trackSocket(socket: Socket, address: Address): void {
     if (this.#sockets.has(socket)) return;
     this.#sockets.set(socket, address);
     socket.once('close', () => this.#sockets.delete(socket));
   }
 }
 
-function isSame({ host, port }: Address, other: Address | undefined): boolean {
+function isSameAddress({ host, port }: Address, other: Address | undefined): boolean {
   return host === other?.host && port === other.port;
 }
 
@@ -271,7 +273,7 @@ function isStream(path: string): boolean {
   return ['watch', 'follow'].some((name) => ['true', '1'].includes(searchParams.get(name) ?? ''));
 }
 
-function giveUpLater(upstream: ClientRequest): NodeJS.Timeout {
+function startReadTimeout(upstream: ClientRequest): NodeJS.Timeout {
   const timeoutError = new Error(`no answer within ${readTimeoutMs} ms`);
   return setTimeout(() => upstream.destroy(timeoutError), readTimeoutMs);
 }
@@ -284,14 +286,14 @@ function watchDial(upstream: ClientRequest): { connected: boolean } {
       dial.connected = true;
       return;
     }
-    const slow = () => {
+    const onTimeout = () => {
       if (!dial.connected) upstream.destroy(new Error(`no connection within ${connectTimeoutMs} ms`));
     };
-    socket.setTimeout(connectTimeoutMs, slow);
+    socket.setTimeout(connectTimeoutMs, onTimeout);
     socket.once('secureConnect', () => {
       dial.connected = true;
       socket.setTimeout(0);
-      socket.off('timeout', slow);
+      socket.off('timeout', onTimeout);
     });
   });
   return dial;
@@ -333,7 +335,7 @@ function rawHeaders(response: IncomingMessage): string {
 }
 
 /** Returns undefined if the body exceeds the apiserver's own limit. */
-async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
+async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request) {

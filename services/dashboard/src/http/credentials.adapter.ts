@@ -14,12 +14,12 @@ const bearerProtocol = 'base64url.bearer.authorization.k8s.io.';
 export function takeBearer({ headers }: CredentialRequest): string | undefined {
   const [, token] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
   const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
-  const sealed = offered.find((protocol) => protocol.startsWith(bearerProtocol));
-  if (sealed === undefined) return token;
-  const others = offered.filter((protocol) => protocol !== sealed);
+  const tokenProtocol = offered.find((protocol) => protocol.startsWith(bearerProtocol));
+  if (tokenProtocol === undefined) return token;
+  const others = offered.filter((protocol) => protocol !== tokenProtocol);
   if (others.length === 0) delete headers['sec-websocket-protocol'];
   else headers['sec-websocket-protocol'] = others.join(', ');
-  return token ?? Buffer.from(sealed.slice(bearerProtocol.length), 'base64url').toString();
+  return token ?? Buffer.from(tokenProtocol.slice(bearerProtocol.length), 'base64url').toString();
 }
 
 export function cookie({ headers }: CredentialRequest, name: string): string | undefined {

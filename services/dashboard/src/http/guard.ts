@@ -18,7 +18,7 @@ const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD']);
 const loopbackHosts: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '[::1]']);
 
 /** Returns why the request is rejected, or undefined if its origin is acceptable. */
-export function refusal(facts: RequestFacts): string | undefined {
+export function rejectionReason(facts: RequestFacts): string | undefined {
   const { method, secure, host, origin, upgrade, certificate } = facts;
   if (!secure && !loopbackHosts.has(host.replace(/:\d+$/, '')))
     return `'${host}' is not a local host name: over plain HTTP, the dashboard accepts only local browsers`;

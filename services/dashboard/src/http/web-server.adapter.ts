@@ -24,7 +24,7 @@ import type { Sessions } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, bestEncoding } from './assets.js';
 import { cookie, isBrowser, takeBearer } from './credentials.adapter.js';
-import { pageHeaders, refusal } from './guard.js';
+import { pageHeaders, rejectionReason } from './guard.js';
 
 const connectionsMax = 500;
 const headersTimeoutMs = 10_000;
@@ -33,7 +33,7 @@ const apiPaths = /^\/(apis?|openapi|version|readyz|livez|healthz|metrics)(\/|\?|
 const notBuilt = 'The dashboard is not built: run `npm run build` and restart dashboard-0.\n';
 
 /** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
-export interface PageService {
+export interface DashboardService {
   /** Returns undefined if there is no such path. A WireError is reported to the page. */
   answer(path: string, body: unknown, visitor: Identity): Promise<unknown>;
   /** Accepts the WebSocket or rejects it with `refuse`, which sends a status code. */
@@ -52,11 +52,11 @@ export interface WebServerOptions {
   readonly assets: ReadonlyMap<string, Asset>;
   readonly sessions: Sessions;
   readonly proxy: ApiProxy;
-  readonly service: PageService;
+  readonly service: DashboardService;
   readonly log: Logger;
 }
 
-interface Visit {
+interface RequestContext {
   readonly secure: boolean;
   readonly url: URL;
   readonly visitor: Identity | undefined;
@@ -92,7 +92,7 @@ export async function serveWeb(
       },
       failed: (error) => options.log.warn({ error }, 'a dashboard request failed'),
     });
-    await listening(server, address);
+    await listen(server, address);
     servers.push(server);
   };
   await start(createHttpsServer(tlsOptions), secure);
@@ -110,7 +110,7 @@ export async function serveWeb(
   };
 }
 
-async function listening(server: Server, { host, port }: Address): Promise<void> {
+async function listen(server: Server, { host, port }: Address): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => {
       const code = codeOf(error) === 'EADDRINUSE' ? 'addressInUse' : 'addressNotAvailable';
@@ -121,10 +121,10 @@ async function listening(server: Server, { host, port }: Address): Promise<void>
 }
 
 /** Determines the visitor from the certificate, the session in a header, or the cookie of a program. */
-function visitOf(
+function authenticate(
   { sessions }: WebServerOptions,
   request: IncomingMessage,
-): Visit & { readonly certificate: boolean } {
+): RequestContext & { readonly certificate: boolean } {
   const { socket } = request;
   const secure = socket instanceof TLSSocket;
   const host = request.headers.host ?? '';
@@ -142,18 +142,18 @@ function visitOf(
   return { secure, url, cookieName, certificate: false, visitor, sealed };
 }
 
-function refused(
+function checkOrigin(
   request: IncomingMessage,
-  visit: { secure: boolean; certificate: boolean },
+  context: { secure: boolean; certificate: boolean },
   upgrades: boolean,
 ) {
-  return refusal({
+  return rejectionReason({
     method: request.method ?? 'GET',
-    secure: visit.secure,
+    secure: context.secure,
     host: request.headers.host ?? '',
     origin: request.headers.origin,
     upgrade: upgrades,
-    certificate: visit.certificate,
+    certificate: context.certificate,
   });
 }
 
@@ -162,50 +162,52 @@ async function serve(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const visit = visitOf(options, request);
-  const { url, visitor } = visit;
-  const why = refused(request, visit, false);
-  if (why !== undefined) return text(response, 403, `${why}\n`);
+  const context = authenticate(options, request);
+  const { url, visitor } = context;
+  const why = checkOrigin(request, context, false);
+  if (why !== undefined) return sendText(response, 403, `${why}\n`);
   if (url.pathname === '/login')
-    return isBrowser(request) ? openPage(options, request, response, url) : login(options, visit, response);
+    return isBrowser(request)
+      ? openPage(options, request, response, url)
+      : signInWithCookie(options, context, response);
   const isApi = apiPaths.test(url.pathname);
   if (!isApi && !url.pathname.startsWith('/dashboard/'))
-    return asset(options, request, response, url.pathname);
+    return serveAsset(options, request, response, url.pathname);
   if (url.pathname === '/dashboard/login') return signIn(options, request, response);
   if (visitor === undefined)
-    return json(response, 401, {
+    return sendJson(response, 401, {
       message:
         "you are not signed in; 'npx --no kubelab dashboard' (with Docker Compose: './kubelab dashboard') prints a sign-in link",
     });
   if (isApi) return options.proxy.serve(request, response, `${url.pathname}${url.search}`, visitor);
-  if (url.pathname === '/dashboard/logout') return logout(options, request, response, visit);
-  const body = await bodyOf(request);
+  if (url.pathname === '/dashboard/logout') return logout(options, request, response, context);
+  const body = await readJsonBody(request);
   if (body === undefined)
-    return json(response, 400, { message: `the body must be JSON of at most ${bodyBytesMax} bytes` });
+    return sendJson(response, 400, { message: `the body must be JSON of at most ${bodyBytesMax} bytes` });
   try {
     const reply = await options.service.answer(url.pathname.slice('/dashboard/'.length), body, visitor);
     return reply === undefined
-      ? json(response, 404, { message: `there is no ${url.pathname}` })
-      : json(response, 200, reply);
+      ? sendJson(response, 404, { message: `there is no ${url.pathname}` })
+      : sendJson(response, 200, reply);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status, body } = failureResponse(error);
-    return json(response, status, body);
+    return sendJson(response, status, body);
   }
 }
 
 function upgrade(options: WebServerOptions, request: IncomingMessage, socket: Duplex, head: Buffer) {
-  const visit = visitOf(options, request);
+  const context = authenticate(options, request);
   const refuse = (code: number) => refuseUpgrade(socket, code);
-  if (refused(request, visit, true) !== undefined) return refuse(403);
-  const { visitor, url } = visit;
+  if (checkOrigin(request, context, true) !== undefined) return refuse(403);
+  const { visitor, url } = context;
   if (visitor === undefined) return refuse(401);
   if (apiPaths.test(url.pathname))
     return options.proxy.upgrade(request, socket, head, `${url.pathname}${url.search}`, visitor);
   options.service.upgrade(url, visitor, { request, socket, head }, refuse);
 }
 
-const usedLink =
+const usedLinkMessage =
   "This link has already been used, or is older than five minutes. 'npx --no kubelab dashboard' (with docker compose: './kubelab dashboard') prints a new one.";
 
 /**
@@ -214,26 +216,30 @@ const usedLink =
  */
 function openPage(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, url: URL) {
   if (!options.sessions.isOpen(url.searchParams.get('token') ?? ''))
-    return text(response, 403, `${usedLink}\n`);
-  return asset(options, request, response, '/');
+    return sendText(response, 403, `${usedLinkMessage}\n`);
+  return serveAsset(options, request, response, '/');
 }
 
 async function signIn(options: WebServerOptions, request: IncomingMessage, response: ServerResponse) {
-  if (request.method !== 'POST') return json(response, 405, { message: 'only POST is allowed' });
-  const body = await bodyOf(request);
+  if (request.method !== 'POST') return sendJson(response, 405, { message: 'only POST is allowed' });
+  const body = await readJsonBody(request);
   const { token }: { token?: unknown } = typeof body === 'object' && body !== null ? body : {};
   const identity = typeof token === 'string' ? options.sessions.redeem(token) : undefined;
-  if (identity === undefined) return json(response, 403, { message: usedLink });
-  return json(response, 200, { session: options.sessions.seal(identity) });
+  if (identity === undefined) return sendJson(response, 403, { message: usedLinkMessage });
+  return sendJson(response, 200, { session: options.sessions.seal(identity) });
 }
 
 /**
  * Sets a session cookie when a client other than a browser opens a sign-in link. Browsers never get a cookie,
  * because they would send it to every port of the host.
  */
-function login(options: WebServerOptions, { url, secure, cookieName }: Visit, response: ServerResponse) {
+function signInWithCookie(
+  options: WebServerOptions,
+  { url, secure, cookieName }: RequestContext,
+  response: ServerResponse,
+) {
   const identity = options.sessions.redeem(url.searchParams.get('token') ?? '');
-  if (identity === undefined) return text(response, 403, `${usedLink}\n`);
+  if (identity === undefined) return sendText(response, 403, `${usedLinkMessage}\n`);
   const attributes = `Path=/; HttpOnly; SameSite=Strict${secure ? '; Secure' : ''}`;
   response.writeHead(303, {
     ...pageHeaders,
@@ -248,21 +254,26 @@ function logout(
   options: WebServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
-  { sealed = '', cookieName }: Visit,
+  { sealed = '', cookieName }: RequestContext,
 ) {
-  if (request.method !== 'POST') return json(response, 405, { message: 'only POST is allowed' });
+  if (request.method !== 'POST') return sendJson(response, 405, { message: 'only POST is allowed' });
   options.sessions.revoke(sealed);
   response.setHeader('set-cookie', `${cookieName}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0`);
-  json(response, 200, {});
+  sendJson(response, 200, {});
 }
 
-function asset(options: WebServerOptions, request: IncomingMessage, response: ServerResponse, path: string) {
+function serveAsset(
+  options: WebServerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+) {
   if (request.method !== 'GET' && request.method !== 'HEAD')
-    return text(response, 405, 'only GET is allowed\n');
+    return sendText(response, 405, 'only GET is allowed\n');
   const found = options.assets.get(path === '/' ? '/index.html' : path);
   if (found === undefined) {
     const built = options.assets.size > 0;
-    return text(response, built ? 404 : 503, built ? `there is no ${path}\n` : notBuilt);
+    return sendText(response, built ? 404 : 503, built ? `there is no ${path}\n` : notBuilt);
   }
   const headers = {
     ...pageHeaders,
@@ -281,7 +292,7 @@ function asset(options: WebServerOptions, request: IncomingMessage, response: Se
   response.end(request.method === 'HEAD' ? undefined : body);
 }
 
-function text(response: ServerResponse, code: number, body: string) {
+function sendText(response: ServerResponse, code: number, body: string) {
   response.writeHead(code, {
     ...pageHeaders,
     'content-type': 'text/plain; charset=utf-8',
@@ -290,7 +301,7 @@ function text(response: ServerResponse, code: number, body: string) {
   response.end(body);
 }
 
-function json(response: ServerResponse, code: number, body: unknown): void {
+function sendJson(response: ServerResponse, code: number, body: unknown): void {
   response.writeHead(code, {
     ...pageHeaders,
     'content-type': 'application/json',
@@ -300,7 +311,7 @@ function json(response: ServerResponse, code: number, body: unknown): void {
 }
 
 /** Returns undefined if the body is not JSON or too large. */
-async function bodyOf(request: IncomingMessage): Promise<unknown> {
+async function readJsonBody(request: IncomingMessage): Promise<unknown> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request) {

@@ -2,7 +2,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import {
   type Connection,
   ConnectionJoiner,
-  isOfApplication,
+  isApplicationTraffic,
   serviceOf,
   systemServices,
 } from '@kubelab/telemetry/connections';
@@ -35,7 +35,7 @@ export class ConnectionFeed {
   take(): Connection[] {
     const fresh = new RecentConnections();
     for (const { connection } of this.#joiner.take(this.#clock.monotonicMs()))
-      if (isOfApplication(connection)) for (const list of [fresh, this.recent]) list.add(connection);
+      if (isApplicationTraffic(connection)) for (const list of [fresh, this.recent]) list.add(connection);
     return fresh.all();
   }
 }

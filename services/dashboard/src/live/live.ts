@@ -1,6 +1,6 @@
 import type { WireContext } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 import { ApiMonitor } from './api-monitor.js';
 import { MessageFeed } from './message-feed.js';
 import { relay } from './relay.js';
@@ -12,7 +12,7 @@ import { Viewers } from './viewers.js';
  * The dashboard's live data. Streams are open only while a page is connected. The components' states are
  * always polled, but less often without a page, so that restarts are counted.
  */
-export interface Live {
+export interface LiveData {
   states(): readonly ComponentState[];
   /** Returns current states, even if no page was connected for a while. */
   freshStates(): Promise<readonly ComponentState[]>;
@@ -31,7 +31,11 @@ export interface Live {
 }
 
 /** `leave` is called with a component that should get no more API requests. */
-export function createLive(context: WireContext, calls: Calls, leave: (name: string) => void): Live {
+export function createLiveData(
+  context: WireContext,
+  calls: ComponentClients,
+  leave: (name: string) => void,
+): LiveData {
   const feed = new MessageFeed(context, calls);
   const viewers = new Viewers(context, calls, feed, () => polls.states());
   const api: ApiMonitor = new ApiMonitor(context.world, () => polls.states());

@@ -2,7 +2,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import { type ListedMessage, MessageArchive, type OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes, type WireContext, WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 import { ConnectionFeed } from './connection-feed.js';
 import { Traffic } from './traffic.js';
 
@@ -21,14 +21,14 @@ export class MessageFeed {
   readonly archive = new MessageArchive(messagesPerList);
   readonly connections: ConnectionFeed;
   readonly #context: WireContext;
-  readonly #calls: Calls;
+  readonly #calls: ComponentClients;
   readonly #since = new Map<string, number>();
   readonly #streams = new Set<AbortController>();
   #running: AbortController | undefined;
   #wantsContents = false;
   #listener: (record: ListedMessage) => void = () => {};
 
-  constructor(context: WireContext, calls: Calls) {
+  constructor(context: WireContext, calls: ComponentClients) {
     this.#context = context;
     this.#calls = calls;
     this.connections = new ConnectionFeed(context.world.clock);
@@ -88,7 +88,7 @@ export class MessageFeed {
       try {
         const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: controller.signal };
         for await (const { head } of client.openStream('debug.messages', request, options))
-          this.#take(name, head);
+          this.#addRecords(name, head);
       } catch (error) {
         // The component disconnected. The loop reopens the stream.
         if (!(error instanceof WireError)) throw error;
@@ -98,15 +98,15 @@ export class MessageFeed {
     }
   }
 
-  #take(name: string, head: unknown): void {
+  #addRecords(name: string, head: unknown): void {
     if (!Array.isArray(head)) return;
     const nowMs = this.#context.world.clock.nowMs();
     for (const record of head) {
       if (!isMessage(record)) continue;
       this.#since.set(name, Math.max(this.#since.get(name) ?? 0, record.timeMs));
-      const counts =
+      const isCounted =
         record.direction === 'send' ? record.from === name : !this.#calls.names.includes(record.from);
-      if (!counts || record.kind.startsWith('debug.')) continue;
+      if (!isCounted || record.kind.startsWith('debug.')) continue;
       for (const message of this.connections.add(record)) {
         const listed = this.archive.add(message);
         if (message.timeMs < nowMs - liveMs) continue;

@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 import { type ComponentState, isResponding } from './status-polls.js';
 
 /** A round waits this long for slow members. A longer wait would make the other responses stale. */
@@ -20,7 +20,7 @@ interface RaftReport {
 /** Requests the status of all etcd members, and reports the responses of a round as one point in time. */
 export class RaftReports {
   readonly #world: World;
-  readonly #calls: Calls;
+  readonly #calls: ComponentClients;
   readonly #report: (report: RaftReport) => void;
   readonly #latest = new Map<string, Status>();
   readonly #sent = new Map<string, string>();
@@ -28,7 +28,7 @@ export class RaftReports {
   readonly #pending = new Set<string>();
   #skippedRounds = 0;
 
-  constructor(world: World, calls: Calls, report: (report: RaftReport) => void) {
+  constructor(world: World, calls: ComponentClients, report: (report: RaftReport) => void) {
     this.#world = world;
     this.#calls = calls;
     this.#report = report;
@@ -46,22 +46,22 @@ export class RaftReports {
     const names = configured.filter(isResponding).map(({ name }) => name);
     await this.#query(names);
     // The connection of a killed member ends immediately. This is reported before another leader is elected.
-    const cut = configured
+    const disconnected = configured
       .map(({ name }) => name)
       .filter((name) => !names.includes(name) || this.#calls.client(name)?.connected === false);
     for (const name of this.#latest.keys())
-      if (cut.includes(name) || !names.includes(name)) this.#latest.delete(name);
+      if (disconnected.includes(name) || !names.includes(name)) this.#latest.delete(name);
     await this.#query(this.#outdatedLeaders());
     this.#skippedRounds = this.#outdatedLeaders().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;
     const members = [...this.#latest]
-      .filter(([name, status]) => this.#isNews(name, JSON.stringify(status)))
+      .filter(([name, status]) => this.#updateSent(name, JSON.stringify(status)))
       .map(([, status]) => status);
-    const gone = cut.filter((name) => this.#isNews(name, ''));
+    const gone = disconnected.filter((name) => this.#updateSent(name, ''));
     if (members.length + gone.length > 0) this.#report({ atMs: this.#world.clock.nowMs(), members, gone });
   }
 
-  #isNews(name: string, text: string): boolean {
+  #updateSent(name: string, text: string): boolean {
     if (this.#sent.get(name) === text) return false;
     this.#sent.set(name, text);
     return true;

@@ -1,19 +1,19 @@
 import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 import type { SocketHandler } from './socket.adapter.js';
 
 /**
  * Sends frames to the page: { head } for each message, then { end: true } or { error: { code, message } }.
  */
 export function relay(
-  calls: Pick<Calls, 'openStream'>,
+  calls: Pick<ComponentClients, 'openStream'>,
   component: string,
   method: string,
   visitor?: Identity,
 ): SocketHandler {
-  const over = new AbortController();
+  const controller = new AbortController();
   let send: (frame: string) => boolean = () => false;
   let close: (reason: string) => void = () => {};
   let hasStarted = false;
@@ -23,12 +23,12 @@ export function relay(
   };
   const follow = async (head: unknown) => {
     try {
-      for await (const message of calls.openStream(component, method, head, over.signal))
+      for await (const message of calls.openStream(component, method, head, controller.signal))
         sendOrClose({ head: message.head });
       sendOrClose({ end: true });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      if (!over.signal.aborted) sendOrClose({ error: { code: error.code, message: error.message } });
+      if (!controller.signal.aborted) sendOrClose({ error: { code: error.code, message: error.message } });
     }
     close('over');
   };
@@ -44,6 +44,6 @@ export function relay(
       const as = visitor && { commonName: visitor.commonName, organizations: visitor.organizations };
       void follow(as === undefined ? head : { ...propertiesOf(head), as });
     },
-    closed: () => over.abort(),
+    closed: () => controller.abort(),
   };
 }

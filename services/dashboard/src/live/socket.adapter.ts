@@ -26,7 +26,7 @@ export function serveSocket(
 ): void {
   acceptor.handleUpgrade(client.request, client.socket, client.head, (ws) => {
     ws.on('message', (data) => {
-      const value = parsed(String(data));
+      const value = tryParseJson(String(data));
       try {
         if (value === undefined) ws.close(1007, 'the message must be JSON');
         else handler.message(value);
@@ -47,7 +47,7 @@ export function serveSocket(
   });
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

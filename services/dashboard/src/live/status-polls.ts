@@ -1,13 +1,13 @@
 import type { WireContext } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 
 const pollMs = 1_000;
 /** The interval while no page is in use, when only restarts are counted. */
-const restMs = 15_000;
+const idlePollMs = 15_000;
 /** The dashboard counts as in use for this long after its last request. */
-const usedForMs = 30_000;
+const idleAfterMs = 30_000;
 /** On a busy machine, the query extends this timeout. */
 const timeoutMs = 800;
 /** After this many polls without a response, a component counts as unresponsive and not just busy. */
@@ -59,13 +59,17 @@ export interface StatusListener {
   readonly silent: (name: string) => void;
 }
 
-export function pollStatus(context: WireContext, calls: Calls, listener: StatusListener): StatusPolls {
+export function pollStatus(
+  context: WireContext,
+  calls: ComponentClients,
+  listener: StatusListener,
+): StatusPolls {
   const { timers, clock } = context.world;
   const pending = new Set<string>();
-  const unanswered = new Map<string, number>();
+  const missedPolls = new Map<string, number>();
   const respondedAtMs = new Map<string, number>();
   const addedAtMs = new Map<string, number>();
-  const isAwaited = (name: string) =>
+  const isStarting = (name: string) =>
     !respondedAtMs.has(name) &&
     clock.nowMs() - (addedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < startingMs;
   const states = new Map<string, ComponentState>();
@@ -85,18 +89,18 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
     // The component was removed meanwhile.
     if (calls.client(name) !== client) return;
     if (isRecord(head)) {
-      unanswered.delete(name);
+      missedPolls.delete(name);
       respondedAtMs.set(name, clock.nowMs());
       const before = stateOf(name);
       set(stateFromResponse(before, head, clock.nowMs()));
       return listener.responded?.(stateOf(name), before);
     }
-    if (isAwaited(name)) return;
+    if (isStarting(name)) return;
     const lastMs = respondedAtMs.get(name) ?? requestedAtMs;
     // A later request got a response, on a new connection.
     if (lastMs > requestedAtMs && isResponding(stateOf(name))) return;
-    const polls = (unanswered.get(name) ?? 0) + 1;
-    unanswered.set(name, polls);
+    const polls = (missedPolls.get(name) ?? 0) + 1;
+    missedPolls.set(name, polls);
     const isDown = missing[0]?.reason === 'down';
     // A busy component can miss one poll. A paused component misses the next as well.
     if (isDown || polls > 1) set(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastMs));
@@ -104,27 +108,27 @@ export function pollStatus(context: WireContext, calls: Calls, listener: StatusL
   };
   const stopListening = calls.onConnection((name, change) => {
     if (change === 'added' || change === 'removed') {
-      for (const known of [states, unanswered, respondedAtMs, addedAtMs]) known.delete(name);
+      for (const known of [states, missedPolls, respondedAtMs, addedAtMs]) known.delete(name);
       if (change === 'added') addedAtMs.set(name, clock.nowMs());
       listener.changed();
     } else if (change === 'opened') void poll(name);
-    else if (!isAwaited(name))
+    else if (!isStarting(name))
       set(stateWithoutResponse(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
   });
   let usedAtMs = clock.monotonicMs();
-  let isResting = false;
+  let isIdle = false;
   let next: Timer;
-  const callAll = () => {
-    isResting = clock.monotonicMs() - usedAtMs > usedForMs;
-    next = timers.setTimeout(callAll, isResting ? restMs : pollMs);
+  const pollAll = () => {
+    isIdle = clock.monotonicMs() - usedAtMs > idleAfterMs;
+    next = timers.setTimeout(pollAll, isIdle ? idlePollMs : pollMs);
     return Promise.all(calls.names.filter((name) => !pending.has(name)).map(poll));
   };
-  void callAll();
+  void pollAll();
   const used = async () => {
     usedAtMs = clock.monotonicMs();
-    if (!isResting) return;
+    if (!isIdle) return;
     next.cancel();
-    await callAll();
+    await pollAll();
   };
   return {
     states: () => {

@@ -3,7 +3,7 @@ import { joinTrace, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 
 export interface TraceResponse {
   readonly spans: readonly SpanRecord[];
@@ -17,7 +17,11 @@ export interface TraceResponse {
 }
 
 /** Joins the spans of a trace. If history-0 has none, they are collected from the components. */
-export async function collectTrace(calls: Calls, traceId: string, visitor: Identity): Promise<TraceResponse> {
+export async function collectTrace(
+  calls: ComponentClients,
+  traceId: string,
+  visitor: Identity,
+): Promise<TraceResponse> {
   if (!/^[0-9a-f]{32}$/.test(traceId))
     throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
   const recorded = await recordedSpans(calls, traceId, visitor);
@@ -32,7 +36,7 @@ export async function collectTrace(calls: Calls, traceId: string, visitor: Ident
 }
 
 async function recordedSpans(
-  calls: Calls,
+  calls: ComponentClients,
   traceId: string,
   visitor: Identity,
 ): Promise<SpanList | undefined> {

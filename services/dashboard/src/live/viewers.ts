@@ -1,7 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Calls } from '../calls.js';
+import type { ComponentClients } from '../calls.js';
 import type { MessageFeed } from './message-feed.js';
 import { RaftReports } from './raft-reports.js';
 import type { SocketHandler } from './socket.adapter.js';
@@ -45,7 +45,7 @@ export class Viewers {
 
   constructor(
     context: WireContext,
-    calls: Calls,
+    calls: ComponentClients,
     feed: MessageFeed,
     states: () => readonly ComponentState[],
   ) {
@@ -62,7 +62,7 @@ export class Viewers {
         if (this.#viewers.size >= viewersMax)
           return close(`the limit of ${viewersMax} open dashboards is reached`);
         viewer = { send, knowsNames: false, edge: undefined, messages: [], wantsContents: false };
-        this.#begin();
+        this.#startStreams();
         send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#states() }));
         const connections = this.#feed.connections.recent.all();
         if (connections.length > 0) send(JSON.stringify({ connections }));
@@ -76,7 +76,7 @@ export class Viewers {
         if (viewer !== undefined) this.#viewers.delete(viewer);
         if (this.#viewers.size > 0) return this.#updateCapture();
         this.#linger?.cancel();
-        this.#linger = this.#context.world.timers.setTimeout(() => this.#end(), lingerMs);
+        this.#linger = this.#context.world.timers.setTimeout(() => this.#stopStreams(), lingerMs);
       },
     };
   }
@@ -87,7 +87,7 @@ export class Viewers {
 
   stop(): void {
     this.#linger?.cancel();
-    this.#end();
+    this.#stopStreams();
   }
 
   #handleRequest(viewer: Viewer, value: unknown): void {
@@ -105,7 +105,9 @@ export class Viewers {
       JSON.stringify({
         messages: {
           edge: viewer.edge,
-          records: this.#feed.archive.select((record) => isOn([from, to], record)).slice(-firstMessagesMax),
+          records: this.#feed.archive
+            .select((record) => isOnEdge([from, to], record))
+            .slice(-firstMessagesMax),
         },
       }),
     );
@@ -115,34 +117,34 @@ export class Viewers {
     this.#feed.capture([...this.#viewers].some(({ wantsContents }) => wantsContents));
   }
 
-  #begin(): void {
+  #startStreams(): void {
     this.#linger?.cancel();
     this.#linger = undefined;
     if (this.#timers.length > 0) return;
     const { timers } = this.#context.world;
     // The Raft status is requested first, so that it does not queue behind the backlog of messages.
     void this.#raft.poll(this.#states());
-    this.#feed.start((record) => this.#seen(record));
+    this.#feed.start((record) => this.#bufferMessage(record));
     this.#timers = [
-      timers.setInterval(() => this.#frame(), frameMs),
+      timers.setInterval(() => this.#sendFrame(), frameMs),
       timers.setInterval(() => this.statesChanged(), statesMs),
       timers.setInterval(() => void this.#raft.poll(this.#states()), raftMs),
     ];
   }
 
-  #end(): void {
+  #stopStreams(): void {
     for (const timer of this.#timers) timer.cancel();
     this.#timers = [];
     this.#feed.stop();
   }
 
-  #seen(record: MessageRecord): void {
+  #bufferMessage(record: MessageRecord): void {
     for (const { edge, messages } of this.#viewers)
-      if (edge !== undefined && isOn(edge, record) && messages.length < edgeMessagesMax)
+      if (edge !== undefined && isOnEdge(edge, record) && messages.length < edgeMessagesMax)
         messages.push(record);
   }
 
-  #frame(): void {
+  #sendFrame(): void {
     this.#sendTraffic();
     const connections = this.#feed.connections.take();
     if (connections.length > 0) this.#broadcast({ connections });
@@ -173,12 +175,12 @@ export class Viewers {
   }
 }
 
-function isOn([end, otherEnd]: readonly [string, string], { from, to }: MessageRecord): boolean {
-  const leads = (a: string, b: string) => standsFor(a, from) && standsFor(b, to);
+function isOnEdge([end, otherEnd]: readonly [string, string], { from, to }: MessageRecord): boolean {
+  const leads = (a: string, b: string) => matchesEnd(a, from) && matchesEnd(b, to);
   return leads(end, otherEnd) || leads(otherEnd, end);
 }
 
 /** The diagram has one box for all clients. Those that use the wire have names of their own. */
-function standsFor(end: string, name: string): boolean {
+function matchesEnd(end: string, name: string): boolean {
   return end === '*' || end === name || (end === 'client' && /^(kubectl|kubelab)/.test(name));
 }

@@ -1,4 +1,4 @@
-import type { ForeignAnswer } from '../wire/foreign.js';
+import type { UpstreamResponse } from '../wire/foreign.js';
 
 /** The same cache limits as in kubeadm's CoreDNS: 30 s, and 5 s for responses without records. */
 const keepMsMax = 30_000;
@@ -7,7 +7,7 @@ const entriesMax = 2_000;
 const bytesMax = 2 * 2 ** 20;
 
 interface Entry {
-  readonly answer: ForeignAnswer;
+  readonly answer: UpstreamResponse;
   readonly atMs: number;
   readonly untilMs: number;
 }
@@ -20,7 +20,7 @@ export class AnswerCache {
   get(
     key: string,
     nowMs: number,
-  ): { readonly answer: ForeignAnswer; readonly ageSeconds: number } | undefined {
+  ): { readonly answer: UpstreamResponse; readonly ageSeconds: number } | undefined {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
     this.#drop(key, entry);
@@ -30,7 +30,7 @@ export class AnswerCache {
   }
 
   /** Failures and truncated responses are not kept. */
-  add(key: string, answer: ForeignAnswer, nowMs: number): void {
+  add(key: string, answer: UpstreamResponse, nowMs: number): void {
     const { rcode, isTruncated, ttlSeconds = 0 } = answer;
     if (isTruncated || (rcode !== 0 && rcode !== 3)) return;
     const isEmpty = rcode === 3 || answer.message.readUInt16BE(6) === 0;

@@ -1,5 +1,5 @@
 import type { Address } from '@kubelab/world';
-import type { ForeignAnswer } from '../wire/foreign.js';
+import type { UpstreamResponse } from '../wire/foreign.js';
 import type { Query } from '../wire/query.js';
 
 export type Transport = 'udp' | 'tcp';
@@ -10,5 +10,5 @@ export interface Exchange {
    * Resolves with the server's response, whatever its status. Packets that do not match this query are
    * ignored. Rejects if the server cannot be reached or does not respond in time.
    */
-  query(server: Address, query: Query, transport: Transport): Promise<ForeignAnswer>;
+  query(server: Address, query: Query, transport: Transport): Promise<UpstreamResponse>;
 }

@@ -1,8 +1,8 @@
 import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import type { Address, World } from '@kubelab/world';
-import { type ForeignAnswer, readForeign } from '../wire/foreign.js';
-import { Frames, framed } from '../wire/frames.js';
+import { readUpstreamResponse, type UpstreamResponse } from '../wire/foreign.js';
+import { FrameDecoder, framed } from '../wire/frames.js';
 import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';
 import type { Exchange, Transport } from './contract.js';
@@ -32,14 +32,14 @@ export class NetworkExchange implements Exchange {
     this.#egressSocket = egressSocket;
   }
 
-  query(server: Address, query: Query, transport: Transport): Promise<ForeignAnswer> {
+  query(server: Address, query: Query, transport: Transport): Promise<UpstreamResponse> {
     const id = this.#world.random.int(65_536);
     return transport === 'udp' && this.#egressSocket === undefined
-      ? this.#byUdp(server, query, id)
-      : this.#byStream(server, query, { id, transport });
+      ? this.#queryUdp(server, query, id)
+      : this.#queryStream(server, query, { id, transport });
   }
 
-  #byUdp(server: Address, query: Query, id: number): Promise<ForeignAnswer> {
+  #queryUdp(server: Address, query: Query, id: number): Promise<UpstreamResponse> {
     return new Promise((resolve, reject) => {
       const socket = createSocket(server.host.includes(':') ? 'udp6' : 'udp4');
       const end = (settle: () => void) => {
@@ -50,7 +50,7 @@ export class NetworkExchange implements Exchange {
       const timer = this.#timeout(server, (error) => end(() => reject(error)));
       socket.once('error', (error) => end(() => reject(error)));
       socket.on('message', (message) => {
-        const answer = readForeign(message, id, query);
+        const answer = readUpstreamResponse(message, id, query);
         if (answer !== undefined) end(() => resolve(answer));
       });
       // A connected socket only receives packets of this server. connect() gets no callback, so that its
@@ -61,11 +61,11 @@ export class NetworkExchange implements Exchange {
   }
 
   /** Through the egress socket, datagrams are framed like messages over TCP. */
-  #byStream(
+  #queryStream(
     server: Address,
     query: Query,
     { id, transport }: { readonly id: number; readonly transport: Transport },
-  ): Promise<ForeignAnswer> {
+  ): Promise<UpstreamResponse> {
     return new Promise((resolve, reject) => {
       const socket = this.#egressSocket === undefined ? connect(server) : connect(this.#egressSocket);
       const end = (settle: () => void) => {
@@ -77,8 +77,8 @@ export class NetworkExchange implements Exchange {
       const timer = this.#timeout(server, fail);
       socket.once('error', fail);
       socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
-      const received = new Frames((message) => {
-        const answer = readForeign(message, id, query);
+      const received = new FrameDecoder((message) => {
+        const answer = readUpstreamResponse(message, id, query);
         if (answer !== undefined) end(() => resolve(answer));
         else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
       });

@@ -1,5 +1,5 @@
 import type { Address, Clock } from '@kubelab/world';
-import type { ForeignAnswer } from '../wire/foreign.js';
+import type { UpstreamResponse } from '../wire/foreign.js';
 import type { Query } from '../wire/query.js';
 import { AnswerCache } from './cache.js';
 import type { Exchange, Transport } from './contract.js';
@@ -17,7 +17,7 @@ export interface ForwarderOptions {
 }
 
 export interface Forwarded {
-  readonly answer: ForeignAnswer;
+  readonly answer: UpstreamResponse;
   readonly ageSeconds: number;
 }
 
@@ -27,7 +27,7 @@ export interface Forwarded {
 export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #cache = new AnswerCache();
-  readonly #waiting = new Map<string, Promise<ForeignAnswer>>();
+  readonly #waiting = new Map<string, Promise<UpstreamResponse>>();
 
   constructor(options: ForwarderOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class Forwarder {
     return { answer, ageSeconds: 0 };
   }
 
-  async #queryInOrder(query: Query, transport: Transport): Promise<ForeignAnswer> {
+  async #queryInOrder(query: Query, transport: Transport): Promise<UpstreamResponse> {
     const { exchange, servers } = this.#options;
     let failure = new Error('there is no other server to ask');
     for (const server of (await servers()).slice(0, serversMax)) {

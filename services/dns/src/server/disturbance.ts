@@ -6,19 +6,19 @@ import type { DnsFault } from '@kubelab/component';
  */
 export const wrongAddress = '127.255.255.254';
 
-export interface Disturbance {
+export interface FaultEffect {
   readonly delayMs: number;
   readonly answer: DnsFault['answer'];
 }
 
 /** Combines the faults that concern a name: delays add up, and the first wrong response counts. Pure. */
-export function disturbanceOf(faults: readonly DnsFault[], name: string): Disturbance | undefined {
-  const concerned = faults.filter(
+export function faultEffectOf(faults: readonly DnsFault[], name: string): FaultEffect | undefined {
+  const matching = faults.filter(
     ({ names }) => names?.some((prefix) => name === prefix || name.startsWith(`${prefix}.`)) ?? true,
   );
-  if (concerned.length === 0) return undefined;
+  if (matching.length === 0) return undefined;
   return {
-    delayMs: concerned.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
-    answer: concerned.find(({ answer }) => answer !== undefined)?.answer,
+    delayMs: matching.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
+    answer: matching.find(({ answer }) => answer !== undefined)?.answer,
   };
 }

@@ -3,12 +3,12 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { socketText } from '@kubelab/telemetry/connections';
 import type { Address, World } from '@kubelab/world';
 import type { Transport } from '../forward/contract.js';
-import { Frames, framed } from '../wire/frames.js';
+import { FrameDecoder, framed } from '../wire/frames.js';
 
 /**
  * Returns the response to a packet, or undefined for none. Never rejects. `source` is the sender's socket.
  */
-export type Handle = (
+export type QueryHandler = (
   message: Buffer,
   transport: Transport,
   source?: string,
@@ -39,7 +39,7 @@ export interface DnsListener {
 export async function listenForQueries(
   world: World,
   { host, port }: Address,
-  handle: Handle,
+  handle: QueryHandler,
 ): Promise<DnsListener> {
   const sockets = new Set<Socket>();
   const accept = (socket: Socket) => {
@@ -124,7 +124,7 @@ function listenTcp({ host, port }: Address, accept: (socket: Socket) => void): P
   });
 }
 
-function serveConnection(world: World, socket: Socket, handle: Handle): void {
+function serveConnection(world: World, socket: Socket, handle: QueryHandler): void {
   const source = socketText({ address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
   let pending = 0;
   let idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
@@ -135,7 +135,7 @@ function serveConnection(world: World, socket: Socket, handle: Handle): void {
     socket.write(framed(answer));
     if (socket.writableLength > unreadBytesMax) socket.destroy();
   };
-  const frames = new Frames((message) => {
+  const frames = new FrameDecoder((message) => {
     if (socket.destroyed) return;
     idle.cancel();
     idle = world.timers.setTimeout(() => socket.destroy(), idleMs);

@@ -4,7 +4,7 @@ import type { Random, Timers } from '@kubelab/world';
 import { decode, type Answer as ResourceRecord } from 'dns-packet';
 import type { Transport } from '../forward/contract.js';
 import type { Forwarder } from '../forward/forwarder.js';
-import { passOn } from '../wire/foreign.js';
+import { adaptResponse } from '../wire/foreign.js';
 import { type Query, type Rcode, rcodes, readQuery } from '../wire/query.js';
 import {
   queryFor,
@@ -16,7 +16,7 @@ import {
 } from '../wire/response.js';
 import { type Answer, answerOf, authority, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
 import type { ClusterObjects } from '../zone/objects.js';
-import { type Disturbance, disturbanceOf, wrongAddress } from './disturbance.js';
+import { type FaultEffect, faultEffectOf, wrongAddress } from './disturbance.js';
 
 export interface ResponderOptions {
   readonly zone: string;
@@ -81,18 +81,18 @@ export class Responder {
     const answer =
       faults.length === 0
         ? this.#answer(query, transport)
-        : this.#disturbed(query, transport, disturbanceOf(faults, query.question.labels.join('.')));
+        : this.#answerWithFault(query, transport, faultEffectOf(faults, query.question.labels.join('.')));
     if (!(answer instanceof Promise)) return this.#record(query, answer, source);
     return answer.then((bytes) => this.#record(query, bytes, source));
   }
 
   /** Returns the response that a fault prescribes, or undefined to drop the query. */
-  async #disturbed(
+  async #answerWithFault(
     query: Query,
     transport: Transport,
-    disturbance: Disturbance | undefined,
+    effect: FaultEffect | undefined,
   ): Promise<Buffer | undefined> {
-    const { delayMs = 0, answer } = disturbance ?? {};
+    const { delayMs = 0, answer } = effect ?? {};
     if (this.#delayed >= delayedMax) return undefined;
     if (delayMs > 0) {
       this.#delayed += 1;
@@ -142,13 +142,13 @@ export class Responder {
       }
       case 'alias':
         // As in CoreDNS, the alias is the whole response if no upstream server has usable records for it.
-        return this.#follow(query, answer, transport)
+        return this.#resolveAlias(query, answer, transport)
           .then((response) => write(rcodes.noError, { isAuthoritative: true, ...response }))
           .catch(() => write(rcodes.noError, { isAuthoritative: true, answers: answer.answers }));
       case 'outside':
         return this.#options.forwarder.query(query, transport).then(
-          ({ answer: foreign, ageSeconds }) => {
-            const bytes = passOn(foreign, query, ageSeconds);
+          ({ answer: upstream, ageSeconds }) => {
+            const bytes = adaptResponse(upstream, query, ageSeconds);
             return bytes.length <= bytesMax ? bytes : write(rcodes.noError, { isTruncated: true });
           },
           () => write(rcodes.serverFailure),
@@ -157,7 +157,7 @@ export class Responder {
   }
 
   /** Resolves the target of a CNAME upstream, and appends its records. */
-  async #follow(
+  async #resolveAlias(
     query: Query,
     { answers, target }: Extract<Answer, { kind: 'alias' }>,
     transport: Transport,

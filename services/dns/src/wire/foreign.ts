@@ -4,7 +4,7 @@ import { headerBytes, type Query } from './query.js';
  * A response from another server, as it was received. It is passed on byte by byte, so that records of any
  * type survive; only the id, the spelling of the question and the TTLs are replaced.
  */
-export interface ForeignAnswer {
+export interface UpstreamResponse {
   readonly message: Buffer;
   readonly rcode: number;
   readonly isTruncated: boolean;
@@ -21,11 +21,11 @@ const pointerBits = 0xc0;
  * Reads a response to `query`, which was sent with `id`. Returns undefined if the id or the question differs,
  * or the message is damaged.
  */
-export function readForeign(
+export function readUpstreamResponse(
   message: Buffer,
   id: number,
   { questionBytes }: Query,
-): ForeignAnswer | undefined {
+): UpstreamResponse | undefined {
   const end = headerBytes + questionBytes.length;
   if (message.length < end || message.readUInt16BE(0) !== id) return undefined;
   const flags = message.readUInt16BE(2);
@@ -60,7 +60,11 @@ function endOfName(message: Buffer, start: number): number | undefined {
 }
 
 /** Adapts an upstream response to `query`. `ageSeconds` is the time since it was received. */
-export function passOn({ message, lifetimes }: ForeignAnswer, query: Query, ageSeconds: number): Buffer {
+export function adaptResponse(
+  { message, lifetimes }: UpstreamResponse,
+  query: Query,
+  ageSeconds: number,
+): Buffer {
   const copy = Buffer.from(message);
   copy.writeUInt16BE(query.id, 0);
   copy.set(query.questionBytes, headerBytes);

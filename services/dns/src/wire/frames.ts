@@ -6,12 +6,12 @@ export function framed(message: Uint8Array): Buffer {
 }
 
 /** Cuts a stream of bytes into the messages that it carries. */
-export class Frames {
-  readonly #take: (message: Buffer) => void;
+export class FrameDecoder {
+  readonly #onMessage: (message: Buffer) => void;
   #rest: Buffer = Buffer.alloc(0);
 
-  constructor(take: (message: Buffer) => void) {
-    this.#take = take;
+  constructor(onMessage: (message: Buffer) => void) {
+    this.#onMessage = onMessage;
   }
 
   /** The length of the message whose first bytes have arrived; 0 if there is none. */
@@ -25,7 +25,7 @@ export class Frames {
       const end = 2 + this.pendingBytes;
       const message = this.#rest.subarray(2, end);
       this.#rest = this.#rest.subarray(end);
-      this.#take(message);
+      this.#onMessage(message);
     }
   }
 }

@@ -42,7 +42,7 @@ const noName: Answer = { kind: 'noName' };
 
 /** Answers a question from the cluster's objects; README.md lists the rules. `zone` is `cluster.local`. */
 export function answerOf(objects: ClusterObjects, zone: string, question: Question): Answer {
-  return follow(objects, zone, question, 0);
+  return resolve(objects, zone, question, 0);
 }
 
 /**
@@ -52,28 +52,28 @@ export function isAboutCluster(zone: string, { labels, type }: Question): boolea
   return type === 'PTR' || labelsBelow(labels, zone) !== undefined;
 }
 
-function follow(objects: ClusterObjects, zone: string, question: Question, aliases: number): Answer {
+function resolve(objects: ClusterObjects, zone: string, question: Question, aliases: number): Answer {
   const { labels, type } = question;
   const below = labelsBelow(labels, zone);
-  if (below === undefined) return type === 'PTR' ? pointers(objects, zone, labels) : { kind: 'outside' };
+  if (below === undefined) return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
   // The remaining labels are read from right to left: `svc`, the namespace, the Service.
   const [kind, ...rest] = below.toReversed();
   const name = labels.join('.');
-  if (kind === undefined) return ofZone(objects, zone, type);
-  if (kind === 'dns-version' && rest.length === 0) return type === 'TXT' ? version(name) : noData;
-  if (kind === 'dns') return ofNameServer(objects, rest, question);
-  if (kind === 'pod') return ofPod(objects, rest, question);
+  if (kind === undefined) return answerZone(objects, zone, type);
+  if (kind === 'dns-version' && rest.length === 0) return type === 'TXT' ? answerVersion(name) : noData;
+  if (kind === 'dns') return answerNameServer(objects, rest, question);
+  if (kind === 'pod') return answerPod(objects, rest, question);
   if (kind !== 'svc') return noName;
   if (rest.length === 0) return noData;
   const found = findTargets(objects, rest);
   if (found === 'noName') return noName;
-  const targetRecords = ofTargets(found.targets, { name, type, zone });
+  const targetRecords = answerTargets(found.targets, { name, type, zone });
   // A name can have only one CNAME, and no other records beside it.
   const alias = found.targets.find(({ address }) => isIP(address) === 0)?.address;
   if (alias === undefined || aliases === aliasesMax) return targetRecords;
   const query = (requested: string) =>
-    follow(objects, zone, { labels: alias.split('.'), type: requested }, aliases + 1);
-  if (targetRecords.kind !== 'records') return ofAlias({ name, type, alias }, query);
+    resolve(objects, zone, { labels: alias.split('.'), type: requested }, aliases + 1);
+  if (targetRecords.kind !== 'records') return answerAlias({ name, type, alias }, query);
   const hosts = type === 'SRV' ? query('A') : noData;
   return hosts.kind === 'records'
     ? records(targetRecords.answers, [...targetRecords.additionals, ...hosts.answers])
@@ -81,7 +81,7 @@ function follow(objects: ClusterObjects, zone: string, question: Question, alias
 }
 
 /** As in CoreDNS, an alias within the cluster is left out unless it leads to records. So is a loop. */
-function ofAlias(
+function answerAlias(
   { name, type, alias }: { readonly name: string; readonly type: string; readonly alias: string },
   query: (type: string) => Answer,
 ): Answer {
@@ -105,7 +105,7 @@ function records(answers: readonly ResourceRecord[], additionals: readonly Resou
   return answers.length === 0 ? noData : { kind: 'records', answers, additionals };
 }
 
-function ofTargets(
+function answerTargets(
   targets: readonly Target[],
   { name, type, zone }: { readonly name: string; readonly type: string; readonly zone: string },
 ): Answer {
@@ -136,7 +136,7 @@ function addressRecord(name: string, address: string, type?: string): ResourceRe
     : [];
 }
 
-function pointers(objects: ClusterObjects, zone: string, labels: readonly string[]): Answer {
+function answerPtr(objects: ClusterObjects, zone: string, labels: readonly string[]): Answer {
   const address = reverseAddress(labels);
   const names = address === undefined ? [] : reverseNames(objects, address);
   if (names.length === 0) return { kind: 'outside' };
@@ -154,7 +154,7 @@ function pointers(objects: ClusterObjects, zone: string, labels: readonly string
 /**
  * `1-2-3-4.default.pod.ZONE`. No pod needs to have the address, as in kubeadm's CoreDNS (`pods insecure`).
  */
-function ofPod(objects: ClusterObjects, rest: readonly string[], { labels, type }: Question): Answer {
+function answerPod(objects: ClusterObjects, rest: readonly string[], { labels, type }: Question): Answer {
   const [namespace, host, ...more] = rest;
   if (namespace === undefined) return noData;
   if (!objects.hasNamespace(namespace) || more.length > 0) return noName;
@@ -163,11 +163,11 @@ function ofPod(objects: ClusterObjects, rest: readonly string[], { labels, type 
   return address === undefined ? noName : records(addressRecord(labels.join('.'), address, type));
 }
 
-function version(name: string): Answer {
+function answerVersion(name: string): Answer {
   return records([{ type: 'TXT', name, ttl: versionTtlSeconds, data: specification }]);
 }
 
-function ofZone(objects: ClusterObjects, zone: string, type: string): Answer {
+function answerZone(objects: ClusterObjects, zone: string, type: string): Answer {
   if (type === 'SOA') return records([authority(zone)]);
   if (type !== 'NS') return noData;
   const name = `ns.dns.${zone}`;
@@ -178,7 +178,11 @@ function ofZone(objects: ClusterObjects, zone: string, type: string): Answer {
 }
 
 /** `ns.dns.ZONE`, the server that SOA and NS records name. */
-function ofNameServer(objects: ClusterObjects, rest: readonly string[], { labels, type }: Question): Answer {
+function answerNameServer(
+  objects: ClusterObjects,
+  rest: readonly string[],
+  { labels, type }: Question,
+): Answer {
   if (rest.length === 0) return noData;
   if (rest.length > 1 || rest[0] !== 'ns') return noName;
   const name = labels.join('.');

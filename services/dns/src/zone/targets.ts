@@ -14,7 +14,7 @@ export interface Target {
 }
 
 /** `targets` is empty if the name exists and has none, and `noName` means that it does not exist. */
-export type Found = { readonly targets: readonly Target[] } | 'noName';
+export type LookupResult = { readonly targets: readonly Target[] } | 'noName';
 
 const labelLengthMax = 63;
 
@@ -22,7 +22,7 @@ const labelLengthMax = 63;
  * Finds the targets of a name. `labels` are those in front of `svc` from right to left:
  * `['default', 'web', '_tcp', '_http']`.
  */
-export function findTargets(objects: ClusterObjects, labels: readonly string[]): Found {
+export function findTargets(objects: ClusterObjects, labels: readonly string[]): LookupResult {
   const [namespace = '', name, first, second, ...more] = labels;
   if (!objects.hasNamespace(namespace)) return 'noName';
   if (name === undefined) return { targets: [] };
@@ -30,14 +30,15 @@ export function findTargets(objects: ClusterObjects, labels: readonly string[]):
   if (service === undefined || more.length > 0) return 'noName';
   if (service.spec?.type === 'ExternalName') return first === undefined ? externalName(service) : 'noName';
   const host = second === undefined ? first : undefined;
-  const port = second === undefined ? undefined : { name: bare(second), protocol: bare(first) };
+  const port =
+    second === undefined ? undefined : { name: stripUnderscore(second), protocol: stripUnderscore(first) };
   const isHeadless = service.spec?.clusterIP === 'None';
   const targets =
     isHeadless || host !== undefined
       ? objects
           .slicesOf(namespace, name)
-          .flatMap((slice) => ofSlice(slice, { host, port }, [name, namespace]))
-      : ofClusterIp(service, port, [name, namespace]);
+          .flatMap((slice) => sliceTargets(slice, { host, port }, [name, namespace]))
+      : clusterIpTargets(service, port, [name, namespace]);
   return targets.length === 0 ? 'noName' : { targets };
 }
 
@@ -47,7 +48,7 @@ interface PortName {
 }
 
 /** Strips the leading `_` of a port or protocol label. As in CoreDNS, it is optional. */
-function bare(label = ''): string {
+function stripUnderscore(label = ''): string {
   return label.replace(/^_/, '');
 }
 
@@ -60,7 +61,7 @@ function isRequested(port: { name?: string; protocol?: string }, requested: Port
   );
 }
 
-function externalName({ spec }: Service): Found {
+function externalName({ spec }: Service): LookupResult {
   const address = domainName(spec?.externalName ?? '');
   return address === undefined ? 'noName' : { targets: [{ name: [], address, port: 0 }] };
 }
@@ -72,13 +73,17 @@ function domainName(text: string): string | undefined {
   return isName && isIP(name) === 0 ? name : undefined;
 }
 
-function ofClusterIp(service: Service, requested: PortName | undefined, name: readonly string[]): Target[] {
+function clusterIpTargets(
+  service: Service,
+  requested: PortName | undefined,
+  name: readonly string[],
+): Target[] {
   return (service.spec?.ports ?? [])
     .filter((port) => isRequested(port, requested))
     .flatMap(({ port }) => clusterIpsOf(service).map((address) => ({ name, address, port })));
 }
 
-function ofSlice(
+function sliceTargets(
   { endpoints = [], ports = [] }: EndpointSlice,
   requested: { readonly host: string | undefined; readonly port: PortName | undefined },
   service: readonly string[],

@@ -14,7 +14,7 @@ const requestDeadlineMs = 1_000;
 const retryMs = 20;
 
 /** A member's knowledge of the store. Null if that member has no log. */
-export type Founding = {
+export type BootstrapState = {
   /** Empty if a store exists, but the member cannot read it. */
   readonly clusterId: ClusterId;
   /** The members that have registered themselves in the store. */
@@ -22,17 +22,17 @@ export type Founding = {
 } | null;
 
 /** Responds from the member's own state, so it needs no quorum. */
-export function foundingService(founding: () => Founding): WireService {
+export function bootstrapService(getState: () => BootstrapState): WireService {
   return {
     authorize: ({ organizations, commonName }) => {
       if (organizations.includes(membersGroup)) return;
       throw new WireError('permissionDenied', `${method} is for ${membersGroup}; this is ${commonName}`);
     },
-    unary: { [method]: () => ({ head: founding(), payload: noBytes }) },
+    unary: { [method]: () => ({ head: getState(), payload: noBytes }) },
   };
 }
 
-export interface FoundingRequest {
+export interface BootstrapRequest {
   readonly to: string;
   readonly address: Address;
   readonly tls: TlsMaterial;
@@ -41,10 +41,10 @@ export interface FoundingRequest {
 }
 
 /** Returns a member's response, or undefined if there is none. */
-export async function queryFounding(
+export async function queryBootstrapState(
   context: WireContext,
-  { to, address, tls, until }: FoundingRequest,
-): Promise<Founding | undefined> {
+  { to, address, tls, until }: BootstrapRequest,
+): Promise<BootstrapState | undefined> {
   const absent = new AbortController();
   const client = dialWire(context, { addresses: [address], tls, to, refused: () => absent.abort() });
   const options = { deadlineMs: requestDeadlineMs, signal: until ?? absent.signal };

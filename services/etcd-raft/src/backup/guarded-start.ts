@@ -14,7 +14,7 @@ import { fetchCluster } from '../server/peers/peers.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
 import { WalCorruptionError } from '../wal/wal.js';
 import { lostDataRemedy, UnusableDataError } from './contract.js';
-import { type Founding, foundingService, queryFounding } from './founding.js';
+import { type BootstrapState, bootstrapService, queryBootstrapState } from './founding.js';
 import { isFenced, MemberFolder } from './member-folder.js';
 import { restoreService } from './restore-service.js';
 import { withRetainedPort } from './retained-port.js';
@@ -57,7 +57,7 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
     const debug = config.initialClusterState === 'existing' ? withJoinStatus(config.debug) : config.debug;
     waiting = await serveWithoutStore(context, { ...config, debug }, [
       ...services,
-      foundingService(() => null),
+      bootstrapService(() => null),
     ]);
   };
   try {
@@ -101,7 +101,7 @@ function restoreServices(world: World, config: GuardedConfig, isStandingBy: bool
 async function standBy(context: WireContext, config: GuardedConfig, role: string): Promise<RunningComponent> {
   const server = await serveWithoutStore(context, config, [
     ...restoreServices(context.world, config, true),
-    foundingService(() => ({ clusterId: '', started: [] })),
+    bootstrapService(() => ({ clusterId: '', started: [] })),
   ]);
   return { address: server.address, role: () => role, ready: () => false, stop: () => server.close(0) };
 }
@@ -123,10 +123,10 @@ async function requireFirstStart(
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
   if (waits) await beforeWaiting();
   if (!joins) await requireNeverStarted(context, config, { record, waits });
-  else if (waits) await untilAdded(context, config);
+  else if (waits) await waitUntilAdded(context, config);
 }
 
-const othersOf = ({ name, initialCluster }: GuardedConfig) =>
+const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
   Object.entries(initialCluster).filter(([other]) => other !== name);
 
 async function requireNeverStarted(
@@ -138,48 +138,48 @@ async function requireNeverStarted(
   const { id, clusterId } = record ?? newCluster(config);
   // A different cluster id means that the store was restored, or has other members than the flags name. Only
   // a member with a record (member.json) may start then.
-  const knowsMember = (response: Founding) =>
+  const knowsMember = (response: BootstrapState) =>
     response !== null &&
     (response.clusterId === clusterId ? response.started.includes(id) : record === undefined);
-  const unresponsive = new Set(othersOf(config).map(([other]) => other));
-  const waiting = () =>
+  const unresponsive = new Set(otherMembers(config).map(([other]) => other));
+  const waitingMessage = () =>
     `${name} has no data, and only founds a new store when all members have none. It waits for ${[...unresponsive].join(', ')}`;
-  const over = new AbortController();
-  const late = context.world.timers.setTimeout(() => {
-    if (config.remoteRestore === true) context.telemetry.log.warn({}, waiting());
-    else over.abort();
+  const controller = new AbortController();
+  const timer = context.world.timers.setTimeout(() => {
+    if (config.remoteRestore === true) context.telemetry.log.warn({}, waitingMessage());
+    else controller.abort();
   }, waitTimeoutMs);
   let witness: string | undefined;
-  const request = async ([to, address]: ReturnType<typeof othersOf>[number]) => {
-    const response = await queryFounding(context, {
+  const request = async ([to, address]: ReturnType<typeof otherMembers>[number]) => {
+    const response = await queryBootstrapState(context, {
       to,
       address,
       tls,
-      until: waits ? over.signal : undefined,
+      until: waits ? controller.signal : undefined,
     });
     if (response === undefined) return;
     unresponsive.delete(to);
     if (!knowsMember(response)) return;
     witness ??= to;
-    over.abort();
+    controller.abort();
   };
-  await Promise.all(othersOf(config).map(request)).finally(() => late.cancel());
+  await Promise.all(otherMembers(config).map(request)).finally(() => timer.cancel());
   if (witness !== undefined)
     throw new UnusableDataError(
       `${name} has lost its data: its log is empty, but ${witness} knows that the store has run. ${lostDataRemedy(name)}`,
     );
-  if (waits && unresponsive.size > 0) throw new Error(waiting());
+  if (waits && unresponsive.size > 0) throw new Error(waitingMessage());
 }
 
 /**
  * Waits until the store lists this member. Without a quorum no member responds, but the member must stay up
  * so that a restore can reach it.
  */
-async function untilAdded(context: WireContext, config: GuardedConfig): Promise<void> {
+async function waitUntilAdded(context: WireContext, config: GuardedConfig): Promise<void> {
   const { name, initialCluster, tls } = config;
   const localAddress = initialCluster[name];
   if (localAddress === undefined) return;
-  const addresses = othersOf(config).map(([, address]) => address);
+  const addresses = otherMembers(config).map(([, address]) => address);
   for (let attempt = 0; ; attempt += 1) {
     const reason = await fetchCluster(context, { addresses, tls, deadlineMs: 3_000 }).then(
       ({ members }) =>

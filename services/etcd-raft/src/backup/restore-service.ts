@@ -13,8 +13,8 @@ export function restoreService(
   folder: RestorableMember,
   { isStandingBy }: { readonly isStandingBy: boolean },
 ): WireService {
-  const carryOut = async (head: unknown, step: (id: string) => Promise<void>) => {
-    const id = idOf(head);
+  const runStep = async (head: unknown, step: (id: string) => Promise<void>) => {
+    const id = parseId(head);
     try {
       await step(id);
     } catch (error) {
@@ -29,16 +29,16 @@ export function restoreService(
       throw new WireError('permissionDenied', `${method} is for ${administrators}; this is ${commonName}`);
     },
     unary: {
-      [backupMethods.unstage]: ({ head }) => carryOut(head, (id) => folder.unstage(id)),
-      [backupMethods.fence]: ({ head }) => carryOut(head, (id) => folder.fence(id)),
+      [backupMethods.unstage]: ({ head }) => runStep(head, (id) => folder.unstage(id)),
+      [backupMethods.fence]: ({ head }) => runStep(head, (id) => folder.fence(id)),
       [backupMethods.install]: ({ head }) => {
         if (!isStandingBy) throw new WireError('failedPrecondition', 'the member still uses its data');
-        return carryOut(head, (id) => folder.install(id, newStoreOf(head)));
+        return runStep(head, (id) => folder.install(id, parseNewStore(head)));
       },
     },
     stream: {
       [backupMethods.stage]: async (stream, { head }) => {
-        await carryOut(head, (id) => folder.stage(id, payloadsOf(stream)));
+        await runStep(head, (id) => folder.stage(id, payloadsOf(stream)));
       },
     },
   };
@@ -49,13 +49,13 @@ async function* payloadsOf(messages: AsyncIterable<Message>): AsyncGenerator<Uin
 }
 
 /** Validates the id, because it becomes part of a file name. */
-function idOf(head: unknown): string {
+function parseId(head: unknown): string {
   const { id } = propertiesOf(head);
   if (typeof id === 'string' && /^[\w-]{1,64}$/.test(id)) return id;
   throw new WireError('invalidArgument', 'expected { id: up to 64 letters and digits }');
 }
 
-function newStoreOf(head: unknown): NewStore {
+function parseNewStore(head: unknown): NewStore {
   const { members, revision } = propertiesOf(head);
   const refused = new WireError(
     'invalidArgument',

@@ -38,8 +38,8 @@ export function readRevisionKey(key: Buffer): RevisionKey {
   const deleted = key.byteLength === tombstoneBytes && key[revisionBytes] === tombstoneMark;
   const main = key.byteLength < revisionBytes ? -1 : Number(key.readBigUInt64BE(0));
   const sub = key.byteLength < revisionBytes ? -1 : Number(key.readBigUInt64BE(9));
-  const whole = Number.isSafeInteger(main) && main > 0 && sub >= 0 && sub <= 0xffff_ffff;
-  if (!whole || (key.byteLength !== revisionBytes && !deleted) || key[8] !== separator)
+  const isValid = Number.isSafeInteger(main) && main > 0 && sub >= 0 && sub <= 0xffff_ffff;
+  if (!isValid || (key.byteLength !== revisionBytes && !deleted) || key[8] !== separator)
     throw new BoltError(`no revision: ${key.toString('hex')}`);
   return { main, sub, deleted };
 }

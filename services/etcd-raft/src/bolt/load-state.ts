@@ -20,7 +20,7 @@ import { hashBytes } from './with-hash.js';
 const hashedAlignment = 512;
 const readBytes = 1 << 20;
 /** Password hashes that this store can check; see passwords.adapter.ts. */
-const ownHash = /^(scrypt\$|$)/;
+const supportedHash = /^(scrypt\$|$)/;
 
 export type SnapshotSource = Pick<DiskFile, 'path' | 'size' | 'read'>;
 
@@ -67,7 +67,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
   const entriesOf = (name: string) => readAll(database, name);
   for (const [, value] of await entriesOf(bucketNames.leases)) {
     const { id, ttl, remainingTtl } = lease.decode(value);
-    must(state.lessor.grant(id, ttl, options.nowMs()), `lease ${id.toString(16)}`);
+    throwIfRefused(state.lessor.grant(id, ttl, options.nowMs()), `lease ${id.toString(16)}`);
     if (remainingTtl > 0) state.lessor.checkpoint([{ id, remainingTtl }], options.nowMs());
   }
   for (const [key] of await entriesOf(bucketNames.alarms)) {
@@ -179,20 +179,20 @@ function loadAuth(
   const foreign: string[] = [];
   for (const [, value] of read.roles) {
     const { name, permissions } = role.decode(value);
-    must(auth.apply({ type: 'roleAdd', role: name }), `role ${name}`);
+    throwIfRefused(auth.apply({ type: 'roleAdd', role: name }), `role ${name}`);
     for (const { rangeEnd, ...point } of permissions) {
       const permission = rangeEnd === undefined ? point : { ...point, rangeEnd };
       // etcd 3.4 accepts empty ranges, which permit nothing.
       if (!isValidRange(permission)) continue;
-      must(auth.apply({ type: 'roleGrantPermission', role: name, permission }), `role ${name}`);
+      throwIfRefused(auth.apply({ type: 'roleGrantPermission', role: name, permission }), `role ${name}`);
     }
   }
   for (const [, value] of read.users) {
     const { name, password, roles } = user.decode(value);
-    must(auth.apply({ type: 'userAdd', user: name, passwordHash: password }), `user ${name}`);
+    throwIfRefused(auth.apply({ type: 'userAdd', user: name, passwordHash: password }), `user ${name}`);
     for (const granted of roles)
-      must(auth.apply({ type: 'userGrantRole', user: name, role: granted }), `user ${name}`);
-    if (!ownHash.test(password)) foreign.push(name);
+      throwIfRefused(auth.apply({ type: 'userGrantRole', user: name, role: granted }), `user ${name}`);
+    if (!supportedHash.test(password)) foreign.push(name);
   }
   const revision = read.auth.get(authNames.revision);
   auth.begin({
@@ -212,6 +212,6 @@ function tokenKey(clusterId: ClusterId, digest: Buffer): Uint8Array {
   return createHash('sha256').update(writer.finish()).digest();
 }
 
-function must(refused: StoreError | undefined, what: string): void {
+function throwIfRefused(refused: StoreError | undefined, what: string): void {
   if (refused !== undefined) throw new BoltError(`${what} of the snapshot is refused: ${refused.message}`);
 }

@@ -85,18 +85,18 @@ function bucketsOf(state: StoreState, view: StoreView): readonly BoltBucket[] {
       [metaKeys.consistentIndex, uint64(BigInt(appliedIndex))],
       ...compacted.map((key) => [key, revisionKey(compactRevision)] as const),
     ]),
-    bucketOf(bucketNames.leases, leases(state)),
+    bucketOf(bucketNames.leases, leaseEntries(state)),
     bucketOf(
       bucketNames.alarms,
-      state.alarms.list().map((alarm) => [alarmMember.encode(alarm), nothing]),
+      state.alarms.list().map((alarm) => [alarmMember.encode(alarm), noBytes]),
     ),
     bucketOf(bucketNames.auth, [
       [authNames.enabled, Buffer.of(auth.enabled ? 1 : 0)],
       [authNames.revision, uint64(BigInt(auth.revision))],
     ]),
-    bucketOf(bucketNames.users, users(state)),
+    bucketOf(bucketNames.users, userEntries(state)),
     bucketOf(bucketNames.roles, roles(state)),
-    bucketOf(bucketNames.members, members(state)),
+    bucketOf(bucketNames.members, memberEntries(state)),
     bucketOf(bucketNames.removedMembers, []),
     bucketOf(bucketNames.cluster, [['clusterVersion', Buffer.from(clusterVersion)]]),
   ];
@@ -104,16 +104,16 @@ function bucketsOf(state: StoreState, view: StoreView): readonly BoltBucket[] {
 
 type Entry = readonly [key: string | Uint8Array, value: Uint8Array];
 
-const nothing = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 
-function leases({ lessor }: StoreState): readonly Entry[] {
+function leaseEntries({ lessor }: StoreState): readonly Entry[] {
   return lessor.ids().map((id) => {
     const { ttl, remainingTtl } = lessor.get(id) ?? { ttl: 0, remainingTtl: 0 };
     return [uint64(id), lease.encode({ id, ttl, remainingTtl })];
   });
 }
 
-function users({ auth }: StoreState): readonly Entry[] {
+function userEntries({ auth }: StoreState): readonly Entry[] {
   return auth.users().map((name) => {
     const { passwordHash = '', roles = [] } = auth.user(name) ?? {};
     const options = { noPassword: passwordHash === '' };
@@ -130,7 +130,7 @@ function roles({ auth }: StoreState): readonly Entry[] {
 }
 
 /** Only for people who inspect the file; a restored cluster gets new members. */
-function members(state: StoreState): readonly Entry[] {
+function memberEntries(state: StoreState): readonly Entry[] {
   return state.members.list.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
     const decimal = BigInt(`0x${id}`);
     const rest = { peerURLs: peerUrls, ...(isLearner ? { isLearner } : {}), name, clientURLs: clientUrls };
@@ -156,7 +156,7 @@ export function bucketOf(name: string, entries: readonly Entry[]): BoltBucket {
 }
 
 function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): EntryPiece {
-  const bytesOf = (at: number, part: 0 | 1) => entries[at]?.[part] ?? nothing;
+  const bytesOf = (at: number, part: 0 | 1) => entries[at]?.[part] ?? noBytes;
   return {
     length: entries.length,
     keyBytes: (at) => bytesOf(at, 0).byteLength,

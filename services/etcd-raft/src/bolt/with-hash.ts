@@ -20,15 +20,15 @@ export async function* withHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
 /** Passes on the chunks of a saved snapshot. Throws after the last one if the hash at the end is wrong. */
 export async function* checkingHash(
   chunks: AsyncIterable<Uint8Array>,
-  damaged: () => Error,
+  makeError: () => Error,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
-  let end = Buffer.alloc(0);
+  let tail = Buffer.alloc(0);
   for await (const chunk of chunks) {
-    const unhashed = Buffer.concat([end, chunk]);
+    const unhashed = Buffer.concat([tail, chunk]);
     hash.update(unhashed.subarray(0, -hashBytes));
-    end = unhashed.subarray(-hashBytes);
+    tail = unhashed.subarray(-hashBytes);
     yield chunk;
   }
-  if (!hash.digest().equals(end)) throw damaged();
+  if (!hash.digest().equals(tail)) throw makeError();
 }

@@ -20,7 +20,7 @@ import {
 
 const chunkBytes = 64 * pageBytes;
 /** Pages 0 and 1 are metas, page 2 is the freelist. */
-const pagesBefore = 3;
+const reservedPages = 3;
 
 interface PlannedBucket extends BucketLayout {
   readonly name: string;
@@ -41,7 +41,7 @@ export async function planBolt(
   buckets: readonly BoltBucket[],
   nextTurn: () => Promise<void>,
 ): Promise<BoltPlan> {
-  let page = pagesBefore;
+  let page = reservedPages;
   const planned: PlannedBucket[] = [];
   for (const { name, pieces } of buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const planner = new BucketPlanner();
@@ -57,7 +57,7 @@ export async function planBolt(
   }
   const root = page;
   const rootPlanner = new BucketPlanner();
-  rootPlanner.add(bucketsPiece(planned));
+  rootPlanner.add(rootBucketPiece(planned));
   const { pages } = rootPlanner.finish();
   page += pages;
   return { bytes: page * pageBytes, pages: page, root, buckets: planned };
@@ -71,7 +71,7 @@ export async function planBolt(
 export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefined> {
   yield headPages(plan);
   for (const bucket of plan.buckets) yield* bucketPages(bucket);
-  const root = bucketsPiece(plan.buckets);
+  const root = rootBucketPiece(plan.buckets);
   const leaf = new Leaf(bucketFlag);
   for (let at = 0; at < root.length; at += 1) leaf.add(root, at, root.keyBytes(at), root.valueBytes(at));
   const target = Buffer.alloc(leaf.bytes);
@@ -80,7 +80,7 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
 }
 
 function headPages({ root, pages }: BoltPlan): Buffer {
-  const target = Buffer.alloc(pagesBefore * pageBytes);
+  const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
     writePageHead(target, page * pageBytes, { page, kind: pageKinds.meta, elements: 0, overflow: 0 });
     const meta = { pageBytes, root, freelist: 2, pages, transaction: page };
@@ -91,7 +91,7 @@ function headPages({ root, pages }: BoltPlan): Buffer {
 }
 
 /** The entries of the root bucket, which lists all other buckets. */
-function bucketsPiece(buckets: readonly PlannedBucket[]): EntryPiece {
+function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryPiece {
   const names = buckets.map(({ name }) => Buffer.from(name));
   return {
     length: buckets.length,
@@ -107,10 +107,10 @@ function bucketsPiece(buckets: readonly PlannedBucket[]): EntryPiece {
 }
 
 function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefined> {
-  const out = new Chunks();
+  const out = new ChunkBuffer();
   const leaf = new Leaf(0);
   let page = bucket.firstPage;
-  let nodes = new Nodes();
+  let nodes = new TreeLevel();
   const end = (): Uint8Array | undefined => {
     const { bytes } = leaf;
     const full = out.reserve(bytes);
@@ -137,7 +137,7 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
   const last = end();
   if (last !== undefined) yield last;
   for (const branches of bucket.levels) {
-    const above = new Nodes();
+    const parentLevel = new TreeLevel();
     for (let at = 0; at < branches; at += 1) {
       const from = Math.floor((at * nodes.length) / branches);
       const to = Math.floor(((at + 1) * nodes.length) / branches);
@@ -145,10 +145,10 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
       if (full !== undefined) yield full;
       writeBranch(out, nodes, { from, to, page, pages: bucket.branchPages });
       out.advance(bucket.branchPages * pageBytes);
-      above.add(nodes.key(from), page);
+      parentLevel.add(nodes.key(from), page);
       page += bucket.branchPages;
     }
-    nodes = above;
+    nodes = parentLevel;
   }
   const rest = out.take();
   if (rest !== undefined) yield rest;
@@ -166,8 +166,8 @@ interface Branch {
 }
 
 function writeBranch(
-  { target, at: start }: Pick<Chunks, 'target' | 'at'>,
-  nodes: Nodes,
+  { target, at: start }: Pick<ChunkBuffer, 'target' | 'at'>,
+  nodes: TreeLevel,
   { from, to, page, pages }: Branch,
 ): void {
   const elements = to - from;
@@ -254,7 +254,7 @@ class Leaf {
  * First key and page of each node of a level. The keys are in one buffer,
  * because there may be half a million.
  */
-class Nodes {
+class TreeLevel {
   readonly #pages: number[] = [];
   readonly #ends: number[] = [];
   #keys = Buffer.alloc(1024);
@@ -289,7 +289,7 @@ class Nodes {
  * The buffer for consecutive pages. After a chunk was returned, its memory is
  * reused when the next one is full.
  */
-class Chunks {
+class ChunkBuffer {
   #target = Buffer.alloc(0);
   #spare = Buffer.alloc(0);
   #at = 0;

@@ -2,7 +2,7 @@ import { parseTraceparent } from '@kubelab/telemetry';
 import type { Identity } from '@kubelab/world';
 import type { Caller } from '../etcd-server.js';
 
-export interface CallFacts {
+export interface CallInfo {
   /** Returns the metadata value of a key in lower case. */
   readonly metadata: (key: string) => string | undefined;
   readonly identity: Identity | undefined;
@@ -13,7 +13,7 @@ export interface CallFacts {
  * Extracts the caller from a gRPC call. etcd's clients send the result of Authenticate as `token`; the trace
  * context is in `traceparent` (W3C).
  */
-export function callerOf({ metadata, identity, signal }: CallFacts): Caller {
+export function callerOf({ metadata, identity, signal }: CallInfo): Caller {
   const trace = metadata('traceparent');
   return {
     identity,

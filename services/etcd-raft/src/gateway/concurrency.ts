@@ -11,7 +11,7 @@ import {
 import { etcdServices } from '@kubelab/store/etcd';
 import type { Caller, EtcdServer, ServerWatch } from '../etcd-server.js';
 import { type Call, serverStream, unary } from './calls.js';
-import { single } from './kv.js';
+import { runOperation } from './kv.js';
 
 /**
  * Locks and elections, built from keys as in etcd. A client that wants one creates the key
@@ -30,7 +30,7 @@ interface Candidate {
   readonly header: ResponseHeader;
 }
 
-interface Request {
+interface AcquireRequest {
   readonly name: Uint8Array;
   readonly lease: LeaseId;
   readonly value: Uint8Array;
@@ -43,7 +43,7 @@ export function lockCalls(server: EtcdServer): readonly Call[] {
       return { key, header };
     }),
     unary(lockMethods.unlock, async ({ key }, caller) => {
-      const { header } = await single(server, { type: 'deleteRange', key }, caller);
+      const { header } = await runOperation(server, { type: 'deleteRange', key }, caller);
       return { header };
     }),
   ];
@@ -56,17 +56,17 @@ export function electionCalls(server: EtcdServer): readonly Call[] {
       return { header, leader: { name: request.name, key, revision, lease } };
     }),
     unary(electionMethods.proclaim, async ({ leader, value }, caller) => {
-      if (leader === undefined) throw refused('"leader" field must be provided');
+      if (leader === undefined) throw invalidArgument('"leader" field must be provided');
       const { key, lease, revision } = leader;
       return runIfKeyOwned(server, { key, revision }, { type: 'put', key, value, lease }, caller);
     }),
     unary(electionMethods.leader, async ({ name }, caller) => {
-      const { header, kv } = await oldest(server, name, caller);
-      if (kv === undefined) throw refused('election: no leader');
+      const { header, kv } = await oldestCandidate(server, name, caller);
+      if (kv === undefined) throw invalidArgument('election: no leader');
       return { header, kv };
     }),
     unary(electionMethods.resign, async ({ leader }, caller) => {
-      if (leader === undefined) throw refused('"leader" field must be provided');
+      if (leader === undefined) throw invalidArgument('"leader" field must be provided');
       const { key } = leader;
       try {
         return await runIfKeyOwned(server, leader, { type: 'deleteRange', key }, caller);
@@ -79,15 +79,15 @@ export function electionCalls(server: EtcdServer): readonly Call[] {
     serverStream(observeMethod, async ({ name }, output, caller) => {
       let lastSent: KeyValue | undefined;
       while (!caller.signal.aborted) {
-        const { header, kv } = await oldest(server, name, caller);
-        if (kv !== undefined && !isSame(kv, lastSent)) {
+        const { header, kv } = await oldestCandidate(server, name, caller);
+        if (kv !== undefined && !isSameVersion(kv, lastSent)) {
           lastSent = kv;
           output.send({ header, kv });
           await output.drained();
         }
         const prefix = prefixOf(name);
         const range = { key: prefix, rangeEnd: prefixEnd(prefix) };
-        await nextChange(server, { ...range, startRevision: header.revision + 1 }, caller);
+        await waitForChange(server, { ...range, startRevision: header.revision + 1 }, caller);
       }
     }),
   ];
@@ -99,7 +99,7 @@ function prefixOf(name: Uint8Array): Uint8Array {
   return Buffer.concat([name, Buffer.from('/')]);
 }
 
-function refused(text: string): StoreError {
+function invalidArgument(text: string): StoreError {
   return new StoreError('invalidArgument', text);
 }
 
@@ -107,7 +107,7 @@ function refused(text: string): StoreError {
  * Checks for any difference, not for a higher revision: the next leader's key is often older than the
  * previous leader's last change.
  */
-function isSame(kv: KeyValue, lastSent: KeyValue | undefined): boolean {
+function isSameVersion(kv: KeyValue, lastSent: KeyValue | undefined): boolean {
   return lastSent?.modRevision === kv.modRevision && compareKeys(lastSent.key, kv.key) === 0;
 }
 
@@ -122,23 +122,24 @@ class NotLeading extends StoreError {
 /** Creates the caller's key and waits until it is the oldest. Deletes the key if the caller gives up. */
 async function acquire(
   server: EtcdServer,
-  { name, value, ...request }: Request,
+  { name, value, ...request }: AcquireRequest,
   caller: Caller,
 ): Promise<Candidate & { readonly lease: LeaseId }> {
-  const isGiven = request.lease !== 0n;
-  const lease = isGiven ? request.lease : (await server.leaseGrant({ id: 0n, ttl: defaultTtl }, caller)).id;
+  const hasLease = request.lease !== 0n;
+  const lease = hasLease ? request.lease : (await server.leaseGrant({ id: 0n, ttl: defaultTtl }, caller)).id;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const candidate = await createCandidate(server, { key, lease, value }, caller);
   try {
     const header = await waitForOlder(server, { prefix, before: candidate.revision }, caller);
     const lockRange = await server.range({ key }, caller);
-    if (lockRange.kvs[0]?.createRevision !== candidate.revision) throw refused('mutex: session is expired');
+    if (lockRange.kvs[0]?.createRevision !== candidate.revision)
+      throw invalidArgument('mutex: session is expired');
     return { ...candidate, lease, header: header ?? candidate.header };
   } catch (error) {
     // The wait may have ended because the caller's signal aborted, so the deletion uses another signal.
     const unabortedCaller: Caller = { ...caller, signal: new AbortController().signal };
-    await single(server, { type: 'deleteRange', key }, unabortedCaller);
+    await runOperation(server, { type: 'deleteRange', key }, unabortedCaller);
     throw error;
   }
 }
@@ -206,7 +207,7 @@ async function waitForOlder(
     );
     const [older] = kvs;
     if (older === undefined) return header;
-    await nextChange(
+    await waitForChange(
       server,
       { key: older.key, startRevision: header.revision + 1, filters: ['noPut'] },
       caller,
@@ -214,7 +215,7 @@ async function waitForOlder(
   }
 }
 
-async function oldest(
+async function oldestCandidate(
   server: EtcdServer,
   name: Uint8Array,
   caller: Caller,
@@ -229,7 +230,7 @@ async function oldest(
 }
 
 /** Resolves at the first event, or when the watch ends. The caller then checks again. */
-function nextChange(
+function waitForChange(
   server: EtcdServer,
   request: Parameters<EtcdServer['watch']>[0],
   caller: Caller,

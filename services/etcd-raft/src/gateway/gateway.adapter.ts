@@ -60,9 +60,9 @@ export function createGrpcServer(server: EtcdServer, options: GatewayOptions): G
     close: () => {
       closed ??= new Promise<void>((resolve) => {
         context.closing.abort();
-        const force = world.timers.setTimeout(() => grpc.forceShutdown(), closeGraceMs);
+        const forceTimer = world.timers.setTimeout(() => grpc.forceShutdown(), closeGraceMs);
         grpc.tryShutdown(() => {
-          force.cancel();
+          forceTimer.cancel();
           resolve();
         });
       });
@@ -90,12 +90,12 @@ const asBuffer = (message: Buffer): Buffer => message;
 
 function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
   const handle = (incoming: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
-    const { caller, over } = begin(call.path, incoming, context);
+    const { caller, over } = beginCall(call.path, incoming, context);
     recordMessage(call.path, incoming.request.byteLength, caller, context);
-    const refused =
-      deniedTo(caller, call.path, context) ??
-      (wantsLeader(incoming) && !context.leader.known ? storeError('noLeader') : undefined);
-    (refused === undefined ? call.answer(incoming.request, caller) : Promise.reject(refused))
+    const rejection =
+      accessError(caller, call.path, context) ??
+      (requiresLeader(incoming) && !context.leader.known ? storeError('noLeader') : undefined);
+    (rejection === undefined ? call.answer(incoming.request, caller) : Promise.reject(rejection))
       .then(
         (response) => reply(null, response),
         (error: unknown) => reply(statusOf(call.path, error, caller, context)),
@@ -111,12 +111,12 @@ function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
  */
 function registerStream(grpc: Server, call: StreamCall, context: Context): void {
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
-    const { caller, over, end } = begin(call.path, incoming, context);
+    const { caller, over, end } = beginCall(call.path, incoming, context);
     recordMessage(call.path, 0, caller, context);
-    const refused = deniedTo(caller, call.path, context);
-    if (refused !== undefined) {
+    const rejection = accessError(caller, call.path, context);
+    if (rejection !== undefined) {
       over();
-      incoming.emit('error', toGrpcStatus(refused));
+      incoming.emit('error', toGrpcStatus(rejection));
       return;
     }
     const output = new CallOutput(incoming, caller.signal);
@@ -125,7 +125,7 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
       if (reason instanceof StoreError) incoming.emit('error', toGrpcStatus(reason));
     };
     caller.signal.addEventListener('abort', onClose, { once: true });
-    const stopWatchingLeader = wantsLeader(incoming)
+    const stopWatchingLeader = requiresLeader(incoming)
       ? context.leader.whenLost(() => end(storeError('noLeader')))
       : () => undefined;
     // By default the call would be destroyed when its input has been read, and
@@ -152,7 +152,7 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
  * The caller's signal aborts with a StoreError if this member ends the call, and
  * without one if the client does.
  */
-function begin(
+function beginCall(
   path: string,
   incoming: AnyCall,
   { closing, telemetry }: Context,
@@ -165,7 +165,7 @@ function begin(
   if (closing.signal.aborted) stop();
   incoming.on('error', (error: unknown) => telemetry.log.debug({ error, path }, 'a gRPC call failed'));
   const identity = identityOf(incoming);
-  const metadata = (key: string) => firstText(incoming.metadata, key);
+  const metadata = (key: string) => firstMetadataValue(incoming.metadata, key);
   return {
     caller: callerOf({ metadata, identity, signal: closed.signal }),
     over: () => closing.signal.removeEventListener('abort', stop),
@@ -177,7 +177,7 @@ function begin(
  * Returns the error for a client without access. Clients compare the whole error text with etcd's, so the
  * detailed reason only goes to the log.
  */
-function deniedTo({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
+function accessError({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
   const error = refuseAccess(identity, path);
   if (error === undefined) return undefined;
   telemetry.log.warn({ error, path }, 'a client was refused: it may not use the store');
@@ -185,11 +185,11 @@ function deniedTo({ identity }: Caller, path: string, { telemetry }: Context): S
 }
 
 /** The header with which etcd's clients require a member that has a leader. */
-function wantsLeader({ metadata }: AnyCall): boolean {
-  return firstText(metadata, 'hasleader') === 'true';
+function requiresLeader({ metadata }: AnyCall): boolean {
+  return firstMetadataValue(metadata, 'hasleader') === 'true';
 }
 
-function firstText(metadata: Metadata, key: string): string | undefined {
+function firstMetadataValue(metadata: Metadata, key: string): string | undefined {
   const [value] = metadata.get(key);
   return typeof value === 'string' ? value : undefined;
 }

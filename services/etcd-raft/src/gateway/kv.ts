@@ -9,11 +9,11 @@ export function kvCalls(server: EtcdServer): readonly Call[] {
   return [
     unary(methods.range, (request, caller) => server.range(checkRange(request), caller)),
     unary(methods.put, async (request, caller) => {
-      const { header, response } = await single(server, toPut(request), caller);
+      const { header, response } = await runOperation(server, toPut(request), caller);
       return { header, prevKv: response?.type === 'put' ? response.prevKv : undefined };
     }),
     unary(methods.deleteRange, async (request, caller) => {
-      const { header, response } = await single(server, toDeleteRange(request), caller);
+      const { header, response } = await runOperation(server, toDeleteRange(request), caller);
       return response?.type === 'deleteRange' ? { ...response, header } : { header };
     }),
     unary(methods.txn, async (request, caller) =>
@@ -24,7 +24,7 @@ export function kvCalls(server: EtcdServer): readonly Call[] {
 }
 
 /** Executes a single write as a transaction with one operation. */
-export async function single(
+export async function runOperation(
   server: EtcdServer,
   operation: Operation,
   caller: Caller,

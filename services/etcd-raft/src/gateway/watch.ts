@@ -79,7 +79,7 @@ export class WatchSession {
   }
 
   #create(request: CreateRequest): void {
-    const id = request.watchId === 0 ? this.#freeId() : request.watchId;
+    const id = request.watchId === 0 ? this.#allocateId() : request.watchId;
     if (this.#watches.has(id)) {
       this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
       return;
@@ -101,26 +101,26 @@ export class WatchSession {
 
   /** Responses that arrive during the registration are deferred until `created` has been sent. */
   #register(id: WatchId, request: CreateRequest): ServerWatch {
-    const early: (() => void)[] = [];
-    let announced = false;
+    const deferredCancels: (() => void)[] = [];
+    let isCreatedSent = false;
     const watch = this.#server.watch(etcdRange(request), this.#caller, {
       deliver: (response) => {
         // Progress notices are few and small, so they are sent even if the stream is full.
-        if (!announced || (!this.#output.writable && response.events.length > 0)) return false;
+        if (!isCreatedSent || (!this.#output.writable && response.events.length > 0)) return false;
         this.#deliver(id, response);
         return true;
       },
       writable: () => this.#output.drained(),
       canceled: (reason) => {
-        const sendCanceled = () => this.#canceled(id, reason);
-        if (announced) sendCanceled();
-        else early.push(sendCanceled);
+        const sendCanceled = () => this.#onCanceled(id, reason);
+        if (isCreatedSent) sendCanceled();
+        else deferredCancels.push(sendCanceled);
       },
     });
     this.#header = watch.header;
     this.#output.send({ header: watch.header, watchId: id, created: true });
-    announced = true;
-    for (const sendCanceled of early) sendCanceled();
+    isCreatedSent = true;
+    for (const sendCanceled of deferredCancels) sendCanceled();
     if (this.#progress !== undefined && this.#watches.has(id)) {
       this.#progress.waiting.add(id);
       watch.requestProgress();
@@ -139,14 +139,14 @@ export class WatchSession {
     }
     const requested = this.#progress?.waiting.has(id) === true;
     if (!requested) this.#output.send({ header, watchId: id });
-    else this.#progressed(id, header);
+    else this.#recordProgress(id, header);
   }
 
-  #canceled(id: WatchId, reason: { readonly compactRevision: number; readonly message: string }): void {
+  #onCanceled(id: WatchId, reason: { readonly compactRevision: number; readonly message: string }): void {
     if (!this.#watches.delete(id)) return;
     const { compactRevision, message: cancelReason } = reason;
     this.#output.send({ header: this.#header, watchId: id, canceled: true, compactRevision, cancelReason });
-    this.#progressed(id, undefined);
+    this.#recordProgress(id, undefined);
   }
 
   #cancel(id: WatchId): void {
@@ -155,7 +155,7 @@ export class WatchSession {
     this.#watches.delete(id);
     open.watch?.cancel();
     this.#output.send({ header: this.#header, watchId: id, canceled: true });
-    this.#progressed(id, undefined);
+    this.#recordProgress(id, undefined);
   }
 
   #requestProgress(): void {
@@ -166,7 +166,7 @@ export class WatchSession {
     if (waiting.size === 0) this.#progress = undefined;
   }
 
-  #progressed(id: WatchId, header: ResponseHeader | undefined): void {
+  #recordProgress(id: WatchId, header: ResponseHeader | undefined): void {
     const progress = this.#progress;
     if (progress === undefined || !progress.waiting.delete(id)) return;
     const lowest = progress.header?.revision ?? Number.POSITIVE_INFINITY;
@@ -187,7 +187,7 @@ export class WatchSession {
     });
   }
 
-  #freeId(): number {
+  #allocateId(): number {
     while (this.#watches.has(this.#nextId)) this.#nextId += 1;
     const id = this.#nextId;
     this.#nextId += 1;

@@ -89,15 +89,15 @@ export class MetaMap implements BackendMeta {
   }
 
   put(key: string, value: Uint8Array): void {
-    this.#count(key, -1);
+    this.#adjustBytes(key, -1);
     // Copied, because a view would keep the whole network or log buffer in memory.
     this.#values.set(key, new Uint8Array(value));
-    this.#count(key, 1);
+    this.#adjustBytes(key, 1);
     this.#dirty.add(key);
   }
 
   delete(key: string): void {
-    this.#count(key, -1);
+    this.#adjustBytes(key, -1);
     if (this.#values.delete(key)) this.#dirty.add(key);
   }
 
@@ -123,7 +123,7 @@ export class MetaMap implements BackendMeta {
     this.#bytes = 0;
   }
 
-  #count(key: string, sign: 1 | -1): void {
+  #adjustBytes(key: string, sign: 1 | -1): void {
     const value = this.#values.get(key);
     if (value !== undefined) this.#bytes += sign * (key.length + value.byteLength);
   }

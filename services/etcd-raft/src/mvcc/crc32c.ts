@@ -11,18 +11,18 @@ const tables = makeTables();
  * byte followed by t zero bytes.
  */
 function makeTables(): Int32Array {
-  const made = new Int32Array(8 * 256);
+  const entries = new Int32Array(8 * 256);
   for (let byte = 0; byte < 256; byte += 1) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit += 1)
       crc = (crc & 1) === 1 ? (crc >>> 1) ^ polynomialReflected : crc >>> 1;
-    made[byte] = crc;
+    entries[byte] = crc;
   }
-  for (let at = 256; at < made.length; at += 1) {
-    const before = made[at - 256] ?? 0;
-    made[at] = (before >>> 8) ^ (made[before & 0xff] ?? 0);
+  for (let at = 256; at < entries.length; at += 1) {
+    const before = entries[at - 256] ?? 0;
+    entries[at] = (before >>> 8) ^ (entries[before & 0xff] ?? 0);
   }
-  return made;
+  return entries;
 }
 
 /** Returns the unsigned CRC of `bytes`, continued from the CRC `seed`. */

@@ -43,16 +43,16 @@ export class IntervalIndex<T extends Interval> {
   #sort(): void {
     this.#sorted = [...this.#all].sort((a, b) => (a.low < b.low ? -1 : a.low > b.low ? 1 : 0));
     this.#maxHigh = new Array<string>(this.#sorted.length).fill('');
-    this.#measure(0, this.#sorted.length);
+    this.#computeMaxHigh(0, this.#sorted.length);
     this.#isSorted = true;
   }
 
-  #measure(from: number, to: number): string {
+  #computeMaxHigh(from: number, to: number): string {
     if (from >= to) return '';
     const middle = (from + to) >> 1;
     const interval = this.#sorted[middle];
     let max = interval === undefined ? '' : (interval.high ?? noEnd);
-    for (const high of [this.#measure(from, middle), this.#measure(middle + 1, to)])
+    for (const high of [this.#computeMaxHigh(from, middle), this.#computeMaxHigh(middle + 1, to)])
       if (high > max) max = high;
     this.#maxHigh[middle] = max;
     return max;

@@ -47,22 +47,22 @@ export function nameRange(range: KeyRange): NameRange | undefined {
 export class KeyIndex {
   readonly #leaves: Leaf[] = [];
   /** First name of each leaf. The first leaf also takes all smaller names. */
-  readonly #firsts: KeyName[] = [];
-  #keys = 0;
+  readonly #firstNames: KeyName[] = [];
+  #keyCount = 0;
 
   /** Number of keys with any version, including deleted keys. */
   get size(): number {
-    return this.#keys;
+    return this.#keyCount;
   }
 
   /** Versions must be added in the order of their revisions. */
   add(version: Version): void {
-    const leafAt = this.#leafOf(version.name);
-    const leaf = this.#leaves[leafAt];
+    const leafIndex = this.#leafIndexOf(version.name);
+    const leaf = this.#leaves[leafIndex];
     if (leaf === undefined) {
       this.#leaves.push({ names: [version.name], versions: [version], live: version.deleted ? 0 : 1 });
-      this.#firsts.push(version.name);
-      this.#keys += 1;
+      this.#firstNames.push(version.name);
+      this.#keyCount += 1;
       return;
     }
     const at = lowerBound(leaf.names, version.name);
@@ -71,9 +71,9 @@ export class KeyIndex {
       leaf.names.splice(at, 0, version.name);
       leaf.versions.splice(at, 0, version);
       leaf.live += version.deleted ? 0 : 1;
-      this.#keys += 1;
-      if (at === 0) this.#firsts[leafAt] = version.name;
-      if (leaf.names.length > leafLengthMax) this.#split(leafAt, leaf, at);
+      this.#keyCount += 1;
+      if (at === 0) this.#firstNames[leafIndex] = version.name;
+      if (leaf.names.length > leafLengthMax) this.#split(leafIndex, leaf, at);
       return;
     }
     const before = newestOf(versions);
@@ -85,7 +85,7 @@ export class KeyIndex {
 
   /** The key's version at `revision`; undefined if the key did not exist. */
   at(name: KeyName, revision: number): Version | undefined {
-    const leaf = this.#leaves[this.#leafOf(name)];
+    const leaf = this.#leaves[this.#leafIndexOf(name)];
     if (leaf === undefined) return undefined;
     const at = lowerBound(leaf.names, name);
     return leaf.names[at] === name ? liveVersion(leaf.versions[at], revision) : undefined;
@@ -93,7 +93,7 @@ export class KeyIndex {
 
   /** All versions of a key that are kept, oldest first. */
   versionsOf(name: KeyName): readonly Version[] {
-    const leaf = this.#leaves[this.#leafOf(name)];
+    const leaf = this.#leaves[this.#leafIndexOf(name)];
     if (leaf === undefined) return [];
     const at = lowerBound(leaf.names, name);
     const versions = leaf.versions[at];
@@ -104,12 +104,12 @@ export class KeyIndex {
   /** Visits the keys of the range that exist at `revision`, in order, until `visitor` returns false. */
   visit(range: NameRange, revision: number, visitor: (version: Version) => boolean): void {
     const { low, high } = range;
-    const first = this.#leafOf(low);
-    for (let leafAt = first; leafAt < this.#leaves.length; leafAt += 1) {
-      const leaf = this.#leaves[leafAt];
+    const first = this.#leafIndexOf(low);
+    for (let leafIndex = first; leafIndex < this.#leaves.length; leafIndex += 1) {
+      const leaf = this.#leaves[leafIndex];
       if (leaf === undefined) return;
-      const start = leafAt === first ? lowerBound(leaf.names, low) : 0;
-      const end = this.#endIn(leafAt, leaf, high);
+      const start = leafIndex === first ? lowerBound(leaf.names, low) : 0;
+      const end = this.#endIndexIn(leafIndex, leaf, high);
       for (let at = start; at < end; at += 1) {
         const version = liveVersion(leaf.versions[at], revision);
         if (version !== undefined && !visitor(version)) return;
@@ -139,12 +139,12 @@ export class KeyIndex {
       return count;
     }
     const { low, high } = range;
-    const first = this.#leafOf(low);
-    for (let leafAt = first; leafAt < this.#leaves.length; leafAt += 1) {
-      const leaf = this.#leaves[leafAt];
+    const first = this.#leafIndexOf(low);
+    for (let leafIndex = first; leafIndex < this.#leaves.length; leafIndex += 1) {
+      const leaf = this.#leaves[leafIndex];
       if (leaf === undefined) break;
-      const start = leafAt === first ? lowerBound(leaf.names, low) : 0;
-      const end = this.#endIn(leafAt, leaf, high);
+      const start = leafIndex === first ? lowerBound(leaf.names, low) : 0;
+      const end = this.#endIndexIn(leafIndex, leaf, high);
       if (start === 0 && end === leaf.names.length) count += leaf.live;
       else
         for (let at = start; at < end; at += 1)
@@ -156,39 +156,39 @@ export class KeyIndex {
 
   /** Removes the versions of a key that a compaction at `revision` drops. */
   compact(name: KeyName, revision: number): void {
-    const leafAt = this.#leafOf(name);
-    const leaf = this.#leaves[leafAt];
+    const leafIndex = this.#leafIndexOf(name);
+    const leaf = this.#leaves[leafIndex];
     if (leaf === undefined) return;
     const at = lowerBound(leaf.names, name);
     const versions = leaf.versions[at];
     if (versions === undefined || leaf.names[at] !== name) return;
     if (!Array.isArray(versions)) {
-      if (versions.compactedBy(revision)) this.#remove(leafAt, leaf, at);
+      if (versions.compactedBy(revision)) this.#remove(leafIndex, leaf, at);
       return;
     }
     const retained = versions.filter((version) => !version.compactedBy(revision));
     const [only] = retained;
-    if (only === undefined) this.#remove(leafAt, leaf, at);
+    if (only === undefined) this.#remove(leafIndex, leaf, at);
     else leaf.versions[at] = retained.length === 1 ? only : retained;
   }
 
   clear(): void {
     this.#leaves.length = 0;
-    this.#firsts.length = 0;
-    this.#keys = 0;
+    this.#firstNames.length = 0;
+    this.#keyCount = 0;
   }
 
   /**
    * Index of the leaf that contains `name`, or would contain it: the last leaf
    * whose first name is not greater.
    */
-  #leafOf(name: KeyName): number {
-    const firsts = this.#firsts;
+  #leafIndexOf(name: KeyName): number {
+    const firstNames = this.#firstNames;
     let low = 1;
-    let high = firsts.length;
+    let high = firstNames.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((firsts[middle] ?? '') <= name) low = middle + 1;
+      if ((firstNames[middle] ?? '') <= name) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -198,9 +198,9 @@ export class KeyIndex {
    * Position of the first name that is not below `high`. If the next leaf starts
    * below `high`, no search is needed.
    */
-  #endIn(leafAt: number, leaf: Leaf, high: KeyName | undefined): number {
+  #endIndexIn(leafIndex: number, leaf: Leaf, high: KeyName | undefined): number {
     if (high === undefined) return leaf.names.length;
-    const next = this.#firsts[leafAt + 1];
+    const next = this.#firstNames[leafIndex + 1];
     return next !== undefined && next <= high ? leaf.names.length : lowerBound(leaf.names, high);
   }
 
@@ -208,41 +208,41 @@ export class KeyIndex {
    * Splits a leaf in half. If keys are added in order, it splits off only the newest
    * name, so that leaves stay full.
    */
-  #split(leafAt: number, leaf: Leaf, addedAt: number): void {
-    const appended = leafAt === this.#leaves.length - 1 && addedAt === leaf.names.length - 1;
+  #split(leafIndex: number, leaf: Leaf, addedAt: number): void {
+    const appended = leafIndex === this.#leaves.length - 1 && addedAt === leaf.names.length - 1;
     const middle = appended ? leaf.names.length - 1 : leaf.names.length >> 1;
     const names = leaf.names.splice(middle);
     const versions = leaf.versions.splice(middle);
     const live = countLive(versions);
     leaf.live -= live;
-    this.#leaves.splice(leafAt + 1, 0, { names, versions, live });
-    this.#firsts.splice(leafAt + 1, 0, names[0] ?? '');
+    this.#leaves.splice(leafIndex + 1, 0, { names, versions, live });
+    this.#firstNames.splice(leafIndex + 1, 0, names[0] ?? '');
   }
 
   /** Only deleted keys are removed, so `live` does not change. */
-  #remove(leafAt: number, leaf: Leaf, at: number): void {
+  #remove(leafIndex: number, leaf: Leaf, at: number): void {
     leaf.names.splice(at, 1);
     leaf.versions.splice(at, 1);
-    this.#keys -= 1;
+    this.#keyCount -= 1;
     if (leaf.names.length > 0) {
-      if (at === 0) this.#firsts[leafAt] = leaf.names[0] ?? '';
-      this.#join(leafAt, leaf);
+      if (at === 0) this.#firstNames[leafIndex] = leaf.names[0] ?? '';
+      this.#mergeIfSmall(leafIndex, leaf);
       return;
     }
-    this.#leaves.splice(leafAt, 1);
-    this.#firsts.splice(leafAt, 1);
+    this.#leaves.splice(leafIndex, 1);
+    this.#firstNames.splice(leafIndex, 1);
   }
 
   /** Merges a leaf that has become small into the previous one, if that leaves enough room. */
-  #join(leafAt: number, leaf: Leaf): void {
-    const before = this.#leaves[leafAt - 1];
+  #mergeIfSmall(leafIndex: number, leaf: Leaf): void {
+    const before = this.#leaves[leafIndex - 1];
     if (before === undefined || leaf.names.length * 8 > leafLengthMax) return;
     if ((before.names.length + leaf.names.length) * 2 > leafLengthMax) return;
     before.names.push(...leaf.names);
     before.versions.push(...leaf.versions);
     before.live += leaf.live;
-    this.#leaves.splice(leafAt, 1);
-    this.#firsts.splice(leafAt, 1);
+    this.#leaves.splice(leafIndex, 1);
+    this.#firstNames.splice(leafIndex, 1);
   }
 }
 

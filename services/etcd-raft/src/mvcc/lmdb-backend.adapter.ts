@@ -33,7 +33,7 @@ const defaults = { writeIntervalMs: 100, cacheBytesMax: 16 * 1024 * 1024 };
  * Commits are combined into one transaction up to this size, which is then written immediately. A larger
  * commit is a transaction of its own. Encoding blocks the event loop, for some milliseconds at this size.
  */
-const gatheredBytesMax = 1024 * 1024;
+const batchBytesMax = 1024 * 1024;
 
 /**
  * Keys of the database: 1 for the state; 2 and the first 16 bytes of SHA-256 over the key for meta; 3, f64
@@ -51,7 +51,7 @@ const versionsEnd = Buffer.of(4);
 const versionKeyBytes = 13;
 
 /** Changes for one transaction. */
-interface Gathered {
+interface WriteBatch {
   /**
    * Undefined: unchanged. An undefined `value` deletes the stored state, which marks an unfinished restore.
    */
@@ -64,7 +64,7 @@ interface Gathered {
   bytes: number;
 }
 
-function emptyBatch(): Gathered {
+function emptyBatch(): WriteBatch {
   return { state: undefined, added: new Set(), removed: [], meta: new Map(), clears: false, bytes: 0 };
 }
 
@@ -88,7 +88,7 @@ export class LmdbBackend implements Backend {
   #uncommittedBytes = 0;
   #cleared = false;
   /** Committed changes, one element per transaction, in order. */
-  #queue: Gathered[] = [];
+  #queue: WriteBatch[] = [];
   #queuedBytes = 0;
   #writing: Promise<void> | undefined;
   #writingBytes = 0;
@@ -164,13 +164,13 @@ export class LmdbBackend implements Backend {
   }
 
   remove(versions: readonly Version[]): void {
-    const gathered = this.#lastGathered();
+    const batch = this.#currentBatch();
     for (const version of versions) {
       if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
       version.slab = undefined;
       if (this.#queue.some(({ added }) => added.delete(version))) continue;
-      gathered.removed.push(version);
-      this.#count(gathered, versionKeyBytes);
+      batch.removed.push(version);
+      this.#addQueuedBytes(batch, versionKeyBytes);
     }
     this.#writeSoon();
   }
@@ -182,14 +182,14 @@ export class LmdbBackend implements Backend {
       this.#queue = [{ ...emptyBatch(), clears: true }];
       this.#queuedBytes = 0;
     }
-    const gathered = this.#lastGathered();
-    gathered.state = { value: state };
-    for (const version of this.#uncommitted) gathered.added.add(version);
-    this.#count(gathered, this.#uncommittedBytes);
+    const batch = this.#currentBatch();
+    batch.state = { value: state };
+    for (const version of this.#uncommitted) batch.added.add(version);
+    this.#addQueuedBytes(batch, this.#uncommittedBytes);
     for (const key of this.meta.takeDirty()) {
       const value = this.meta.get(key);
-      gathered.meta.set(key, value);
-      this.#count(gathered, key.length + (value?.byteLength ?? 0));
+      batch.meta.set(key, value);
+      this.#addQueuedBytes(batch, key.length + (value?.byteLength ?? 0));
     }
     this.#cleared = false;
     this.#uncommitted = [];
@@ -231,7 +231,7 @@ export class LmdbBackend implements Backend {
     while (this.#writing !== undefined);
     this.#defragments += 1;
     const path = `${this.#path}.defragment-${this.#defragments}`;
-    this.#writing = this.#replaceBy(path).finally(() => {
+    this.#writing = this.#replaceWithCompactCopy(path).finally(() => {
       this.#writing = undefined;
     });
     await this.#writing;
@@ -247,23 +247,23 @@ export class LmdbBackend implements Backend {
     }
   }
 
-  #lastGathered(): Gathered {
+  #currentBatch(): WriteBatch {
     const last = this.#queue.at(-1);
-    if (last !== undefined && last.bytes < gatheredBytesMax) return last;
-    const gathered = emptyBatch();
-    this.#queue.push(gathered);
-    return gathered;
+    if (last !== undefined && last.bytes < batchBytesMax) return last;
+    const batch = emptyBatch();
+    this.#queue.push(batch);
+    return batch;
   }
 
-  #count(gathered: Gathered, bytes: number): void {
-    gathered.bytes += bytes;
+  #addQueuedBytes(batch: WriteBatch, bytes: number): void {
+    batch.bytes += bytes;
     this.#queuedBytes += bytes;
   }
 
   #writeSoon(): void {
     const [next] = this.#queue;
     if (this.#writing !== undefined || next === undefined || this.#failure !== undefined) return;
-    if (next.bytes >= gatheredBytesMax) this.#write();
+    if (next.bytes >= batchBytesMax) this.#write();
     else if (this.#writeTimer === undefined) {
       const delayMs = this.#lastWriteMs + this.#writeIntervalMs - performance.now();
       this.#writeTimer = setTimeout(() => this.#write(), Math.max(0, delayMs));
@@ -274,12 +274,12 @@ export class LmdbBackend implements Backend {
     clearTimeout(this.#writeTimer);
     this.#writeTimer = undefined;
     if (this.#writing !== undefined || this.#failure !== undefined) return;
-    const gathered = this.#queue.shift();
-    if (gathered === undefined) return;
-    this.#queuedBytes -= gathered.bytes;
-    this.#writingBytes = gathered.bytes;
+    const batch = this.#queue.shift();
+    if (batch === undefined) return;
+    this.#queuedBytes -= batch.bytes;
+    this.#writingBytes = batch.bytes;
     this.#lastWriteMs = performance.now();
-    this.#writing = this.#writeOut(gathered)
+    this.#writing = this.#writeBatch(batch)
       .catch((error: unknown) => {
         this.#failure = error ?? new Error('unknown');
       })
@@ -290,26 +290,26 @@ export class LmdbBackend implements Backend {
       });
   }
 
-  async #writeOut(gathered: Gathered): Promise<void> {
+  async #writeBatch(batch: WriteBatch): Promise<void> {
     const database = this.#database;
     const epoch = this.#epoch;
-    if (gathered.clears) {
+    if (batch.clears) {
       this.#durableIndex = 0;
       await database.remove(stateKey);
       await database.clearAsync();
     }
-    const durable = await this.#transaction(database, gathered);
+    const durable = await this.#transaction(database, batch);
     if (!durable) throw new Error('a transaction was not executed');
     database.resetReadTxn();
     this.#fileBytes = fileBytes(database);
     if (epoch !== this.#epoch) return;
-    if (gathered.state !== undefined) this.#durableIndex = gathered.state.value?.appliedIndex ?? 0;
-    this.#cache(gathered);
+    if (batch.state !== undefined) this.#durableIndex = batch.state.value?.appliedIndex ?? 0;
+    this.#cache(batch);
   }
 
   /** Resolves when the transaction is durable. False if it was not executed. */
-  #transaction(database: RootDatabase<Buffer, Buffer>, gathered: Gathered): Promise<boolean> {
-    const { state, added, removed, meta } = gathered;
+  #transaction(database: RootDatabase<Buffer, Buffer>, batch: WriteBatch): Promise<boolean> {
+    const { state, added, removed, meta } = batch;
     let bytes = 0;
     for (const version of added) bytes += recordBytes(version);
     // Allocate a new buffer, because the library holds on to it until it is written.
@@ -335,7 +335,7 @@ export class LmdbBackend implements Backend {
   }
 
   /** Keeps bodies in memory for a while after the file has them. */
-  #cache({ added }: Gathered): void {
+  #cache({ added }: WriteBatch): void {
     let bytes = 0;
     for (const { bodyLength } of added) bytes += bodyLength;
     this.#cached.push({ versions: [...added], bytes });
@@ -351,7 +351,7 @@ export class LmdbBackend implements Backend {
     }
   }
 
-  async #replaceBy(path: string): Promise<void> {
+  async #replaceWithCompactCopy(path: string): Promise<void> {
     const old = this.#database;
     await old.backup(path, true);
     await sync(path);
@@ -448,13 +448,14 @@ interface FileBytes {
 /** Computes the sizes from getStats(), which the library does not type. */
 function fileBytes(database: RootDatabase<Buffer, Buffer>): FileBytes {
   const stats = new Map<string, unknown>(Object.entries(database.getStats()));
-  const number = (name: string): number => {
+  const readStat = (name: string): number => {
     const value = stats.get(name);
     if (typeof value !== 'number') throw new Error(`lmdb does not report ${name}`);
     return value;
   };
-  const pageBytes = number('pageSize');
+  const pageBytes = readStat('pageSize');
   // The 2 stands for LMDB's two meta pages.
-  const used = 2 + number('treeBranchPageCount') + number('treeLeafPageCount') + number('overflowPages');
-  return { all: (number('lastPageNumber') + 1) * pageBytes, used: used * pageBytes };
+  const used =
+    2 + readStat('treeBranchPageCount') + readStat('treeLeafPageCount') + readStat('overflowPages');
+  return { all: (readStat('lastPageNumber') + 1) * pageBytes, used: used * pageBytes };
 }

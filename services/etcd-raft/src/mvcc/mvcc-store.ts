@@ -22,7 +22,14 @@ import { validateRange } from './txn.js';
 import { toKeyValue, type Version } from './version.js';
 import { VersionLog } from './version-log.js';
 import { WatchHub } from './watch-hub.js';
-import { type Leases, type Reads, runTxn, type Target, type TxnResult, Writing } from './writing.js';
+import {
+  type Leases,
+  runTxn,
+  Transaction,
+  type TxnReader,
+  type TxnResult,
+  type TxnTarget,
+} from './writing.js';
 
 export interface MvccStoreOptions {
   readonly backend: Backend;
@@ -59,8 +66,8 @@ export class MvccStore {
   readonly #leases: Leases;
   readonly #readers: Readers;
   /** The state that transactions read and write. */
-  readonly #target: Target;
-  readonly #reads: Reads;
+  readonly #target: TxnTarget;
+  readonly #reads: TxnReader;
   readonly #index = new KeyIndex();
   readonly #log = new VersionLog();
   #revision: number;
@@ -92,7 +99,7 @@ export class MvccStore {
         this.#addToIndexAndLog(version);
       },
     };
-    this.#reads = { refuse: (range) => this.#refuseRange(range), read: (range) => this.#read(range) };
+    this.#reads = { refuse: (range) => this.#checkRange(range), read: (range) => this.#read(range) };
     const { state, versions } = options.backend.load();
     for (const version of versions) this.#addToIndexAndLog(version);
     this.#revision = state.revision;
@@ -160,9 +167,9 @@ export class MvccStore {
    * refused equally on all members.
    */
   txn(request: TxnRequest, trace: Traceparent | undefined): TxnResult | StoreError {
-    const writing = new Writing(this.#revision, trace, this.#target);
-    const result = runTxn(request, writing, this.#reads);
-    this.#revision = writing.revision;
+    const transaction = new Transaction(this.#revision, trace, this.#target);
+    const result = runTxn(request, transaction, this.#reads);
+    this.#revision = transaction.revision;
     return result;
   }
 
@@ -171,7 +178,7 @@ export class MvccStore {
    * a restore, and is then refused.
    */
   readTxn(request: TxnRequest): TxnResult | StoreError {
-    return this.#refuseRestoring() ?? this.txn(request, undefined);
+    return this.#checkNotRestoring() ?? this.txn(request, undefined);
   }
 
   /**
@@ -179,9 +186,9 @@ export class MvccStore {
    * stays the same. Returns the store's revision.
    */
   deleteKeys(keys: readonly Key[], trace: Traceparent | undefined): number {
-    const writing = new Writing(this.#revision, trace, this.#target);
-    writing.deleteKeys(keys);
-    this.#revision = writing.revision;
+    const transaction = new Transaction(this.#revision, trace, this.#target);
+    transaction.deleteKeys(keys);
+    this.#revision = transaction.revision;
     return this.#revision;
   }
 
@@ -208,7 +215,7 @@ export class MvccStore {
 
   range(request: RangeRequest): RangeResult | StoreError {
     return (
-      this.#refuseRestoring() ?? validateRange(request) ?? this.#refuseRange(request) ?? this.#read(request)
+      this.#checkNotRestoring() ?? validateRange(request) ?? this.#checkRange(request) ?? this.#read(request)
     );
   }
 
@@ -299,7 +306,7 @@ export class MvccStore {
         this.#backend.add(version, [body]);
         this.#addToIndexAndLog(version);
       },
-      pieceEnds: async () => {
+      afterFrame: async () => {
         this.#backend.commit(undefined);
         if (this.#backend.backlogBytes > restoreBacklogBytesMax) await this.#backend.settled();
         else await this.#readers.nextTurn();
@@ -322,7 +329,7 @@ export class MvccStore {
   /** Hash of versions and meta without compacted versions. Equal on members that applied the same entries. */
   async hash(): Promise<HashResult> {
     this.#throwIfRestoring();
-    const { hashed, result } = this.#hashing(this.#revision);
+    const { hashed, result } = this.#prepareHash(this.#revision);
     const meta = this.meta.entries('');
     const hash = hashMeta(await this.#readers.inPieces(hashVersions(hashed)), meta);
     return { ...result, hash };
@@ -333,16 +340,16 @@ export class MvccStore {
    * the compacted revision and it.
    */
   async hashKv(revision: number): Promise<HashResult | StoreError> {
-    const error = this.#refuseRestoring() ?? this.#refuseRevision(revision);
+    const error = this.#checkNotRestoring() ?? this.#checkRevision(revision);
     if (error !== undefined) return error;
-    const { hashed, result } = this.#hashing(revision === 0 ? this.#revision : revision);
+    const { hashed, result } = this.#prepareHash(revision === 0 ? this.#revision : revision);
     return { ...result, hash: await this.#readers.inPieces(hashVersions(hashed)) };
   }
 
   /** hash() in a single turn, for simulations that compare members at each step. */
   hashNow(): HashResult {
-    const { hashed, result } = this.#hashing(this.#revision);
-    return { ...result, hash: hashMeta(toEnd(hashVersions(hashed)), this.meta.entries('')) };
+    const { hashed, result } = this.#prepareHash(this.#revision);
+    return { ...result, hash: hashMeta(runToCompletion(hashVersions(hashed)), this.meta.entries('')) };
   }
 
   /** Moves bodies out of sparse memory, and lets the backend free space. */
@@ -371,20 +378,20 @@ export class MvccStore {
     return readRange(this.#index, request, revision <= 0 ? now : revision, this.#toKv);
   }
 
-  #refuseRestoring(): StoreError | undefined {
+  #checkNotRestoring(): StoreError | undefined {
     return this.#restoring ? storeError('unavailable') : undefined;
   }
 
   #throwIfRestoring(): void {
-    const error = this.#refuseRestoring();
+    const error = this.#checkNotRestoring();
     if (error !== undefined) throw error;
   }
 
-  #refuseRange(request: RangeRequest): StoreError | undefined {
-    return this.#refuseRevision(request.revision ?? 0);
+  #checkRange(request: RangeRequest): StoreError | undefined {
+    return this.#checkRevision(request.revision ?? 0);
   }
 
-  #refuseRevision(revision: number): StoreError | undefined {
+  #checkRevision(revision: number): StoreError | undefined {
     if (revision > this.#revision) return storeError('futureRevision');
     return revision <= 0 || revision >= this.#compactRevision ? undefined : this.#compactedError();
   }
@@ -426,7 +433,10 @@ export class MvccStore {
     this.#backend.clear();
   }
 
-  #hashing(revision: number): { readonly hashed: HashedVersions; readonly result: Omit<HashResult, 'hash'> } {
+  #prepareHash(revision: number): {
+    readonly hashed: HashedVersions;
+    readonly result: Omit<HashResult, 'hash'>;
+  } {
     const compactRevision = this.#compactRevision;
     const kept = retainedAt({ revision, compactRevision, isEmpty: !this.#index.anyAt(revision) });
     const hashed = { pieces: this.#log.pieces(), kept, body: (version: Version) => this.#body(version) };
@@ -446,7 +456,7 @@ export interface StoreView {
 /** Limit of data that waits for the disk during a restore. */
 const restoreBacklogBytesMax = 16 * 1024 * 1024;
 
-function toEnd<T>(work: Generator<void, T, undefined>): T {
+function runToCompletion<T>(work: Generator<void, T, undefined>): T {
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;

@@ -35,9 +35,9 @@ export function readRange(
     return found.length < readMax;
   });
   const count = found.length < readMax ? visited : index.count(range, revision);
-  const taken = inKeyOrder ? found : sorted(found, request, toKv);
+  const ordered = inKeyOrder ? found : sorted(found, request, toKv);
   const kvs: KeyValue[] = [];
-  for (const version of taken) {
+  for (const version of ordered) {
     if (kvs.length >= limit) break;
     kvs.push(request.keysOnly === true ? withoutValue(toKv(version)) : toKv(version));
   }
@@ -88,9 +88,9 @@ function sorted(
     case 'modRevision':
       return found.toSorted((a, b) => sign * (a.main - b.main));
     case 'value': {
-      const valued = found.map((version) => ({ version, value: toKv(version).value }));
-      valued.sort((a, b) => sign * compareKeys(a.value, b.value));
-      return valued.map(({ version }) => version);
+      const withValues = found.map((version) => ({ version, value: toKv(version).value }));
+      withValues.sort((a, b) => sign * compareKeys(a.value, b.value));
+      return withValues.map(({ version }) => version);
     }
     default:
       return found.toReversed();

@@ -64,7 +64,7 @@ export class Slab {
   }
 }
 
-export interface Placed {
+export interface BodyLocation {
   slab: Slab | undefined;
   /** Offset of the body in the slab. */
   at: number;
@@ -90,12 +90,12 @@ export class Arena {
     return this.#live;
   }
 
-  /** Copies the parts into a slab and stores their position in `placed`. */
-  place(placed: Placed, parts: readonly Uint8Array[]): void {
-    const { bodyLength } = placed;
-    const slab = this.#room(bodyLength);
-    placed.slab = slab;
-    placed.at = slab.used;
+  /** Copies the parts into a slab and stores their position in `location`. */
+  place(location: BodyLocation, parts: readonly Uint8Array[]): void {
+    const { bodyLength } = location;
+    const slab = this.#slabWithRoom(bodyLength);
+    location.slab = slab;
+    location.at = slab.used;
     let at = slab.used;
     for (const part of parts) {
       slab.bytes.set(part, at);
@@ -124,10 +124,10 @@ export class Arena {
   }
 
   /** Moves a body out of a sparse slab. */
-  move(placed: Placed): void {
-    const { slab, at, bodyLength } = placed;
+  move(location: BodyLocation): void {
+    const { slab, at, bodyLength } = location;
     if (slab === undefined || !this.isSparse(slab)) return;
-    this.place(placed, [slab.bytes.subarray(at, at + bodyLength)]);
+    this.place(location, [slab.bytes.subarray(at, at + bodyLength)]);
     this.free(slab, bodyLength);
   }
 
@@ -144,17 +144,17 @@ export class Arena {
     this.#live = 0;
   }
 
-  #room(bytes: number): Slab {
+  #slabWithRoom(bytes: number): Slab {
     const current = this.#current;
     if (current !== undefined && current.used + bytes <= current.size) return current;
-    if (bytes > sharedBodyBytesMax) return this.#make(bytes);
+    if (bytes > sharedBodyBytesMax) return this.#allocateSlab(bytes);
     const grown = Math.max(slabBytesMin, 2 * (current?.size ?? 0), 2 * bytes);
-    this.#current = this.#make(Math.min(slabBytesMax, grown));
+    this.#current = this.#allocateSlab(Math.min(slabBytesMax, grown));
     if (current !== undefined && current.live === 0) this.#drop(current);
     return this.#current;
   }
 
-  #make(bytes: number): Slab {
+  #allocateSlab(bytes: number): Slab {
     const slab = new Slab(bytes);
     this.#slabs.add(slab);
     this.#bytes += bytes;

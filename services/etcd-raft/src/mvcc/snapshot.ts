@@ -59,7 +59,7 @@ export function* writeSnapshot(
   yield Buffer.concat([
     magic,
     Buffer.of(formatVersion),
-    frame(kinds.state, doubles(revision, compactRevision, appliedIndex)),
+    frame(kinds.state, encodeDoubles(revision, compactRevision, appliedIndex)),
   ]);
   for (const [key, value] of meta) yield frame(kinds.meta, metaPayload(key, value));
   let versions = 0;
@@ -83,10 +83,10 @@ export function* writeSnapshot(
   if (used > frameHeadBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
   const end = Buffer.alloc(4);
   end.writeUInt32BE(crc);
-  yield frame(kinds.end, Buffer.concat([doubles(meta.length, versions), end]));
+  yield frame(kinds.end, Buffer.concat([encodeDoubles(meta.length, versions), end]));
 }
 
-function doubles(...values: readonly number[]): Buffer {
+function encodeDoubles(...values: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(8 * values.length);
   for (const [at, value] of values.entries()) bytes.writeDoubleBE(value, 8 * at);
   return bytes;
@@ -104,7 +104,7 @@ export interface SnapshotTarget {
   /** `body` is a view of the reader's buffer, so the target must copy it. */
   version(version: Version, body: Uint8Array): void;
   /** Called after each frame, which has about 256 KiB. */
-  pieceEnds(): Promise<void>;
+  afterFrame(): Promise<void>;
 }
 
 /** The bytes are not a complete snapshot in this format. */
@@ -133,9 +133,9 @@ export async function readSnapshot(
 
 class SnapshotReader {
   readonly #target: SnapshotTarget;
-  #begun = false;
+  #hasReadHeader = false;
   #state: BackendState | undefined;
-  #closed = false;
+  #hasReadEnd = false;
   #crc = 0;
   #metas = 0;
   #versions = 0;
@@ -148,7 +148,7 @@ class SnapshotReader {
   /** Reads all complete frames. Returns the number of bytes read. */
   async read(bytes: Buffer): Promise<number> {
     let at = 0;
-    if (!this.#begun) {
+    if (!this.#hasReadHeader) {
       if (bytes.byteLength <= magic.byteLength) return 0;
       if (!bytes.subarray(0, magic.byteLength).equals(magic))
         throw new SnapshotError('not a kubelab snapshot');
@@ -157,7 +157,7 @@ class SnapshotReader {
         throw new NewerFormatError("the snapshot's state", { found: format, known: formatVersion });
       if (format < formatVersion) throw new SnapshotError(`the snapshot has the unknown format ${format}`);
       at = magic.byteLength + 1;
-      this.#begun = true;
+      this.#hasReadHeader = true;
     }
     while (bytes.byteLength - at >= frameHeadBytes) {
       const length = bytes.readUInt32BE(at);
@@ -167,28 +167,28 @@ class SnapshotReader {
       if (end > bytes.byteLength) break;
       if (crc32c(bytes.subarray(at + 8, end)) !== bytes.readUInt32BE(at + 4))
         throw new SnapshotError('a checksum is wrong: the snapshot is damaged');
-      this.#frame(bytes.readUInt8(at + 8), bytes.subarray(at + frameHeadBytes, end));
+      this.#readFrame(bytes.readUInt8(at + 8), bytes.subarray(at + frameHeadBytes, end));
       this.#crc = crc32c(bytes.subarray(at + 4, at + 8), this.#crc);
       at = end;
-      await this.#target.pieceEnds();
+      await this.#target.afterFrame();
     }
     return at;
   }
 
   end(): BackendState {
-    if (!this.#closed || this.#state === undefined) throw new SnapshotError('the snapshot has no end');
+    if (!this.#hasReadEnd || this.#state === undefined) throw new SnapshotError('the snapshot has no end');
     return this.#state;
   }
 
-  #frame(kind: number, payload: Buffer): void {
-    if (this.#closed) throw new SnapshotError('the snapshot has data after its end');
+  #readFrame(kind: number, payload: Buffer): void {
+    if (this.#hasReadEnd) throw new SnapshotError('the snapshot has data after its end');
     if ((kind === kinds.state) !== (this.#state === undefined))
       throw new SnapshotError('the snapshot has no single state frame');
     try {
       if (kind === kinds.state) this.#state = readState(payload);
-      else if (kind === kinds.meta) this.#meta(payload);
-      else if (kind === kinds.versions) this.#records(payload);
-      else if (kind === kinds.end) this.#end(payload);
+      else if (kind === kinds.meta) this.#readMeta(payload);
+      else if (kind === kinds.versions) this.#readRecords(payload);
+      else if (kind === kinds.end) this.#readEnd(payload);
       else throw new SnapshotError(`a frame of unknown kind ${kind}`);
     } catch (error) {
       if (error instanceof RangeError) throw new SnapshotError('a frame is too short', { cause: error });
@@ -196,14 +196,14 @@ class SnapshotReader {
     }
   }
 
-  #meta(payload: Buffer): void {
+  #readMeta(payload: Buffer): void {
     const length = payload.readUInt32BE(0);
     if (4 + length > payload.byteLength) throw new SnapshotError('a meta frame is too short');
     this.#target.meta(payload.toString('utf8', 4, 4 + length), payload.subarray(4 + length));
     this.#metas += 1;
   }
 
-  #records(payload: Buffer): void {
+  #readRecords(payload: Buffer): void {
     for (let at = 0; at < payload.byteLength; ) {
       const end = at + 4 + payload.readUInt32BE(at);
       if (end > payload.byteLength) throw new SnapshotError('a version is too short');
@@ -219,12 +219,12 @@ class SnapshotReader {
     }
   }
 
-  #end(payload: Buffer): void {
+  #readEnd(payload: Buffer): void {
     if (payload.readDoubleBE(0) !== this.#metas || payload.readDoubleBE(8) !== this.#versions)
       throw new SnapshotError('the snapshot lacks frames');
     if (payload.readUInt32BE(16) !== this.#crc)
       throw new SnapshotError('the snapshot contains foreign frames');
-    this.#closed = true;
+    this.#hasReadEnd = true;
   }
 }
 

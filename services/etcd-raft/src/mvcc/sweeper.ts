@@ -16,9 +16,9 @@ interface SweeperDependencies {
 export class Sweeper {
   readonly #dependencies: SweeperDependencies;
   /** The revision of the latest committed compaction. */
-  #wanted = 0;
+  #targetRevision = 0;
   /** The revision up to which versions have been freed. */
-  #freed = 0;
+  #freedRevision = 0;
   #running: Promise<void> | undefined;
 
   constructor(dependencies: SweeperDependencies) {
@@ -27,28 +27,29 @@ export class Sweeper {
 
   /** Starts a sweep. If one is running, the next begins after it. */
   freeThrough(revision: number): void {
-    this.#wanted = revision;
-    if (this.#running !== undefined || revision <= this.#freed || this.#dependencies.isPaused()) return;
-    this.#running = this.#free().finally(() => {
+    this.#targetRevision = revision;
+    if (this.#running !== undefined || revision <= this.#freedRevision || this.#dependencies.isPaused())
+      return;
+    this.#running = this.#sweep().finally(() => {
       this.#running = undefined;
-      this.freeThrough(this.#wanted);
+      this.freeThrough(this.#targetRevision);
     });
   }
 
   /** A snapshot has replaced the state. */
   restored(compactRevision: number): void {
-    this.#wanted = compactRevision;
-    this.#freed = compactRevision;
+    this.#targetRevision = compactRevision;
+    this.#freedRevision = compactRevision;
   }
 
   async idle(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
   }
 
-  async #free(): Promise<void> {
+  async #sweep(): Promise<void> {
     const { backend, index, log, readers } = this.#dependencies;
     const { generation } = readers;
-    const through = this.#wanted;
+    const through = this.#targetRevision;
     await readers.nextTurn();
     const steps = log.compact(through, (version) => version.compactedBy(through));
     for (;;) {
@@ -61,7 +62,7 @@ export class Sweeper {
       await readers.nextTurn();
     }
     await this.moveSparse();
-    this.#freed = through;
+    this.#freedRevision = through;
   }
 
   /** Moves bodies out of memory that is mostly unused. */

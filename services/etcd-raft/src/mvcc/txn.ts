@@ -84,7 +84,7 @@ interface Changes {
 function validateIntervals(request: TxnRequest): StoreError | undefined {
   for (const branch of [request.success, request.failure])
     if (branch.length > 1 || branch[0]?.type === 'txn') {
-      const changes = intervals(branch);
+      const changes = collectChanges(branch);
       if (changes === undefined) return storeError('duplicateKey');
     }
   return undefined;
@@ -98,21 +98,21 @@ function validateIntervals(request: TxnRequest): StoreError | undefined {
  * keys. A key that is deleted and put in it then has two changes with the same main revision and different
  * subs.
  */
-function intervals(branch: readonly Operation[]): Changes | undefined {
+function collectChanges(branch: readonly Operation[]): Changes | undefined {
   const puts = new Map<KeyName, PutOperation>();
   const deletes: KeyRange[] = branch.flatMap((operation) =>
-    operation.type === 'deleteRange' && !isToTheEnd(operation) ? [operation] : [],
+    operation.type === 'deleteRange' && !isOpenEnded(operation) ? [operation] : [],
   );
   const clashes = (put: PutOperation) => deletes.some((range) => inRange(put.key, range));
   for (const nested of branch) {
     if (nested.type !== 'txn') continue;
-    const then = intervals(nested.success);
-    const otherwise = intervals(nested.failure);
-    if (then === undefined || otherwise === undefined) return undefined;
-    for (const [name, put] of then.puts) if (puts.has(name) || clashes(put)) return undefined;
-    for (const [name, put] of otherwise.puts) if (puts.has(name) || clashes(put)) return undefined;
-    for (const [name, put] of [...then.puts, ...otherwise.puts]) puts.set(name, put);
-    deletes.push(...then.deletes, ...otherwise.deletes);
+    const onSuccess = collectChanges(nested.success);
+    const onFailure = collectChanges(nested.failure);
+    if (onSuccess === undefined || onFailure === undefined) return undefined;
+    for (const [name, put] of onSuccess.puts) if (puts.has(name) || clashes(put)) return undefined;
+    for (const [name, put] of onFailure.puts) if (puts.has(name) || clashes(put)) return undefined;
+    for (const [name, put] of [...onSuccess.puts, ...onFailure.puts]) puts.set(name, put);
+    deletes.push(...onSuccess.deletes, ...onFailure.deletes);
   }
   for (const put of branch) {
     if (put.type !== 'put') continue;
@@ -123,7 +123,7 @@ function intervals(branch: readonly Operation[]): Changes | undefined {
   return { puts, deletes };
 }
 
-function isToTheEnd({ rangeEnd }: KeyRange): boolean {
+function isOpenEnded({ rangeEnd }: KeyRange): boolean {
   return rangeEnd !== undefined && isUnbounded(rangeEnd);
 }
 
@@ -133,17 +133,17 @@ export function compareHolds(compare: Compare, kv: KeyValue | undefined): boolea
   switch (compare.target) {
     case 'value':
       // In etcd the value of an absent key equals nothing, not even an empty value.
-      return kv !== undefined && ordered(compareKeys(kv.value, compare.bytes), result);
+      return kv !== undefined && matchesResult(compareKeys(kv.value, compare.bytes), result);
     case 'lease': {
       const lease = kv?.lease ?? 0n;
-      return ordered(lease < compare.lease ? -1 : lease > compare.lease ? 1 : 0, result);
+      return matchesResult(lease < compare.lease ? -1 : lease > compare.lease ? 1 : 0, result);
     }
     default:
-      return ordered((kv?.[compare.target] ?? 0) - compare.number, result);
+      return matchesResult((kv?.[compare.target] ?? 0) - compare.number, result);
   }
 }
 
-function ordered(difference: number, result: Compare['result']): boolean {
+function matchesResult(difference: number, result: Compare['result']): boolean {
   switch (result) {
     case 'equal':
       return difference === 0;

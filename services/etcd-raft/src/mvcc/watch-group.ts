@@ -25,7 +25,7 @@ export interface Position {
 }
 
 /** A response with its first change. A watch that does not take the response continues there. */
-export interface Positioned {
+export interface PositionedResponse {
   readonly response: WatchResponse;
   readonly start: Position;
 }
@@ -34,7 +34,7 @@ export interface Positioned {
  * The properties of a watch that determine its events. Watches with equal properties share their response
  * objects, so that these are created and encoded once.
  */
-export interface Wanted extends Interval {
+export interface WatchFilter extends Interval {
   /** The watch covers only the key `low`; `high` is then unused. */
   readonly isSingle: boolean;
   readonly prevKv: boolean;
@@ -44,7 +44,7 @@ export interface Wanted extends Interval {
 }
 
 /** Throws StoreError for an empty range. As in etcd, an empty key means the first possible key. */
-export function wantedOf(request: WatchRequest): Wanted {
+export function watchFilterOf(request: WatchRequest): WatchFilter {
   const { rangeEnd, filters = [] } = request;
   const isSingle = rangeEnd === undefined || rangeEnd.byteLength === 0;
   const low = request.key.byteLength === 0 ? '\0' : keyName(request.key);
@@ -63,19 +63,19 @@ export function wantedOf(request: WatchRequest): Wanted {
 }
 
 /** Returns equal strings for watches that receive the same events. */
-export function identityOf(wanted: Wanted): string {
-  const { low, high, isSingle, prevKv, noPut, noDelete, fragment } = wanted;
+export function groupKeyOf(filter: WatchFilter): string {
+  const { low, high, isSingle, prevKv, noPut, noDelete, fragment } = filter;
   const flags = [isSingle, prevKv, noPut, noDelete, fragment, high === undefined].map(Number).join('');
   return `${flags}${low.length}:${low}${high ?? ''}`;
 }
 
-export function wants(wanted: Wanted, version: Version): boolean {
-  return version.deleted ? !wanted.noDelete : !wanted.noPut;
+export function acceptsEventType(filter: WatchFilter, version: Version): boolean {
+  return version.deleted ? !filter.noDelete : !filter.noPut;
 }
 
-export function covers(wanted: Wanted, name: KeyName): boolean {
-  if (wanted.isSingle) return name === wanted.low;
-  return name >= wanted.low && (wanted.high === undefined || name < wanted.high);
+export function covers(filter: WatchFilter, name: KeyName): boolean {
+  if (filter.isSingle) return name === filter.low;
+  return name >= filter.low && (filter.high === undefined || name < filter.high);
 }
 
 /**
@@ -90,7 +90,7 @@ export function* toResponses(
     readonly toEvent: (version: Version) => StoreEvent;
     readonly header: (revision: number) => ResponseHeader;
   },
-): Generator<Positioned, void, undefined> {
+): Generator<PositionedResponse, void, undefined> {
   const { through, fragment, toEvent, header } = options;
   let events: StoreEvent[] = [];
   let bytes = 0;
@@ -99,15 +99,15 @@ export function* toResponses(
   for (const version of versions) {
     const event = toEvent(version);
     const eventSize = eventBytes(event);
-    const isNext = version.main > main;
+    const startsRevision = version.main > main;
     if (
       start !== undefined &&
       events.length > 0 &&
       bytes + eventSize > responseBytesMax &&
-      (isNext || fragment)
+      (startsRevision || fragment)
     ) {
-      const revision = isNext ? version.main - 1 : main;
-      yield { response: { header: header(revision), events, fragment: !isNext }, start };
+      const revision = startsRevision ? version.main - 1 : main;
+      yield { response: { header: header(revision), events, fragment: !startsRevision }, start };
       events = [];
       bytes = 0;
       start = version;

@@ -4,14 +4,14 @@ import type { ServerWatch, WatchSink } from '../etcd-server.js';
 import { IntervalIndex } from './interval-index.js';
 import type { KeyName, Version } from './version.js';
 import {
+  acceptsEventType,
   covers,
-  identityOf,
+  groupKeyOf,
   type Position,
   responseBytesMax,
   toResponses,
-  type Wanted,
-  wantedOf,
-  wants,
+  type WatchFilter,
+  watchFilterOf,
 } from './watch-group.js';
 
 /** The functions of the store that watches use. */
@@ -44,7 +44,7 @@ const pieceVersions = 4096;
 type WatchState = 'synced' | 'reading' | 'waiting' | 'future' | 'ended';
 
 interface Watcher {
-  readonly wanted: Wanted;
+  readonly wanted: WatchFilter;
   readonly identity: string;
   readonly sink: WatchSink;
   readonly progressNotify: boolean;
@@ -56,7 +56,7 @@ interface Watcher {
   idle: boolean;
 }
 
-interface Group extends Wanted {
+interface Group extends WatchFilter {
   readonly identity: string;
   readonly members: Set<Watcher>;
   /** Versions collected by publish(). */
@@ -74,14 +74,14 @@ export class WatchHub {
   readonly #nextTurn: () => Promise<void>;
   readonly #watchers = new Set<Watcher>();
   readonly #groups = new Map<string, Group>();
-  readonly #singles = new Map<KeyName, Group[]>();
-  readonly #ranges = new IntervalIndex<Group>();
+  readonly #groupsByKey = new Map<KeyName, Group[]>();
+  readonly #groupsByRange = new IntervalIndex<Group>();
   /** In the order in which they get their next piece. */
   readonly #reading = new Set<Watcher>();
   readonly #future = new Set<Watcher>();
   /** The smallest start of all future watches. */
   #futureMin = Number.POSITIVE_INFINITY;
-  #published: number;
+  #publishedRevision: number;
   #isReading = false;
   #isPaused = false;
 
@@ -89,7 +89,7 @@ export class WatchHub {
     this.#source = source;
     this.#header = header;
     this.#nextTurn = nextTurn;
-    this.#published = source.revision();
+    this.#publishedRevision = source.revision();
   }
 
   /** Number of watches, and of those that are behind the store. */
@@ -103,10 +103,10 @@ export class WatchHub {
   watch(request: WatchRequest, sink: WatchSink): ServerWatch {
     const { startRevision = 0 } = request;
     const revision = this.#source.revision();
-    const wanted = wantedOf(request);
+    const wanted = watchFilterOf(request);
     const watcher: Watcher = {
       wanted,
-      identity: identityOf(wanted),
+      identity: groupKeyOf(wanted),
       sink,
       progressNotify: request.progressNotify === true,
       state: 'waiting',
@@ -130,12 +130,12 @@ export class WatchHub {
   /** Delivers everything after the last published revision. Called after each commit. */
   publish(): void {
     const revision = this.#source.revision();
-    if (revision <= this.#published) return;
+    if (revision <= this.#publishedRevision) return;
     const groups = this.#groups.size === 0 ? [] : this.#gather();
     // Copy the members, because a sink may register or cancel watches while it is called.
-    const audiences = groups.map((group) => ({ group, members: [...group.members] }));
-    this.#published = revision;
-    for (const { group, members } of audiences) this.#deliverToGroup(group, members);
+    const recipients = groups.map((group) => ({ group, members: [...group.members] }));
+    this.#publishedRevision = revision;
+    for (const { group, members } of recipients) this.#deliverToGroup(group, members);
     if (this.#futureMin <= revision) this.#wakeFuture();
   }
 
@@ -163,12 +163,12 @@ export class WatchHub {
    */
   restored(): void {
     this.#isPaused = false;
-    const position = { main: this.#published + 1, sub: 0 };
-    this.#published = this.#source.revision();
+    const position = { main: this.#publishedRevision + 1, sub: 0 };
+    this.#publishedRevision = this.#source.revision();
     for (const watcher of [...this.#watchers]) {
       if (watcher.state === 'waiting') continue;
       if (watcher.state === 'synced') watcher.position = position;
-      this.#leave(watcher);
+      this.#detach(watcher);
       this.#resume(watcher);
     }
   }
@@ -182,14 +182,14 @@ export class WatchHub {
   #gather(): readonly Group[] {
     const touched: Group[] = [];
     const gather = (version: Version) => (group: Group) => {
-      if (!wants(group, version)) return;
+      if (!acceptsEventType(group, version)) return;
       if (group.gathered.length === 0) touched.push(group);
       group.gathered.push(version);
     };
-    this.#source.visit(this.#published + 1, (version) => {
+    this.#source.visit(this.#publishedRevision + 1, (version) => {
       const take = gather(version);
-      for (const group of this.#singles.get(version.name) ?? []) take(group);
-      this.#ranges.visit(version.name, take);
+      for (const group of this.#groupsByKey.get(version.name) ?? []) take(group);
+      this.#groupsByRange.visit(version.name, take);
       return true;
     });
     return touched;
@@ -198,16 +198,16 @@ export class WatchHub {
   #deliverToGroup(group: Group, members: readonly Watcher[]): void {
     const versions = group.gathered;
     group.gathered = [];
-    for (const { response, start } of this.#responses(group, versions, this.#published))
+    for (const { response, start } of this.#responses(group, versions, this.#publishedRevision))
       for (const watcher of members) {
         // A watch that refused a response is no longer synced and must not get the next one.
         if (watcher.state !== 'synced') continue;
         watcher.idle = false;
-        if (!watcher.sink.deliver(response)) this.#wait(watcher, start);
+        if (!watcher.sink.deliver(response)) this.#waitUntilWritable(watcher, start);
       }
   }
 
-  #responses(wanted: Wanted, versions: readonly Version[], through: number) {
+  #responses(wanted: WatchFilter, versions: readonly Version[], through: number) {
     return toResponses(versions, {
       through,
       fragment: wanted.fragment,
@@ -219,13 +219,13 @@ export class WatchHub {
   /** Depending on its position, the watch joins its group, waits for a future revision, or reads history. */
   #resume(watcher: Watcher): void {
     const { position } = watcher;
-    if (position.main <= this.#published) {
+    if (position.main <= this.#publishedRevision) {
       watcher.state = 'reading';
       this.#reading.add(watcher);
       this.#startReading();
       return;
     }
-    if (position.main > this.#published + 1) {
+    if (position.main > this.#publishedRevision + 1) {
       watcher.state = 'future';
       this.#future.add(watcher);
       this.#futureMin = Math.min(this.#futureMin, position.main);
@@ -237,16 +237,17 @@ export class WatchHub {
   }
 
   #sendProgress(watcher: Watcher): void {
-    const position = watcher.state === 'synced' ? { main: this.#published + 1, sub: 0 } : watcher.position;
-    const notice = { header: this.#header(this.#published), events: [], fragment: false };
+    const position =
+      watcher.state === 'synced' ? { main: this.#publishedRevision + 1, sub: 0 } : watcher.position;
+    const notice = { header: this.#header(this.#publishedRevision), events: [], fragment: false };
     watcher.progressRequested = false;
     if (watcher.sink.deliver(notice) || watcher.state === 'ended') return;
     watcher.progressRequested = true;
-    this.#wait(watcher, position);
+    this.#waitUntilWritable(watcher, position);
   }
 
-  #wait(watcher: Watcher, { main, sub }: Position): void {
-    this.#leave(watcher);
+  #waitUntilWritable(watcher: Watcher, { main, sub }: Position): void {
+    this.#detach(watcher);
     if (watcher.state === 'ended') return;
     watcher.state = 'waiting';
     watcher.position = { main, sub };
@@ -302,7 +303,7 @@ export class WatchHub {
     for (const { response, start } of this.#responses(watcher.wanted, versions, through)) {
       watcher.idle = false;
       if (!watcher.sink.deliver(response)) {
-        if (watcher.state === 'reading') this.#wait(watcher, start);
+        if (watcher.state === 'reading') this.#waitUntilWritable(watcher, start);
         return visited;
       }
       if (watcher.state !== 'reading') return visited;
@@ -320,12 +321,12 @@ export class WatchHub {
   } {
     const { wanted, position } = watcher;
     const versions: Version[] = [];
-    let through = this.#published;
+    let through = this.#publishedRevision;
     let visited = 1;
     let bytes = 0;
     let main = position.main;
     const visit = (version: Version): boolean => {
-      if (version.main > this.#published) return false;
+      if (version.main > this.#publishedRevision) return false;
       if (version.main > main && (visited >= pieceVersions || bytes >= responseBytesMax)) {
         through = version.main - 1;
         return false;
@@ -333,7 +334,7 @@ export class WatchHub {
       main = version.main;
       visited += 1;
       if (main === position.main && version.sub < position.sub) return true;
-      if (!covers(wanted, version.name) || !wants(wanted, version)) return true;
+      if (!covers(wanted, version.name) || !acceptsEventType(wanted, version)) return true;
       versions.push(version);
       bytes += version.bodyLength;
       return true;
@@ -350,26 +351,27 @@ export class WatchHub {
     if (known !== undefined) return known;
     const group: Group = { ...wanted, identity, members: new Set(), gathered: [] };
     this.#groups.set(identity, group);
-    if (group.isSingle) this.#singles.set(group.low, [...(this.#singles.get(group.low) ?? []), group]);
-    else this.#ranges.add(group);
+    if (group.isSingle)
+      this.#groupsByKey.set(group.low, [...(this.#groupsByKey.get(group.low) ?? []), group]);
+    else this.#groupsByRange.add(group);
     return group;
   }
 
   /** Removes the watch from its group, and from `#reading` and `#future`. */
-  #leave(watcher: Watcher): void {
+  #detach(watcher: Watcher): void {
     this.#reading.delete(watcher);
     this.#future.delete(watcher);
     const group = this.#groups.get(watcher.identity);
     if (group === undefined || !group.members.delete(watcher) || group.members.size > 0) return;
     this.#groups.delete(group.identity);
-    this.#ranges.delete(group);
-    const others = (this.#singles.get(group.low) ?? []).filter((other) => other !== group);
-    if (others.length === 0) this.#singles.delete(group.low);
-    else this.#singles.set(group.low, others);
+    this.#groupsByRange.delete(group);
+    const others = (this.#groupsByKey.get(group.low) ?? []).filter((other) => other !== group);
+    if (others.length === 0) this.#groupsByKey.delete(group.low);
+    else this.#groupsByKey.set(group.low, others);
   }
 
   #end(watcher: Watcher): void {
-    this.#leave(watcher);
+    this.#detach(watcher);
     watcher.state = 'ended';
     this.#watchers.delete(watcher);
   }

@@ -35,7 +35,7 @@ export interface TxnResult {
 }
 
 /** The state that a transaction reads and writes. */
-export interface Target {
+export interface TxnTarget {
   /** Returns the current version, including changes of this transaction. */
   at(name: KeyName): Version | undefined;
   visit(range: NameRange, visitor: (version: Version) => boolean): void;
@@ -50,14 +50,14 @@ const noBytes = new Uint8Array(0);
 const traceLengthMax = 255;
 
 /** A transaction in progress. Its changes have the main revision `before` + 1 and consecutive subs. */
-export class Writing {
-  readonly #before: number;
-  readonly #target: Target;
+export class Transaction {
+  readonly #baseRevision: number;
+  readonly #target: TxnTarget;
   readonly #trace: Uint8Array;
   #changes = 0;
 
-  constructor(before: number, trace: Traceparent | undefined, target: Target) {
-    this.#before = before;
+  constructor(before: number, trace: Traceparent | undefined, target: TxnTarget) {
+    this.#baseRevision = before;
     this.#target = target;
     this.#trace =
       trace === undefined || trace.length > traceLengthMax ? noBytes : Buffer.from(trace, 'latin1');
@@ -65,7 +65,7 @@ export class Writing {
 
   /** The store's revision after the transaction. */
   get revision(): number {
-    return this.#changes > 0 ? this.#before + 1 : this.#before;
+    return this.#changes > 0 ? this.#baseRevision + 1 : this.#baseRevision;
   }
 
   put(put: PutOperation): KeyValue | undefined {
@@ -79,7 +79,7 @@ export class Writing {
     const value = put.ignoreValue === true && prevKv !== undefined ? prevKv.value : put.value;
     const leaseBefore = before?.lease ?? noLease;
     const lease = put.ignoreLease === true ? leaseBefore : (put.lease ?? noLease);
-    const main = this.#before + 1;
+    const main = this.#baseRevision + 1;
     const version = new Version({
       name: before?.name ?? name,
       main,
@@ -152,7 +152,7 @@ export class Writing {
     const key = Buffer.from(name, 'latin1');
     const version = new Version({
       name,
-      main: this.#before + 1,
+      main: this.#baseRevision + 1,
       sub: this.#changes,
       createRevision: 0,
       version: 0,
@@ -171,7 +171,7 @@ export class Writing {
 }
 
 /** Reads within a transaction. */
-export interface Reads {
+export interface TxnReader {
   /** Checks a range against the state before the transaction. */
   refuse(range: RangeRequest): StoreError | undefined;
   /** Reads a range, including changes that the transaction made before. */
@@ -179,48 +179,54 @@ export interface Reads {
 }
 
 /** Executes a transaction, or refuses it without any change. */
-export function runTxn(request: TxnRequest, writing: Writing, reads: Reads): TxnResult | StoreError {
-  const path: Path = new Map();
-  choose(request, writing, path);
+export function runTxn(
+  request: TxnRequest,
+  transaction: Transaction,
+  reads: TxnReader,
+): TxnResult | StoreError {
+  const branches: TakenBranches = new Map();
+  chooseBranches(request, transaction, branches);
   const error =
-    refuse(request, path, (operation) =>
-      operation.type === 'put' ? writing.refuse(operation) : undefined,
+    findError(request, branches, (operation) =>
+      operation.type === 'put' ? transaction.refuse(operation) : undefined,
     ) ??
-    refuse(request, path, (operation) => (operation.type === 'range' ? reads.refuse(operation) : undefined));
+    findError(request, branches, (operation) =>
+      operation.type === 'range' ? reads.refuse(operation) : undefined,
+    );
   if (error !== undefined) return error;
-  const { succeeded, responses } = execute(request, path, writing, reads);
-  return { revision: writing.revision, succeeded, responses };
+  const { succeeded, responses } = execute(request, branches, transaction, reads);
+  return { revision: transaction.revision, succeeded, responses };
 }
 
 /**
  * The branch that each transaction takes, including nested ones. As in etcd, it depends on the state
  * before the outermost transaction.
  */
-type Path = Map<TxnRequest, boolean>;
+type TakenBranches = Map<TxnRequest, boolean>;
 
-function choose(request: TxnRequest, writing: Writing, path: Path): void {
-  path.set(
+function chooseBranches(request: TxnRequest, transaction: Transaction, branches: TakenBranches): void {
+  branches.set(
     request,
-    request.compare.every((compare) => writing.holds(compare)),
+    request.compare.every((compare) => transaction.holds(compare)),
   );
-  for (const operation of takenBranch(request, path))
-    if (operation.type === 'txn') choose(operation, writing, path);
+  for (const operation of takenBranch(request, branches))
+    if (operation.type === 'txn') chooseBranches(operation, transaction, branches);
 }
 
-function takenBranch(request: TxnRequest, path: Path): readonly Operation[] {
-  return path.get(request) === true ? request.success : request.failure;
+function takenBranch(request: TxnRequest, branches: TakenBranches): readonly Operation[] {
+  return branches.get(request) === true ? request.success : request.failure;
 }
 
 /**
  * Returns the first error in the branches taken. Like etcd, the caller checks all puts first, then all reads.
  */
-function refuse(
+function findError(
   request: TxnRequest,
-  path: Path,
+  branches: TakenBranches,
   check: (operation: Operation) => StoreError | undefined,
 ): StoreError | undefined {
-  for (const operation of takenBranch(request, path)) {
-    const error = operation.type === 'txn' ? refuse(operation, path, check) : check(operation);
+  for (const operation of takenBranch(request, branches)) {
+    const error = operation.type === 'txn' ? findError(operation, branches, check) : check(operation);
     if (error !== undefined) return error;
   }
   return undefined;
@@ -228,25 +234,25 @@ function refuse(
 
 function execute(
   request: TxnRequest,
-  path: Path,
-  writing: Writing,
-  reads: Reads,
+  branches: TakenBranches,
+  transaction: Transaction,
+  reads: TxnReader,
 ): { readonly succeeded: boolean; readonly responses: readonly OperationResponse[] } {
   const run = (operation: Operation): OperationResponse => {
     switch (operation.type) {
       case 'put': {
-        const prevKv = writing.put(operation);
+        const prevKv = transaction.put(operation);
         return operation.prevKv === true && prevKv !== undefined ? { type: 'put', prevKv } : { type: 'put' };
       }
       case 'deleteRange':
-        return writing.deleteRange(operation);
+        return transaction.deleteRange(operation);
       case 'range':
         return { type: 'range', ...reads.read(operation) };
       case 'txn':
-        return { type: 'txn', ...execute(operation, path, writing, reads) };
+        return { type: 'txn', ...execute(operation, branches, transaction, reads) };
       default:
         return operation satisfies never;
     }
   };
-  return { succeeded: path.get(request) === true, responses: takenBranch(request, path).map(run) };
+  return { succeeded: branches.get(request) === true, responses: takenBranch(request, branches).map(run) };
 }

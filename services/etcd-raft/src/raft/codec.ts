@@ -26,12 +26,12 @@ export interface EncodedMessage {
   readonly entries: Uint8Array;
 }
 
-const none: Uint8Array = new Uint8Array(0);
+const noBytes: Uint8Array = new Uint8Array(0);
 
 /** Encodes type, term, from and to, followed by the fields of the message's type. */
 export function encodeMessage(message: RaftMessage): EncodedMessage {
   const writer = new ByteWriter(96);
-  let entries: Uint8Array = none;
+  let entries: Uint8Array = noBytes;
   writer.u8(types.indexOf(message.type)).uint(message.term).text(message.from).text(message.to);
   switch (message.type) {
     case 'preVote':
@@ -49,7 +49,7 @@ export function encodeMessage(message: RaftMessage): EncodedMessage {
       break;
     case 'appendEntries':
       writer.uint(message.prevIndex).uint(message.prevTerm).uint(message.commit).uint(message.entries.length);
-      entries = joined(encodedRuns(message.entries));
+      entries = concatRuns(encodedRuns(message.entries));
       break;
     case 'appendReply':
       if (message.ok) writer.u8(1).uint(message.matchIndex);
@@ -78,9 +78,9 @@ export function encodeMessage(message: RaftMessage): EncodedMessage {
   return { fields: writer.finish(), entries };
 }
 
-function joined(runs: readonly Uint8Array[]): Uint8Array {
+function concatRuns(runs: readonly Uint8Array[]): Uint8Array {
   const [first] = runs;
-  if (first === undefined) return none;
+  if (first === undefined) return noBytes;
   return runs.length === 1 ? first : Buffer.concat(runs);
 }
 

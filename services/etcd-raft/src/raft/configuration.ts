@@ -25,12 +25,12 @@ export function isJoint(configuration: Configuration): boolean {
 export function changed(current: Configuration, changes: readonly MembershipChange[]): Configuration {
   const voters = new Set(current.voters);
   const learners = new Set(current.learners);
-  const named = new Set<MemberId>();
+  const seenIds = new Set<MemberId>();
   if (changes.length === 0) throw new InvalidMembershipChangeError('nothing is to be changed');
   for (const change of changes) {
     const { type, id } = change;
-    if (named.has(id)) throw new InvalidMembershipChangeError(`member ${id} is named twice`);
-    named.add(id);
+    if (seenIds.has(id)) throw new InvalidMembershipChangeError(`member ${id} is named twice`);
+    seenIds.add(id);
     const isMember = voters.has(id) || learners.has(id);
     if (type === 'addVoter' || type === 'addLearner') {
       if (isMember) throw new InvalidMembershipChangeError(`member ${id} exists`);

@@ -4,7 +4,7 @@ import type { Core } from './core.js';
  * Ticks between the elections of two voters after their leader's process exited: long enough
  * for a pre-vote and its replies.
  */
-const ticksApart = 4;
+const staggerTicks = 4;
 
 /** Decides when a member without a leader starts an election. All times are in ticks. */
 export class ElectionTimer {
@@ -26,10 +26,10 @@ export class ElectionTimer {
 
   constructor(core: Core) {
     this.#core = core;
-    this.#isLeaderless = this.#mayHurry;
+    this.#isLeaderless = this.#mayElectEarly;
   }
 
-  get #mayHurry(): boolean {
+  get #mayElectEarly(): boolean {
     const { leaseMs, electsEarly = true } = this.#core.config;
     return leaseMs === 0 && electsEarly;
   }
@@ -58,7 +58,7 @@ export class ElectionTimer {
    * they retry in less than an election timeout.
    */
   leaderUnresponsive(): void {
-    if (this.#isLeaderless || !this.#mayHurry) return;
+    if (this.#isLeaderless || !this.#mayElectEarly) return;
     this.#isLeaderless = true;
     this.#isVoting = true;
   }
@@ -69,11 +69,11 @@ export class ElectionTimer {
   }
 
   /**
-   * Staggers the elections of voters that know that their leader has exited; the voter at `place` 0 starts at
+   * Staggers the elections of voters that know that their leader has exited; the voter at `rank` 0 starts at
    * the next tick.
    */
-  standInTurn(place: number): void {
-    this.#timeout = this.elapsed + 1 + place * ticksApart;
+  staggerElection(rank: number): void {
+    this.#timeout = this.elapsed + 1 + rank * staggerTicks;
   }
 
   /**

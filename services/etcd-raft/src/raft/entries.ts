@@ -45,27 +45,27 @@ export function encodedRuns(entries: readonly Entry[]): Uint8Array[] {
   let buffer: ArrayBufferLike | undefined;
   let start = 0;
   let end = 0;
-  const close = () => {
+  const finishRun = () => {
     if (buffer !== undefined) runs.push(new Uint8Array(buffer, start, end - start));
   };
   for (const original of entries) {
     const entry = original.headBytes > 0 ? original : reencoded(original);
     const from = entry.data.byteOffset - entry.headBytes;
     if (entry.data.buffer !== buffer || from !== end) {
-      close();
+      finishRun();
       buffer = entry.data.buffer;
       start = from;
     }
     end = entry.data.byteOffset + entry.data.byteLength;
   }
-  close();
+  finishRun();
   return runs;
 }
 
 function reencoded({ index, term, data, type }: Entry): Entry {
-  const [made] = makeEntries(index, term, [data], type);
-  if (made === undefined) throw new Error('encoding an entry gave no entry');
-  return made;
+  const [entry] = makeEntries(index, term, [data], type);
+  if (entry === undefined) throw new Error('encoding an entry gave no entry');
+  return entry;
 }
 
 /** Decodes adjacent entries; their data are views of `bytes`. Throws BytesError for invalid input. */

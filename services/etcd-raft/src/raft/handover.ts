@@ -9,9 +9,9 @@ export class Handover {
   readonly #log: RaftLog;
   #hardState: HardState;
   /** Index of the last entry handed out to be written. */
-  #toWrite: number;
+  #writingIndex: number;
   /** Index of the last entry handed out to be applied. */
-  #toApply: number;
+  #applyingIndex: number;
   #restoring = false;
   /**
    * A configuration was applied, but the commit index on disk does not cover it yet. After a restart this
@@ -23,12 +23,18 @@ export class Handover {
   constructor(log: RaftLog, saved: HardState) {
     this.#log = log;
     this.#hardState = saved;
-    this.#toWrite = log.lastIndex;
-    this.#toApply = log.applied;
+    this.#writingIndex = log.lastIndex;
+    this.#applyingIndex = log.applied;
   }
 
   toJSON(): unknown {
-    return [this.#hardState, this.#toWrite, this.#toApply, this.#restoring, this.#mustPersistCommit];
+    return [
+      this.#hardState,
+      this.#writingIndex,
+      this.#applyingIndex,
+      this.#restoring,
+      this.#mustPersistCommit,
+    ];
   }
 
   /** A leader's snapshot is replacing the state. Until that is done, nothing is appended or applied. */
@@ -43,8 +49,8 @@ export class Handover {
   /** The state now contains the entries up to `index`, and the log begins after it. */
   restored(index: number): void {
     this.#restoring = false;
-    this.#toWrite = index;
-    this.#toApply = index;
+    this.#writingIndex = index;
+    this.#applyingIndex = index;
   }
 
   configurationApplied(): void {
@@ -53,28 +59,28 @@ export class Handover {
 
   /** The log's entries from `index` on are new, and must be written (again). */
   replacedFrom(index: number): void {
-    this.#toWrite = Math.min(this.#toWrite, index - 1);
+    this.#writingIndex = Math.min(this.#writingIndex, index - 1);
   }
 
   isEmpty(hardState: HardState, diskFree: boolean): boolean {
-    const toPersist = this.#toWrite < this.#log.lastIndex || this.#hasChanged(hardState);
-    return !(diskFree && toPersist) && this.#committable() <= this.#toApply;
+    const toPersist = this.#writingIndex < this.#log.lastIndex || this.#hasChanged(hardState);
+    return !(diskFree && toPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;
   }
 
   takeToPersist(hardState: HardState): Pick<Ready, 'hardState' | 'entries'> {
-    const entries = this.#restoring ? [] : this.#log.between(this.#toWrite + 1, this.#log.lastIndex);
+    const entries = this.#restoring ? [] : this.#log.between(this.#writingIndex + 1, this.#log.lastIndex);
     // A new commit index alone is not worth a sync; it is written with the next entries.
     const changed = entries.length > 0 || this.#hasChanged(hardState);
     this.#hardState = hardState;
     this.#mustPersistCommit = false;
-    this.#toWrite = this.#log.lastIndex;
+    this.#writingIndex = this.#log.lastIndex;
     return { hardState: changed ? hardState : undefined, entries };
   }
 
   takeCommitted(): Ready['committed'] {
-    const committable = this.#committable();
-    const committed = this.#log.between(this.#toApply + 1, committable);
-    this.#toApply = Math.max(this.#toApply, committable);
+    const appliableIndex = this.#maxAppliableIndex();
+    const committed = this.#log.between(this.#applyingIndex + 1, appliableIndex);
+    this.#applyingIndex = Math.max(this.#applyingIndex, appliableIndex);
     return committed;
   }
 
@@ -83,7 +89,7 @@ export class Handover {
   }
 
   /** A member applies only entries that are on its own disk, so that they are still there after a restart. */
-  #committable(): number {
-    return this.#restoring ? this.#toApply : Math.min(this.#log.commit, this.#log.stable);
+  #maxAppliableIndex(): number {
+    return this.#restoring ? this.#applyingIndex : Math.min(this.#log.commit, this.#log.stable);
   }
 }

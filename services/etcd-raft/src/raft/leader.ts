@@ -53,7 +53,7 @@ export class Leader {
 
   constructor(core: Core) {
     this.#core = core;
-    for (const member of this.#others()) this.#track(member, false);
+    for (const member of this.#peers()) this.#track(member, false);
   }
 
   /** Appends a no-op. Committing it also commits the entries of earlier terms (5.4.2). */
@@ -160,15 +160,15 @@ export class Leader {
    */
   #risksQuorum(changes: readonly MembershipChange[], next: Configuration): boolean {
     const { id, configuration } = this.#core;
-    const isThere = (member: MemberId) => member === id || this.#progress.get(member)?.isThere === true;
+    const isResponsive = (member: MemberId) => member === id || this.#progress.get(member)?.isThere === true;
     if (changes.some(({ type }) => type === 'addVoter'))
-      return configuration.voters.some((member) => next.voters.includes(member) && !isThere(member));
-    const matters = changes.some(
+      return configuration.voters.some((member) => next.voters.includes(member) && !isResponsive(member));
+    const affectsQuorum = changes.some(
       (change) =>
         change.type === 'promote' ||
-        (change.type === 'remove' && isVoter(configuration, change.id) && isThere(change.id)),
+        (change.type === 'remove' && isVoter(configuration, change.id) && isResponsive(change.id)),
     );
-    return matters && new Quorum(next).outcome(isThere) !== 'won';
+    return affectsQuorum && new Quorum(next).outcome(isResponsive) !== 'won';
   }
 
   #proposeConfiguration(next: Configuration, context: Uint8Array): number {
@@ -190,7 +190,7 @@ export class Leader {
   /* ------------------------------------------------------------ membership */
 
   configurationApplied(): void {
-    const members = new Set(this.#others());
+    const members = new Set(this.#peers());
     for (const member of this.#progress.keys()) if (!members.has(member)) this.#progress.delete(member);
     // A new member counts as active, because it has had no time to respond yet.
     for (const member of members) if (!this.#progress.has(member)) this.#track(member, true);
@@ -386,11 +386,11 @@ export class Leader {
     const confirmed = this.#confirmedRound();
     if (this.#leaseHolds(confirmed)) {
       this.#reads.number(log.commit);
-      this.#respond(Number.MAX_SAFE_INTEGER);
+      this.#respondToReads(Number.MAX_SAFE_INTEGER);
       return;
     }
     if (this.#reads.number(log.commit)) this.#broadcastHeartbeat();
-    this.#respond(this.#confirmedRound());
+    this.#respondToReads(this.#confirmedRound());
   }
 
   /** The latest round of heartbeats that a quorum has acknowledged. */
@@ -408,7 +408,7 @@ export class Leader {
     return sinceMs !== undefined && nowMs() - sinceMs < leaseMs;
   }
 
-  #respond(round: number): void {
+  #respondToReads(round: number): void {
     const { id, outbox } = this.#core;
     for (const { context, index, from } of this.#reads.takeConfirmed(round)) {
       if (from === id) outbox.readState({ context, index });
@@ -441,7 +441,7 @@ export class Leader {
     return ahead >= Math.floor(configuration.voters.length / 2);
   }
 
-  #others(): MemberId[] {
+  #peers(): MemberId[] {
     const { configuration, id } = this.#core;
     return membersOf(configuration).filter((member) => member !== id);
   }

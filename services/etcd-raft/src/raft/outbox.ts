@@ -5,7 +5,7 @@ import type { RaftMessage, ReadState } from './types.js';
  * Messages that confirm durable state. They are sent only after the corresponding write to
  * disk.
  */
-const promises: ReadonlySet<RaftMessage['type']> = new Set([
+const typesAfterPersist: ReadonlySet<RaftMessage['type']> = new Set([
   'requestVote',
   'requestVoteReply',
   'appendReply',
@@ -27,8 +27,10 @@ export class Outbox {
 
   /** `diskFree`: no write is in progress, so messages that wait for a write may be taken too. */
   isEmpty(diskFree: boolean): boolean {
-    const promised = diskFree ? this.#afterPersist.length : 0;
-    return this.#messages.length + promised + this.#readStates.length + this.#snapshotsWanted.length === 0;
+    const deferredCount = diskFree ? this.#afterPersist.length : 0;
+    return (
+      this.#messages.length + deferredCount + this.#readStates.length + this.#snapshotsWanted.length === 0
+    );
   }
 
   /**
@@ -36,8 +38,9 @@ export class Outbox {
    * wait for entries that are being written. That keeps reads fast.
    */
   send(message: RaftMessage, termDurable: boolean): void {
-    const promise = promises.has(message.type) || (message.type === 'heartbeatReply' && !termDurable);
-    (promise ? this.#afterPersist : this.#messages).push(message);
+    const mustPersistFirst =
+      typesAfterPersist.has(message.type) || (message.type === 'heartbeatReply' && !termDurable);
+    (mustPersistFirst ? this.#afterPersist : this.#messages).push(message);
   }
 
   toJSON(): unknown {

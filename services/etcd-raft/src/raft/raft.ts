@@ -28,12 +28,12 @@ export class Raft {
   #votes = new Map<MemberId, boolean>();
   readonly #handover: Handover;
   /** The disk does not respond, so this member must not lead. */
-  #stalled = false;
+  #isDiskStalled = false;
   /**
    * This member may have heard from a leader shortly before it restarted. It then gives no vote for one
    * election timeout, because that leader may rely on its lease.
    */
-  #mayHaveHeard: boolean;
+  #mayHaveHeardLeader: boolean;
 
   constructor(
     config: RaftConfig,
@@ -43,7 +43,7 @@ export class Raft {
     this.#timer = new ElectionTimer(this.#core);
     this.#handover = new Handover(this.log, saved.hardState);
     this.#following = new Follower(this.#core, this.#handover);
-    this.#mayHaveHeard = config.leaseMs > 0 && saved.hardState.term > 0;
+    this.#mayHaveHeardLeader = config.leaseMs > 0 && saved.hardState.term > 0;
     this.#becomeFollower(this.term, undefined);
   }
 
@@ -129,8 +129,8 @@ export class Raft {
       this.#timer,
       [...this.#votes].sort(),
       this.#handover,
-      this.#stalled,
-      this.#mayHaveHeard,
+      this.#isDiskStalled,
+      this.#mayHaveHeardLeader,
       this.#following,
     ];
   }
@@ -139,7 +139,7 @@ export class Raft {
 
   tick(): void {
     this.#timer.elapsed += 1;
-    if (this.#timer.elapsed >= this.#core.electionTicks) this.#mayHaveHeard = false;
+    if (this.#timer.elapsed >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
     if (this.#leading === undefined) {
       if (this.#timer.left > 0 || !this.#mayCampaign()) return;
       this.#timer.leaderUnresponsive();
@@ -187,7 +187,7 @@ export class Raft {
       replyToOutdated(this.#core, message);
       return;
     }
-    this.#stepRole(message);
+    this.#stepCurrentTerm(message);
   }
 
   /** The hardState and entries of a Ready are on disk. */
@@ -273,17 +273,17 @@ export class Raft {
   unreachable(member: MemberId): void {
     const { config, leader, configuration } = this.#core;
     if (config.leaseMs > 0 || leader !== member || this.role !== 'follower') return;
-    const place = votersExcept(configuration, member).indexOf(this.id);
+    const rank = votersExcept(configuration, member).indexOf(this.id);
     this.#timer.leaderExited();
     this.#becomeFollower(this.term, undefined);
-    if (place >= 0) this.#timer.standInTurn(place);
+    if (rank >= 0) this.#timer.staggerElection(rank);
   }
 
   /**
    * A member whose disk does not respond gives up leadership, and starts no election until the disk recovers.
    */
   diskStalled(stalled: boolean): void {
-    this.#stalled = stalled;
+    this.#isDiskStalled = stalled;
     if (stalled && this.role !== 'follower') this.#becomeFollower(this.term, undefined);
   }
 
@@ -317,9 +317,9 @@ export class Raft {
       case 'requestVote': {
         // A member that returns after a partition, or that was removed, must not depose a leader that others
         // still hear from (dissertation, 4.2.3), unless that leader requested the election (3.10).
-        const wanted = message.type === 'requestVote' && message.transfer;
-        const heard = this.leader !== undefined || this.#mayHaveHeard;
-        if (heard && !wanted && this.#timer.elapsed < this.#core.electionTicks) return false;
+        const isTransfer = message.type === 'requestVote' && message.transfer;
+        const heard = this.leader !== undefined || this.#mayHaveHeardLeader;
+        if (heard && !isTransfer && this.#timer.elapsed < this.#core.electionTicks) return false;
         if (message.type === 'requestVote') this.#becomeFollower(message.term, undefined);
         else replyToPreVote(this.#core, message);
         return message.type === 'requestVote';
@@ -344,7 +344,7 @@ export class Raft {
 
   /* ------------------------------------------------------------ messages of the current term */
 
-  #stepRole(message: RaftMessage): void {
+  #stepCurrentTerm(message: RaftMessage): void {
     switch (message.type) {
       case 'preVote':
         this.#core.send(message.from, { type: 'preVoteReply', granted: false });
@@ -405,7 +405,8 @@ export class Raft {
    * is two changes old (docs/design/raft.md).
    */
   #mayCampaign(): boolean {
-    if (this.#handover.restoring || this.#stalled || !isVoter(this.configuration, this.id)) return false;
+    if (this.#handover.restoring || this.#isDiskStalled || !isVoter(this.configuration, this.id))
+      return false;
     const { applied, commit } = this.log;
     return !this.log.between(applied + 1, commit).some((entry) => entry.type === 'configuration');
   }

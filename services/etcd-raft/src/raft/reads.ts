@@ -9,7 +9,7 @@ export interface PendingRead {
   index: number;
 }
 
-const unnumbered = Number.POSITIVE_INFINITY;
+const unassignedRound = Number.POSITIVE_INFINITY;
 /**
  * Number of rounds whose sending time is kept for the lease. If more are pending, the oldest are forgotten,
  * which only shortens the lease.
@@ -31,7 +31,7 @@ const retainedRounds = 64;
 export class ReadBarriers {
   #reads: PendingRead[] = [];
   #round = 0;
-  #sent: { readonly round: number; readonly atMs: number }[] = [];
+  #sentRounds: { readonly round: number; readonly atMs: number }[] = [];
 
   /** The latest round sent. */
   get round(): number {
@@ -43,29 +43,30 @@ export class ReadBarriers {
   }
 
   toJSON(): unknown {
-    return [this.#reads, this.#round, this.#sent];
+    return [this.#reads, this.#round, this.#sentRounds];
   }
 
   /** Starts a new round of heartbeats. */
   beginRound(nowMs: number): void {
     this.#round += 1;
-    this.#sent.push({ round: this.#round, atMs: nowMs });
-    if (this.#sent.length > retainedRounds) this.#sent.shift();
+    this.#sentRounds.push({ round: this.#round, atMs: nowMs });
+    if (this.#sentRounds.length > retainedRounds) this.#sentRounds.shift();
   }
 
   /**
    * Returns when `round`, which a majority has acknowledged, was sent. Forgets the times of earlier rounds.
    */
   confirmedAtMs(round: number): number | undefined {
-    while (this.#sent.length > 1 && (this.#sent[1]?.round ?? unnumbered) <= round) this.#sent.shift();
-    const oldest = this.#sent[0];
+    while (this.#sentRounds.length > 1 && (this.#sentRounds[1]?.round ?? unassignedRound) <= round)
+      this.#sentRounds.shift();
+    const oldest = this.#sentRounds[0];
     return oldest !== undefined && oldest.round <= round ? oldest.atMs : undefined;
   }
 
   /** Returns false if too many reads are pending. */
   add(context: number, from: MemberId): boolean {
     if (this.#reads.length >= raftLimits.pendingReadsMax) return false;
-    this.#reads.push({ context, from, round: unnumbered, index: 0 });
+    this.#reads.push({ context, from, round: unassignedRound, index: 0 });
     return true;
   }
 
@@ -74,14 +75,14 @@ export class ReadBarriers {
    * then the next round must be sent.
    */
   number(commit: number): boolean {
-    let any = false;
+    let hasAssigned = false;
     for (const read of this.#reads) {
-      if (read.round !== unnumbered) continue;
-      any = true;
+      if (read.round !== unassignedRound) continue;
+      hasAssigned = true;
       read.round = this.#round + 1;
       read.index = commit;
     }
-    return any;
+    return hasAssigned;
   }
 
   /** Removes and returns the reads that a majority has confirmed. */

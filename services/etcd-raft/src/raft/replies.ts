@@ -31,8 +31,8 @@ export function replyToPreVote(core: Core, message: RaftMessage & { type: 'preVo
  */
 export function replyToVote(core: Core, message: RaftMessage & { type: 'requestVote' }): boolean {
   const { votedFor, leader } = core;
-  const free = votedFor === undefined ? leader === undefined : votedFor === message.from;
-  const granted = free && core.log.isUpToDate(message.lastIndex, message.lastTerm);
+  const canVote = votedFor === undefined ? leader === undefined : votedFor === message.from;
+  const granted = canVote && core.log.isUpToDate(message.lastIndex, message.lastTerm);
   if (granted) core.votedFor = message.from;
   core.send(message.from, { type: 'requestVoteReply', granted });
   return granted;

@@ -221,10 +221,15 @@ class SoloStore implements Store {
   }
 }
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 function callerOf(options: StoreCallOptions | undefined): Caller {
-  return { identity: undefined, token: undefined, trace: options?.trace, signal: options?.signal ?? never };
+  return {
+    identity: undefined,
+    token: undefined,
+    trace: options?.trace,
+    signal: options?.signal ?? neverAborted,
+  };
 }
 
 /**
@@ -238,7 +243,7 @@ class SoloWatch implements StoreWatch {
   #failure: StoreError | undefined;
   #closed = false;
   #wake: (() => void) | undefined;
-  #writable: (() => void)[] = [];
+  #writableWaiters: (() => void)[] = [];
 
   constructor(server: EtcdServer, request: WatchRequest, signal: AbortSignal | undefined) {
     if (signal?.aborted === true) {
@@ -273,7 +278,7 @@ class SoloWatch implements StoreWatch {
       while (!this.#closed) {
         const response = this.#queue.shift();
         if (response !== undefined) {
-          this.#taken(response);
+          this.#onConsumed(response);
           yield response;
         } else if (this.#failure !== undefined) throw this.#failure;
         else
@@ -296,7 +301,7 @@ class SoloWatch implements StoreWatch {
       writable: () =>
         new Promise((resolve) => {
           if (this.#bytes === 0) resolve();
-          else this.#writable.push(resolve);
+          else this.#writableWaiters.push(resolve);
         }),
       canceled: ({ compactRevision, message }) => {
         this.#failure =
@@ -314,10 +319,10 @@ class SoloWatch implements StoreWatch {
     this.#wake?.();
   }
 
-  #taken(response: WatchResponse): void {
+  #onConsumed(response: WatchResponse): void {
     this.#bytes -= bytesOf(response);
     if (this.#bytes > 0) return;
-    for (const resolve of this.#writable.splice(0)) resolve();
+    for (const resolve of this.#writableWaiters.splice(0)) resolve();
   }
 }
 

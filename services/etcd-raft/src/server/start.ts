@@ -4,7 +4,7 @@ import { serveWire, type WireContext, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
-import { foundingService } from '../backup/founding.js';
+import { bootstrapService } from '../backup/founding.js';
 import { snapshotService } from '../backup/snapshot-service.js';
 import type { RaftNode } from '../contract.js';
 import type { EtcdServer } from '../etcd-server.js';
@@ -23,7 +23,7 @@ import {
   addressOf,
   bootstrapOf,
   clientAddress,
-  type NewCluster,
+  type NewClusterOptions,
   newCluster,
   urlOf,
 } from './bootstrap/new-cluster.js';
@@ -48,7 +48,7 @@ export interface ReplicatedState {
 
 export interface EtcdRaftConfig
   extends ComponentConfig,
-    NewCluster,
+    NewClusterOptions,
     Partial<Pick<RaftNodeOptions, keyof typeof timingDefaults>>,
     Pick<RaftNodeOptions, 'observe'> {
   readonly dataDirectory: string;
@@ -134,7 +134,7 @@ export async function startMember(
     transport: electsOnDisconnect ? transport : { ...transport, onRefused: () => undefined },
     telemetry,
     observe: config.observe,
-    nameOf: (member) => namesOf(record, state, peers)(member),
+    nameOf: (member) => memberNameResolver(record, state, peers)(member),
   }).catch(async (error: unknown) => {
     await Promise.all([transport.close(), peers.close(), state.store.close('etcdserver: server stopped')]);
     throw error;
@@ -159,7 +159,7 @@ export async function startMember(
     fingerprint: () => state.fingerprint(),
   });
   raftMetrics(telemetry.metrics, node);
-  const debugRaft = raftDebugService({ node, raft, clock, nameOf: namesOf(record, state, peers) });
+  const debugRaft = raftDebugService({ node, raft, clock, nameOf: memberNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
   const more = [debugRaft, ...services];
   return serve({ context, config, record, state, node, receiver, running, peers, leader, more, failed });
@@ -209,7 +209,7 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
         raftService(member.receiver),
         config.debug,
         snapshotService(running.server),
-        foundingService(() => ({ clusterId: record.clusterId, started: startedIn(state) })),
+        bootstrapService(() => ({ clusterId: record.clusterId, started: startedMemberIds(state) })),
         ...member.more,
       ],
     });
@@ -234,12 +234,16 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
   }
 }
 
-function startedIn({ members }: StoreState): MemberId[] {
+function startedMemberIds({ members }: StoreState): MemberId[] {
   return members.list.filter(({ clientUrls }) => clientUrls.length > 0).map(({ id }) => id);
 }
 
 /** Returns a member's name, or its id if it has not published one. */
-function namesOf(record: MemberRecord, state: StoreState, peers: PeerLinks): (id: MemberId) => string {
+function memberNameResolver(
+  record: MemberRecord,
+  state: StoreState,
+  peers: PeerLinks,
+): (id: MemberId) => string {
   return (id) => {
     if (id === record.id) return record.name;
     return peers.nameOf(id) ?? state.members.list.find((member) => member.id === id)?.name ?? id;

@@ -40,7 +40,7 @@ const userPrefix = 'auth/user/';
 const rolePrefix = 'auth/role/';
 const stateKey = 'auth/state';
 
-const everything: Permission = { type: 'readWrite', key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
+const fullAccess: Permission = { type: 'readWrite', key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
 
 /**
  * Users, roles and permissions with etcd's rules (server/auth/store.go). They are replicated: only apply()
@@ -51,7 +51,7 @@ export class AuthStore {
   readonly #meta: () => BackendMeta;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  readonly #merged = new Map<string, RangePermissions>();
+  readonly #permissionsByUser = new Map<string, RangePermissions>();
   #enabled = false;
   #revision = 1;
   #tokenKey: Uint8Array = new Uint8Array(0);
@@ -76,7 +76,7 @@ export class AuthStore {
   load(): void {
     this.#users.clear();
     this.#roles.clear();
-    this.#merged.clear();
+    this.#permissionsByUser.clear();
     const meta = this.#meta();
     const state = meta.get(stateKey);
     const reader = state === undefined ? undefined : new ByteReader(state);
@@ -112,7 +112,7 @@ export class AuthStore {
   /** The role root allows everything, whatever permissions it was granted. */
   role(name: string): Role | undefined {
     const role = this.#roles.get(name);
-    return role === undefined || name !== rootName ? role : { name, permissions: [everything] };
+    return role === undefined || name !== rootName ? role : { name, permissions: [fullAccess] };
   }
 
   users(): readonly string[] {
@@ -127,26 +127,26 @@ export class AuthStore {
 
   /** Refuses a request without a user, with an unknown user, or authorized before the last change. */
   checkUser(principal: Principal): StoreError | undefined {
-    const found = this.#find(principal);
+    const found = this.#resolveUser(principal);
     return 'error' in found ? found.error : undefined;
   }
 
   checkAdmin(principal: Principal): StoreError | undefined {
-    const found = this.#find(principal);
+    const found = this.#resolveUser(principal);
     if ('error' in found) return found.error;
     return found.user === undefined || isRoot(found.user) ? undefined : storeError('permissionDenied');
   }
 
-  checkRange(principal: Principal, range: KeyRange, wanted: 'read' | 'write'): StoreError | undefined {
-    const found = this.#find(principal);
+  checkRange(principal: Principal, range: KeyRange, access: 'read' | 'write'): StoreError | undefined {
+    const found = this.#resolveUser(principal);
     if ('error' in found) return found.error;
     if (found.user === undefined || isRoot(found.user)) return undefined;
-    const permitted = covers(this.#permissions(found.user)[wanted], range);
+    const permitted = covers(this.#permissions(found.user)[access], range);
     return permitted ? undefined : storeError('permissionDenied');
   }
 
   /** `user` is undefined if no user is needed. */
-  #find(principal: Principal): { readonly user: User | undefined } | { readonly error: StoreError } {
+  #resolveUser(principal: Principal): { readonly user: User | undefined } | { readonly error: StoreError } {
     if (!this.#enabled || principal.internal) return { user: undefined };
     if (principal.user === undefined || principal.user === '') return { error: storeError('userEmpty') };
     if (principal.authRevision < this.#revision) return { error: storeError('authOldRevision') };
@@ -155,10 +155,10 @@ export class AuthStore {
   }
 
   #permissions(user: User): RangePermissions {
-    const known = this.#merged.get(user.name);
+    const known = this.#permissionsByUser.get(user.name);
     if (known !== undefined) return known;
     const merged = mergePermissions(user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []));
-    this.#merged.set(user.name, merged);
+    this.#permissionsByUser.set(user.name, merged);
     return merged;
   }
 
@@ -208,7 +208,7 @@ export class AuthStore {
   #disable(): undefined {
     if (!this.#enabled) return;
     this.#enabled = false;
-    this.#changed();
+    this.#bumpRevision();
   }
 
   #userAdd({
@@ -217,7 +217,7 @@ export class AuthStore {
   }: AuthOperation & { readonly type: 'userAdd' }): StoreError | undefined {
     if (name === '') return storeError('userEmpty');
     if (this.#users.has(name)) return storeError('userExists');
-    this.#changed();
+    this.#bumpRevision();
     this.#saveUser({ name, passwordHash, passwordRevision: this.#revision, roles: [] });
     return undefined;
   }
@@ -226,7 +226,7 @@ export class AuthStore {
     if (this.#enabled && name === rootName) return invalidManagement();
     if (!this.#users.delete(name)) return storeError('userNotFound');
     this.#meta().delete(userPrefix + name);
-    this.#changed();
+    this.#bumpRevision();
     return undefined;
   }
 
@@ -235,7 +235,7 @@ export class AuthStore {
   ): StoreError | undefined {
     const user = this.#users.get(operation.user);
     if (user === undefined) return storeError('userNotFound');
-    this.#changed();
+    this.#bumpRevision();
     const { passwordHash } = operation;
     this.#saveUser({ ...user, passwordHash, passwordRevision: this.#revision });
     return undefined;
@@ -253,7 +253,7 @@ export class AuthStore {
     // The role root can be granted without being defined.
     if (role !== rootName && !this.#roles.has(role)) return storeError('roleNotFound');
     if (user.roles.includes(role)) return undefined;
-    this.#changed();
+    this.#bumpRevision();
     this.#saveUser({ ...user, roles: [...user.roles, role].sort() });
     return undefined;
   }
@@ -269,7 +269,7 @@ export class AuthStore {
     const user = this.#users.get(name);
     if (user === undefined) return storeError('userNotFound');
     if (!user.roles.includes(role)) return storeError('roleNotGranted');
-    this.#changed();
+    this.#bumpRevision();
     this.#saveUser({ ...user, roles: user.roles.filter((granted) => granted !== role) });
     return undefined;
   }
@@ -277,7 +277,7 @@ export class AuthStore {
   #roleAdd(name: string): StoreError | undefined {
     if (name === '') return storeError('roleEmpty');
     if (this.#roles.has(name)) return storeError('roleExists');
-    this.#changed();
+    this.#bumpRevision();
     this.#saveRole({ name, permissions: [] });
     return undefined;
   }
@@ -289,7 +289,7 @@ export class AuthStore {
     for (const user of this.#users.values())
       if (user.roles.includes(name))
         this.#saveUser({ ...user, roles: user.roles.filter((role) => role !== name) });
-    this.#changed();
+    this.#bumpRevision();
     return undefined;
   }
 
@@ -299,9 +299,9 @@ export class AuthStore {
     if (!isValidRange(operation.permission)) return invalidManagement();
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
-    const permission = copied(operation.permission);
+    const permission = copyPermission(operation.permission);
     const others = role.permissions.filter((granted) => !sameRange(granted, permission));
-    this.#changed();
+    this.#bumpRevision();
     const permissions = [...others, permission].sort(compareRanges);
     this.#saveRole({ ...role, permissions });
     return undefined;
@@ -314,14 +314,14 @@ export class AuthStore {
     if (role === undefined) return storeError('roleNotFound');
     const permissions = role.permissions.filter((granted) => !sameRange(granted, operation));
     if (permissions.length === role.permissions.length) return storeError('permissionNotGranted');
-    this.#changed();
+    this.#bumpRevision();
     this.#saveRole({ ...role, permissions });
     return undefined;
   }
 
-  #changed(): void {
+  #bumpRevision(): void {
     this.#revision += 1;
-    this.#merged.clear();
+    this.#permissionsByUser.clear();
     this.#saveState();
   }
 
@@ -377,7 +377,7 @@ function compareRanges(a: KeyRange, b: KeyRange): number {
 }
 
 /** Copies the keys, because in an entry they are views of the log's memory. */
-function copied({ type, key, rangeEnd }: Permission): Permission {
+function copyPermission({ type, key, rangeEnd }: Permission): Permission {
   const permission = { type, key: new Uint8Array(key) };
   return rangeEnd === undefined ? permission : { ...permission, rangeEnd: new Uint8Array(rangeEnd) };
 }

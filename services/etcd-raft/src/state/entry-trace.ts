@@ -1,6 +1,6 @@
 import { isSampled, type Traceparent } from '@kubelab/telemetry';
 
-const hasTrace = 1;
+const traceFlag = 1;
 const flagsByteAt = 1;
 const lengthAt = 2;
 const traceAt = 3;
@@ -12,7 +12,7 @@ const traceLength = 55;
  */
 export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
   if (data.byteLength < traceAt + traceLength) return undefined;
-  if (((data[flagsByteAt] ?? 0) & hasTrace) === 0 || data[lengthAt] !== traceLength) return undefined;
+  if (((data[flagsByteAt] ?? 0) & traceFlag) === 0 || data[lengthAt] !== traceLength) return undefined;
   // Sampling is the lowest bit of the last hexadecimal digit. Only '0' is excluded here;
   // isSampled() checks the others.
   const digit = data[traceAt + traceLength - 1] ?? 0;

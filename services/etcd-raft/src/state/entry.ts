@@ -106,13 +106,13 @@ const authTypes = [
 const alarmTypes = ['none', 'noSpace', 'corrupt'] as const satisfies readonly AlarmType[];
 const permissionTypes = ['read', 'write', 'readWrite'] as const satisfies readonly Permission['type'][];
 
-const hasTrace = 1;
-const hasUser = 2;
-const isInternal = 4;
+const traceFlag = 1;
+const userFlag = 2;
+const internalFlag = 4;
 
 /** Encodes an entry with a transaction, which is copied unchanged after the head. */
 export function encodeTxnEntry(request: Uint8Array, origin: Origin): Uint8Array {
-  const head = begin('txn', origin, 96).finish();
+  const head = startEntry('txn', origin, 96).finish();
   const entry = new Uint8Array(head.byteLength + request.byteLength);
   entry.set(head);
   entry.set(request, head.byteLength);
@@ -122,16 +122,18 @@ export function encodeTxnEntry(request: Uint8Array, origin: Origin): Uint8Array 
 /** Format: tag, flags, the fields selected by the flags (trace, user and auth revision), then the content. */
 export function encodeEntry(command: Command, origin: Origin): Uint8Array {
   if (command.type === 'txn') return encodeTxnEntry(command.request, origin);
-  const writer = begin(command.type, origin, 128);
+  const writer = startEntry(command.type, origin, 128);
   writeCommand(writer, command);
   return writer.finish();
 }
 
-function begin(type: Command['type'], origin: Origin, sizeHint: number): ByteWriter {
+function startEntry(type: Command['type'], origin: Origin, sizeHint: number): ByteWriter {
   const { trace, user, authRevision, internal } = origin;
   const writer = new ByteWriter(sizeHint).u8(commandTypes.indexOf(type) + 1);
   writer.u8(
-    (trace === undefined ? 0 : hasTrace) | (user === undefined ? 0 : hasUser) | (internal ? isInternal : 0),
+    (trace === undefined ? 0 : traceFlag) |
+      (user === undefined ? 0 : userFlag) |
+      (internal ? internalFlag : 0),
   );
   if (trace !== undefined) writer.text(trace);
   if (user !== undefined) writer.text(user).uint(authRevision);
@@ -212,11 +214,11 @@ function writeAuth(writer: ByteWriter, operation: AuthOperation): void {
 export function decodeEntry(data: Uint8Array): { readonly command: Command; readonly origin: Origin } {
   const reader = new ByteReader(data);
   const type = pick(commandTypes, reader.u8() - 1, 'entry');
-  const flags = reader.flags(hasTrace | hasUser | isInternal);
-  const trace = (flags & hasTrace) === 0 ? undefined : reader.text();
-  const user = (flags & hasUser) === 0 ? undefined : reader.text();
+  const flags = reader.flags(traceFlag | userFlag | internalFlag);
+  const trace = (flags & traceFlag) === 0 ? undefined : reader.text();
+  const user = (flags & userFlag) === 0 ? undefined : reader.text();
   const authRevision = user === undefined ? 0 : reader.uint();
-  const origin = { trace, user, authRevision, internal: (flags & isInternal) !== 0 };
+  const origin = { trace, user, authRevision, internal: (flags & internalFlag) !== 0 };
   const command = readCommand(reader, type);
   if (!reader.done) throw new BytesError('bytes left over in an entry');
   return { command, origin };

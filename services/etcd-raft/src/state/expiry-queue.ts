@@ -42,9 +42,9 @@ export class ExpiryQueue<T> {
 
   /**
    * Returns at most `max` items that are due. Items that are then neither removed nor set again are
-   * returned once more after `againMs`.
+   * returned once more after `retryMs`.
    */
-  take(nowMs: number, max: number, againMs: number): readonly T[] {
+  take(nowMs: number, max: number, retryMs: number): readonly T[] {
     const due: Item<T>[] = [];
     for (;;) {
       const top = this.#heap.peek();
@@ -54,7 +54,7 @@ export class ExpiryQueue<T> {
     }
     for (const item of due) {
       if (!this.#taken.has(item.id)) this.#taken.set(item.id, item);
-      this.#insert({ id: item.id, atMs: nowMs + againMs });
+      this.#insert({ id: item.id, atMs: nowMs + retryMs });
     }
     return due.map(({ id }) => id);
   }

@@ -23,7 +23,7 @@ export interface Lease {
   readonly remainingTtl: number;
 }
 
-interface Held extends Lease {
+interface MutableLease extends Lease {
   remainingTtl: number;
 }
 
@@ -39,13 +39,13 @@ const metaPrefix = 'lease/';
  */
 export class Lessor {
   readonly #meta: () => BackendMeta;
-  readonly #leases = new Map<LeaseId, Held>();
+  readonly #leases = new Map<LeaseId, MutableLease>();
   /** Keys as latin1 strings, which sort like their bytes. */
   readonly #keys = new Map<LeaseId, Set<string>>();
   readonly #deadlines = new ExpiryQueue<LeaseId>();
   readonly #checkpoints = new ExpiryQueue<LeaseId>();
   #extendMs: number | undefined;
-  #granted: () => void = () => undefined;
+  #grantListener: () => void = () => undefined;
 
   /** `meta` is a function, because restore() may replace the object. */
   constructor(meta: () => BackendMeta) {
@@ -75,12 +75,12 @@ export class Lessor {
     if (id === 0n) return storeError('leaseNotFound');
     if (ttl > leaseLimits.ttlMax) return storeError('leaseTtlTooLarge');
     if (this.#leases.has(id)) return storeError('leaseExists');
-    const lease: Held = { id, ttl, remainingTtl: 0 };
+    const lease: MutableLease = { id, ttl, remainingTtl: 0 };
     this.#leases.set(id, lease);
     this.#save(lease);
     if (this.isPrimary) {
       this.#schedule(lease, nowMs, 0);
-      this.#granted();
+      this.#grantListener();
     }
     return undefined;
   }
@@ -148,7 +148,7 @@ export class Lessor {
 
   /** `listener` is called after each grant while this member leads. */
   onGrant(listener: () => void): void {
-    this.#granted = listener;
+    this.#grantListener = listener;
   }
 
   get isPrimary(): boolean {
@@ -212,13 +212,13 @@ export class Lessor {
     });
   }
 
-  #schedule(lease: Held, nowMs: number, extendMs = this.#extendMs ?? 0): void {
+  #schedule(lease: MutableLease, nowMs: number, extendMs = this.#extendMs ?? 0): void {
     const ttl = lease.remainingTtl > 0 ? lease.remainingTtl : lease.ttl;
     this.#deadlines.set(lease.id, nowMs + ttl * 1000 + extendMs);
     this.#scheduleCheckpoint(lease, nowMs);
   }
 
-  #scheduleCheckpoint(lease: Held, nowMs: number): void {
+  #scheduleCheckpoint(lease: MutableLease, nowMs: number): void {
     const left = (this.#deadlines.at(lease.id) ?? 0) - nowMs;
     if (left > leaseLimits.checkpointIntervalMs)
       this.#checkpoints.set(lease.id, nowMs + leaseLimits.checkpointIntervalMs);

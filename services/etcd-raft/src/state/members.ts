@@ -13,7 +13,7 @@ import {
 import { readTexts, writeTexts } from './entry.js';
 
 /** Data about a new member in the context of a configuration entry. */
-export interface MemberFacts {
+export interface MemberInfo {
   readonly id: MemberId;
   /** Empty if the member was added and has not started yet. */
   readonly name: string;
@@ -52,20 +52,20 @@ export function initialClusterId(token: string, members: readonly MemberId[]): C
   return idOf(['cluster', token, ...[...members].sort()]);
 }
 
-export function encodeMemberFacts(members: readonly MemberFacts[]): Uint8Array {
+export function encodeMemberInfo(members: readonly MemberInfo[]): Uint8Array {
   const writer = new ByteWriter().uint(members.length);
   for (const { id, name, peerUrls } of members) writeTexts(writer.text(id).text(name), peerUrls);
   return writer.finish();
 }
 
-export function decodeMemberFacts(context: Uint8Array): readonly MemberFacts[] {
+export function decodeMemberInfo(context: Uint8Array): readonly MemberInfo[] {
   if (context.byteLength === 0) return [];
   const reader = new ByteReader(context);
   const readMember = () => ({ id: reader.text(), name: reader.text(), peerUrls: readTexts(reader) });
   return Array.from({ length: reader.count() }, readMember);
 }
 
-interface Known extends MemberFacts {
+interface StoredMember extends MemberInfo {
   readonly clientUrls: readonly string[];
 }
 
@@ -75,7 +75,7 @@ interface Known extends MemberFacts {
  */
 export class MemberTable {
   readonly #meta: () => BackendMeta;
-  readonly #members = new Map<MemberId, Known>();
+  readonly #members = new Map<MemberId, StoredMember>();
   readonly #removed = new Set<MemberId>();
   #configuration: Configuration = noMembers;
 
@@ -90,8 +90,8 @@ export class MemberTable {
     for (const [key, value] of meta.entries(memberPrefix)) {
       const reader = new ByteReader(value);
       const id = key.slice(memberPrefix.length);
-      const known = { id, name: reader.text(), peerUrls: readTexts(reader), clientUrls: readTexts(reader) };
-      this.#members.set(id, known);
+      const member = { id, name: reader.text(), peerUrls: readTexts(reader), clientUrls: readTexts(reader) };
+      this.#members.set(id, member);
     }
     for (const [key] of meta.entries(removedPrefix)) this.#removed.add(key.slice(removedPrefix.length));
     const stored = meta.get(configurationKey);
@@ -104,13 +104,13 @@ export class MemberTable {
 
   get list(): readonly Member[] {
     return [...this.#members.values()]
-      .map((known) => this.#member(known))
+      .map((member) => this.#toMember(member))
       .sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
   get(id: MemberId): Member | undefined {
-    const known = this.#members.get(id);
-    return known === undefined ? undefined : this.#member(known);
+    const member = this.#members.get(id);
+    return member === undefined ? undefined : this.#toMember(member);
   }
 
   wasRemoved(id: MemberId): boolean {
@@ -130,9 +130,9 @@ export class MemberTable {
   /** Members that are already known keep their data, which the entry does not contain. */
   applyConfiguration(configuration: Configuration, context: Uint8Array): void {
     const ids = new Set(membersOf(configuration));
-    for (const facts of decodeMemberFacts(context))
-      if (ids.has(facts.id) && !this.#members.has(facts.id)) this.#save({ ...facts, clientUrls: [] });
-    for (const id of [...this.#members.keys()].filter((known) => !ids.has(known))) {
+    for (const info of decodeMemberInfo(context))
+      if (ids.has(info.id) && !this.#members.has(info.id)) this.#save({ ...info, clientUrls: [] });
+    for (const id of [...this.#members.keys()].filter((member) => !ids.has(member))) {
       this.#members.delete(id);
       this.#removed.add(id);
       this.#meta().delete(memberPrefix + id);
@@ -151,21 +151,21 @@ export class MemberTable {
     return this.#change(id, { peerUrls });
   }
 
-  #change(id: MemberId, change: Partial<Known>): boolean {
-    const known = this.#members.get(id);
-    if (known !== undefined) this.#save({ ...known, ...change });
-    return known !== undefined;
+  #change(id: MemberId, change: Partial<StoredMember>): boolean {
+    const member = this.#members.get(id);
+    if (member !== undefined) this.#save({ ...member, ...change });
+    return member !== undefined;
   }
 
-  #member(known: Known): Member {
+  #toMember(member: StoredMember): Member {
     const { learners } = this.#configuration;
-    const isLearner = learners.includes(known.id) && !isVoter(this.#configuration, known.id);
-    return { ...known, isLearner };
+    const isLearner = learners.includes(member.id) && !isVoter(this.#configuration, member.id);
+    return { ...member, isLearner };
   }
 
-  #save(known: Known): void {
-    const { id, name, peerUrls, clientUrls } = known;
-    this.#members.set(id, known);
+  #save(member: StoredMember): void {
+    const { id, name, peerUrls, clientUrls } = member;
+    this.#members.set(id, member);
     const writer = new ByteWriter().text(name);
     writeTexts(writer, peerUrls);
     writeTexts(writer, clientUrls);

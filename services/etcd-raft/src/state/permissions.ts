@@ -17,9 +17,9 @@ export interface RangePermissions {
 }
 
 export function mergePermissions(permissions: readonly Permission[]): RangePermissions {
-  const of = (wanted: 'read' | 'write') =>
-    merge(permissions.filter(({ type }) => type === wanted || type === 'readWrite').map(intervalOf));
-  return { read: of('read'), write: of('write') };
+  const intervalsFor = (access: 'read' | 'write') =>
+    merge(permissions.filter(({ type }) => type === access || type === 'readWrite').map(intervalOf));
+  return { read: intervalsFor('read'), write: intervalsFor('write') };
 }
 
 /** Whether the range is permitted. Intervals do not touch, so one of them must contain the whole range. */

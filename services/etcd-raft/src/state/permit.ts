@@ -66,13 +66,13 @@ function checkPut(
 
 export function checkLeaseKeys(
   lease: bigint,
-  wanted: 'read' | 'write',
+  access: 'read' | 'write',
   principal: Principal,
   { auth, lessor }: { readonly auth: AuthStore; readonly lessor: Lessor },
 ): StoreError | undefined {
   if (!auth.enabled || principal.internal) return undefined;
   for (const key of lessor.keys(lease)) {
-    const refused = auth.checkRange(principal, { key }, wanted);
+    const refused = auth.checkRange(principal, { key }, access);
     if (refused !== undefined) return refused;
   }
   return undefined;

@@ -79,15 +79,15 @@ export class StoreState implements StateMachine {
   get durable(): { readonly index: number; readonly configuration: Configuration } | undefined {
     const index = this.store.durableIndex;
     if (index === 0) return undefined;
-    const passed = this.#configurations.findLastIndex((known) => known.index <= index);
-    if (passed > 0) this.#configurations.splice(0, passed);
+    const durablePosition = this.#configurations.findLastIndex((known) => known.index <= index);
+    if (durablePosition > 0) this.#configurations.splice(0, durablePosition);
     const configuration = this.#configurations[0]?.configuration;
-    return configuration === undefined || passed < 0 ? undefined : { index, configuration };
+    return configuration === undefined || durablePosition < 0 ? undefined : { index, configuration };
   }
 
   apply(index: number, data: Uint8Array): ApplyResult {
     const { command, origin } = decodeEntry(data);
-    const error = this.#refuse(command, origin);
+    const error = this.#checkCommand(command, origin);
     return error === undefined ? this.#execute(index, command, origin) : { type: 'refused', error };
   }
 
@@ -153,16 +153,16 @@ export class StoreState implements StateMachine {
     this.#configurations = configuration.voters.length === 0 ? [] : [{ index: 0, configuration }];
   }
 
-  #refuse(command: Command, origin: Origin): StoreError | undefined {
+  #checkCommand(command: Command, origin: Origin): StoreError | undefined {
     switch (command.type) {
       case 'txn':
         return undefined; // Checked after decoding.
       case 'compact':
-        return this.#corrupt() ?? this.auth.checkUser(origin);
+        return this.#corruptError() ?? this.auth.checkUser(origin);
       case 'leaseGrant':
-        return this.#corrupt() ?? this.#noSpace() ?? this.auth.checkUser(origin);
+        return this.#corruptError() ?? this.#noSpaceError() ?? this.auth.checkUser(origin);
       case 'leaseRevoke':
-        return this.#corrupt() ?? checkLeaseKeys(command.id, 'write', origin, this);
+        return this.#corruptError() ?? checkLeaseKeys(command.id, 'write', origin, this);
       case 'auth':
         return this.auth.checkAdmin(origin);
       case 'alarm':
@@ -176,11 +176,11 @@ export class StoreState implements StateMachine {
     }
   }
 
-  #corrupt(): StoreError | undefined {
+  #corruptError(): StoreError | undefined {
     return this.alarms.has('corrupt') ? storeError('corrupt') : undefined;
   }
 
-  #noSpace(): StoreError | undefined {
+  #noSpaceError(): StoreError | undefined {
     return this.alarms.has('noSpace') ? storeError('noSpace') : undefined;
   }
 
@@ -204,9 +204,12 @@ export class StoreState implements StateMachine {
       case 'auth':
         return this.#outcome(index, this.auth.apply(command.operation satisfies AuthOperation));
       case 'memberPublish':
-        return this.#member(index, this.members.publish(command.id, command.name, command.clientUrls));
+        return this.#memberChangeResult(
+          index,
+          this.members.publish(command.id, command.name, command.clientUrls),
+        );
       case 'memberUpdate':
-        return this.#member(index, this.members.update(command.id, command.peerUrls));
+        return this.#memberChangeResult(index, this.members.update(command.id, command.peerUrls));
       default:
         return command satisfies never;
     }
@@ -216,7 +219,9 @@ export class StoreState implements StateMachine {
     const request = readTxn(bytes);
     if (request instanceof StoreError) return { type: 'refused', error: request };
     const error =
-      this.#corrupt() ?? (mayPut(request) ? this.#noSpace() : undefined) ?? checkTxn(request, origin, this);
+      this.#corruptError() ??
+      (mayPut(request) ? this.#noSpaceError() : undefined) ??
+      checkTxn(request, origin, this);
     if (error !== undefined) return { type: 'refused', error };
     const result = this.store.txn(request, origin.trace);
     return result instanceof StoreError
@@ -236,7 +241,7 @@ export class StoreState implements StateMachine {
     return this.#done(index);
   }
 
-  #member(index: number, found: boolean): ApplyResult {
+  #memberChangeResult(index: number, found: boolean): ApplyResult {
     this.#membersChanged ||= found;
     return this.#outcome(index, found ? undefined : storeError('memberNotFound'));
   }

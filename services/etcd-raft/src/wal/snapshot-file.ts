@@ -19,7 +19,7 @@ const frameHeadBytes = 8;
 const frameBytesMax = 64 * 2 ** 20;
 /** Number of snapshots to keep, in case the newest is damaged. */
 const retainedSnapshots = 2;
-const nameForm = /^[0-9a-f]{16}\.snap$/;
+const fileNamePattern = /^[0-9a-f]{16}\.snap$/;
 /** Size of the pieces in which the file is transferred, regardless of frames. */
 const pieceBytes = 256 * 1024;
 
@@ -89,16 +89,18 @@ export class SnapshotStore {
   }
 
   /**
-   * Passes the state machine's chunks of the newest snapshot to `take`. They are read only once. If the
-   * snapshot turns out to be damaged, `chunks` throws BytesError, which `take` must pass on; `take` is then
-   * called again with an older snapshot and must discard what it got before.
+   * Passes the state machine's chunks of the newest snapshot to `consume`. They are read only once. If the
+   * snapshot turns out to be damaged, `chunks` throws BytesError, which `consume` must pass on; `consume` is
+   * then called again with an older snapshot and must discard what it got before.
    */
-  async load(take: (chunks: AsyncIterable<Uint8Array>) => Promise<void>): Promise<SnapshotFile | undefined> {
+  async load(
+    consume: (chunks: AsyncIterable<Uint8Array>) => Promise<void>,
+  ): Promise<SnapshotFile | undefined> {
     for (const name of (await this.#names()).reverse()) {
       const path = `${this.#directory}/${name}`;
       const reader = await SnapshotReader.open(this.#disk, path);
       try {
-        await take(wholeChunks(reader));
+        await consume(verifiedChunks(reader));
         if (reader.whole !== undefined) return this.#noteLatest(reader.whole);
       } catch (error) {
         if (!(error instanceof BytesError)) throw error;
@@ -116,7 +118,7 @@ export class SnapshotStore {
   async *chunks({ path }: SnapshotFile): AsyncGenerator<Uint8Array, void, undefined> {
     const reader = await SnapshotReader.open(this.#disk, path);
     try {
-      yield* wholeChunks(reader);
+      yield* verifiedChunks(reader);
     } finally {
       await reader.close();
     }
@@ -176,7 +178,7 @@ export class SnapshotStore {
 
   async #names(): Promise<string[]> {
     await this.#disk.makeDirectory(this.#directory);
-    return (await this.#disk.list(this.#directory)).filter((name) => nameForm.test(name));
+    return (await this.#disk.list(this.#directory)).filter((name) => fileNamePattern.test(name));
   }
 }
 
@@ -229,7 +231,7 @@ class FrameWriter {
 
   async frame(payload: Uint8Array): Promise<void> {
     const crc = crc32(payload);
-    this.checksum = crc32(fourBytes(crc), this.checksum);
+    this.checksum = crc32(uint32Bytes(crc), this.checksum);
     await this.#write([frameHead(payload.byteLength, crc), payload]);
   }
 
@@ -299,7 +301,7 @@ class SnapshotReader {
     if (length > frameBytesMax || start + length > this.#bytes) return undefined;
     const payload = await this.#file.read(start, length);
     if (crc32(payload) !== crc) return undefined;
-    this.#checksum = crc32(fourBytes(crc), this.#checksum);
+    this.#checksum = crc32(uint32Bytes(crc), this.#checksum);
     return payload;
   }
 
@@ -316,7 +318,7 @@ class SnapshotReader {
 }
 
 /** Throws BytesError at the end if the file is incomplete or damaged. */
-async function* wholeChunks(reader: SnapshotReader): AsyncGenerator<Uint8Array, void, undefined> {
+async function* verifiedChunks(reader: SnapshotReader): AsyncGenerator<Uint8Array, void, undefined> {
   yield* reader.chunks();
   if (reader.whole === undefined) throw new BytesError('the snapshot is damaged');
 }
@@ -364,7 +366,7 @@ function frameHead(length: number, crc: number): Uint8Array {
   return head;
 }
 
-function fourBytes(value: number): Uint8Array {
+function uint32Bytes(value: number): Uint8Array {
   const bytes = new Uint8Array(4);
   new DataView(bytes.buffer).setUint32(0, value, true);
   return bytes;

@@ -21,7 +21,7 @@ const segmentBytesMax = 16 * 2 ** 20;
  * other writes in that journal.
  */
 const zerosAhead = new Uint8Array(60 * 1024);
-const nameForm = /^[0-9a-f]{16}\.wal$/;
+const fileNamePattern = /^[0-9a-f]{16}\.wal$/;
 
 export interface WalRecord {
   readonly hardState?: HardState | undefined;
@@ -34,7 +34,7 @@ export interface WalRecord {
 }
 
 /** Flags in the first byte of a record. */
-const bit = { hardState: 1, snapshot: 2, segmentHead: 4 } as const;
+const recordFlags = { hardState: 1, snapshot: 2, segmentHead: 4 } as const;
 
 export interface WalContents {
   readonly hardState: HardState;
@@ -118,7 +118,7 @@ export class Wal {
     log: Logger,
   ): Promise<{ wal: Wal; contents: WalContents }> {
     await disk.makeDirectory(directory);
-    const names = (await disk.list(directory)).filter((name) => nameForm.test(name));
+    const names = (await disk.list(directory)).filter((name) => fileNamePattern.test(name));
     const replay = new Replay();
     const segments: Segment[] = [];
     let position = 0;
@@ -249,9 +249,9 @@ function encodeRecord(record: WalRecord, head: boolean): Uint8Array[] {
   const writer = new ByteWriter(128);
   const { hardState, snapshot, entries } = record;
   writer.u8(
-    (hardState === undefined ? 0 : bit.hardState) |
-      (snapshot === undefined ? 0 : bit.snapshot) |
-      (head ? bit.segmentHead : 0),
+    (hardState === undefined ? 0 : recordFlags.hardState) |
+      (snapshot === undefined ? 0 : recordFlags.snapshot) |
+      (head ? recordFlags.segmentHead : 0),
   );
   if (head) writer.uint(version);
   if (hardState !== undefined)
@@ -269,17 +269,17 @@ function encodeRecord(record: WalRecord, head: boolean): Uint8Array[] {
 function decodeRecord(path: string, bytes: Uint8Array, head: boolean): WalRecord {
   const reader = new ByteReader(bytes);
   const bits = reader.u8();
-  if (head && (bits & bit.segmentHead) === 0)
+  if (head && (bits & recordFlags.segmentHead) === 0)
     throw new BytesError('it is of format 1, which is no longer read');
-  if ((bits & bit.segmentHead) !== 0) {
+  if ((bits & recordFlags.segmentHead) !== 0) {
     const found = reader.uint();
     if (found > version) throw new NewerFormatError(path, { found, known: version });
     if (found < version) throw new BytesError(`it is of format ${found}, which is no longer read`);
   }
-  if ((bits & ~(bit.hardState | bit.snapshot | bit.segmentHead)) !== 0)
+  if ((bits & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)
     throw new BytesError(`a record has the unknown flags ${bits}`);
-  const hardState = (bits & bit.hardState) === 0 ? undefined : readHardState(reader);
-  const snapshot = (bits & bit.snapshot) === 0 ? undefined : readMetadata(reader);
+  const hardState = (bits & recordFlags.hardState) === 0 ? undefined : readHardState(reader);
+  const snapshot = (bits & recordFlags.snapshot) === 0 ? undefined : readMetadata(reader);
   const count = reader.uint();
   return { hardState, snapshot, entries: decodeEntries(reader.rest(), count) };
 }
@@ -339,19 +339,19 @@ function readSegment(path: string, bytes: Uint8Array, isLast: boolean, replay: R
     if (payload === undefined) {
       // Each frame is synced before the next is written. So a later header proves
       // that this frame was once complete.
-      if (!isLast || laterHeader(bytes, position + 1))
+      if (!isLast || hasLaterHeader(bytes, position + 1))
         throw new WalCorruptionError(path, position, 'a synced record does not match its checksum');
       return position;
     }
     // Entries are views of the segment's bytes, not copies. A segment's bytes stay in memory while the log
     // has one of its entries.
-    replay.add(decodeWhole(path, position, payload));
+    replay.add(decodeFrame(path, position, payload));
     position += headerBytes + payload.byteLength;
   }
   return position;
 }
 
-function decodeWhole(path: string, position: number, payload: Uint8Array): WalRecord {
+function decodeFrame(path: string, position: number, payload: Uint8Array): WalRecord {
   try {
     return decodeRecord(path, payload, position === 0);
   } catch (error) {
@@ -364,7 +364,7 @@ function decodeWhole(path: string, position: number, payload: Uint8Array): WalRe
  * Whether there is a valid frame header at or after `from`. It must be searched for, because the end
  * of the damaged frame is unknown.
  */
-function laterHeader(bytes: Uint8Array, from: number): boolean {
+function hasLaterHeader(bytes: Uint8Array, from: number): boolean {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const pattern = Buffer.alloc(4);
   pattern.writeUInt32LE(magic);

@@ -35,7 +35,7 @@ export const range: fc.Arbitrary<RangeRequest> = fc
 const plainPut = fc
   .record({ key, value, lease: fc.bigInt(0n, 10n), prevKv: fc.boolean() })
   .map((rest): Operation => ({ type: 'put', ...rest }));
-const keepingPut = fc
+const putWithIgnoreFlags = fc
   .record({ key, prevKv: fc.boolean(), ignoreValue: fc.boolean(), ignoreLease: fc.boolean() })
   .map((rest): Operation => ({ type: 'put', value: new Uint8Array(0), ...rest }));
 const deletionOf = (keys: fc.Arbitrary<KeyRange>) =>
@@ -52,7 +52,7 @@ const deletion = deletionOf(
     fc.record({ key, rangeEnd: fc.constantFrom('b', 'c', 'f', '\xff').map(bytes) }),
   ),
 );
-const reading = range.map((rest): Operation => ({ type: 'range', ...rest }));
+const rangeOperation = range.map((rest): Operation => ({ type: 'range', ...rest }));
 
 const compare: fc.Arbitrary<Compare> = fc
   .tuple(
@@ -72,9 +72,9 @@ const { txn } = fc.letrec<{ txn: TxnRequest; operation: Operation }>((tie) => ({
   operation: fc.oneof(
     { depthSize: 'small' },
     { weight: 5, arbitrary: plainPut },
-    { weight: 1, arbitrary: keepingPut },
+    { weight: 1, arbitrary: putWithIgnoreFlags },
     { weight: 3, arbitrary: deletion },
-    { weight: 3, arbitrary: reading },
+    { weight: 3, arbitrary: rangeOperation },
     { weight: 1, arbitrary: tie('txn').map((nested): Operation => ({ type: 'txn', ...nested })) },
   ),
   txn: fc.record({

@@ -1,4 +1,4 @@
-import { bytes, openLmdb, put, request, text, turn } from './mvcc-stores.js';
+import { bytes, nextTurn, openLmdb, put, request, text } from './mvcc-stores.js';
 
 /**
  * The process that mvcc.crash.test.ts kills. It writes to the given directory, and prints what is durable.
@@ -21,7 +21,7 @@ async function write(): Promise<never> {
   let printedIndex = 0;
   for (;;) {
     commitNext();
-    await turn();
+    await nextTurn();
     if (store.durableIndex === printedIndex) continue;
     printedIndex = store.durableIndex;
     process.stdout.write(`${printedIndex}\n`);
@@ -32,12 +32,12 @@ async function write(): Promise<never> {
 async function restore(): Promise<void> {
   for (let at = 0; at < 10_000; at += 1) commitNext();
   const chunks = [...store.snapshot()];
-  async function* some() {
+  async function* chunksThenCrash() {
     yield* chunks.slice(0, -1);
-    for (let at = 0; at < 200; at += 1) await turn();
+    for (let at = 0; at < 200; at += 1) await nextTurn();
     process.kill(process.pid, 'SIGKILL');
   }
-  await store.restore(some());
+  await store.restore(chunksThenCrash());
 }
 
 await (mode === 'restore' ? restore() : write());

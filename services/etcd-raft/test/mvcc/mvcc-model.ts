@@ -45,8 +45,8 @@ export class Model {
   readonly states: State[] = [new Map(), new Map()];
   readonly events: ModelEvent[] = [];
   compactRevision = 0;
-  #now = new Map<string, KeyValue>();
-  #changed: ModelEvent[] = [];
+  #workingState = new Map<string, KeyValue>();
+  #pendingEvents: ModelEvent[] = [];
 
   get revision(): number {
     return this.states.length - 1;
@@ -62,7 +62,7 @@ export class Model {
       const before = this.at(this.revision);
       this.#check(request, before);
       const { succeeded, responses } = this.#run(request, before);
-      this.#end();
+      this.#commit();
       return { revision: this.revision, succeeded, responses };
     } catch (error) {
       if (error instanceof Refusal) return { error: error.code };
@@ -73,7 +73,7 @@ export class Model {
   deleteKeys(keys: readonly string[]): void {
     this.#begin();
     for (const key of [...keys].sort()) this.#delete(key);
-    this.#end();
+    this.#commit();
   }
 
   compact(revision: number): StoreErrorCode | undefined {
@@ -86,7 +86,7 @@ export class Model {
   range(request: RangeRequest): OperationResponse | { readonly error: StoreErrorCode } {
     this.#begin();
     try {
-      this.#refuseRevision(request.revision ?? 0);
+      this.#checkRevision(request.revision ?? 0);
       return this.#range(request);
     } catch (error) {
       if (error instanceof Refusal) return { error: error.code };
@@ -95,24 +95,24 @@ export class Model {
   }
 
   #begin(): void {
-    this.#now = new Map(this.at(this.revision));
-    this.#changed = [];
+    this.#workingState = new Map(this.at(this.revision));
+    this.#pendingEvents = [];
   }
 
-  #end(): void {
-    if (this.#changed.length === 0) return;
-    this.states.push(this.#now);
-    this.events.push(...this.#changed);
+  #commit(): void {
+    if (this.#pendingEvents.length === 0) return;
+    this.states.push(this.#workingState);
+    this.events.push(...this.#pendingEvents);
   }
 
-  #refuseRevision(revision: number): void {
+  #checkRevision(revision: number): void {
     if (revision > this.revision) throw new Refusal('futureRevision');
     if (revision > 0 && revision < this.compactRevision) throw new Refusal('compacted');
   }
 
   /** Checks puts before reads, on the branches that will be taken. */
   #check(request: TxnRequest, before: State): void {
-    const taken = [...this.#taken(request, before)];
+    const taken = [...this.#takenOperations(request, before)];
     for (const operation of taken) {
       if (operation.type !== 'put') continue;
       if (
@@ -124,12 +124,12 @@ export class Model {
       if (lease > 9n) throw new Refusal('leaseNotFound');
     }
     for (const operation of taken)
-      if (operation.type === 'range') this.#refuseRevision(operation.revision ?? 0);
+      if (operation.type === 'range') this.#checkRevision(operation.revision ?? 0);
   }
 
-  *#taken(request: TxnRequest, before: State): Iterable<Operation> {
+  *#takenOperations(request: TxnRequest, before: State): Iterable<Operation> {
     for (const operation of holdsAll(request, before) ? request.success : request.failure)
-      if (operation.type === 'txn') yield* this.#taken(operation, before);
+      if (operation.type === 'txn') yield* this.#takenOperations(operation, before);
       else yield operation;
   }
 
@@ -142,7 +142,7 @@ export class Model {
         case 'range':
           return this.#range(operation);
         case 'deleteRange': {
-          const found = inOrder(this.#now, operation);
+          const found = sortedRange(this.#workingState, operation);
           for (const kv of found) this.#delete(text(kv.key));
           return {
             type: 'deleteRange',
@@ -152,7 +152,7 @@ export class Model {
         }
         default: {
           const key = text(operation.key);
-          const kv = this.#now.get(key);
+          const kv = this.#workingState.get(key);
           this.#put(key, {
             value: operation.ignoreValue === true && kv !== undefined ? kv.value : operation.value,
             lease: operation.ignoreLease === true && kv !== undefined ? kv.lease : (operation.lease ?? 0n),
@@ -167,28 +167,28 @@ export class Model {
   }
 
   #put(key: string, { value, lease }: Pick<KeyValue, 'value' | 'lease'>): void {
-    const before = this.#now.get(key);
+    const before = this.#workingState.get(key);
     const modRevision = this.revision + 1;
     const createRevision = before?.createRevision ?? modRevision;
     const version = (before?.version ?? 0) + 1;
-    this.#now.set(key, { key: bytes(key), value, createRevision, modRevision, version, lease });
+    this.#workingState.set(key, { key: bytes(key), value, createRevision, modRevision, version, lease });
     this.#event('put', key, text(value));
   }
 
   #delete(key: string): void {
-    if (!this.#now.delete(key)) return;
+    if (!this.#workingState.delete(key)) return;
     this.#event('delete', key, '');
   }
 
   #event(type: 'put' | 'delete', key: string, value: string): void {
     const kv = this.at(this.revision).get(key);
     const prevValue = kv === undefined ? undefined : text(kv.value);
-    this.#changed.push({ type, key, value, revision: this.revision + 1, prevValue });
+    this.#pendingEvents.push({ type, key, value, revision: this.revision + 1, prevValue });
   }
 
   #range(request: RangeRequest): OperationResponse {
     const { revision = 0, limit = 0, countOnly = false, keysOnly = false } = request;
-    const all = inOrder(revision > 0 ? this.at(revision) : this.#now, request);
+    const all = sortedRange(revision > 0 ? this.at(revision) : this.#workingState, request);
     if (countOnly) return { type: 'range', kvs: [], more: false, count: all.length };
     const {
       minModRevision = 0,
@@ -206,9 +206,9 @@ export class Model {
     const { sortTarget = 'key', sortOrder = 'none' } = request;
     if (sortTarget !== 'key' || sortOrder !== 'none') {
       const sign = sortOrder === 'descend' ? -1 : 1;
-      const of = (kv: KeyValue) =>
+      const sortKey = (kv: KeyValue) =>
         sortTarget === 'key' || sortTarget === 'value' ? text(kv[sortTarget]) : kv[sortTarget];
-      bounded.sort((a, b) => sign * (of(a) < of(b) ? -1 : of(a) > of(b) ? 1 : 0));
+      bounded.sort((a, b) => sign * (sortKey(a) < sortKey(b) ? -1 : sortKey(a) > sortKey(b) ? 1 : 0));
     }
     const kvs = limit > 0 ? bounded.slice(0, limit) : bounded;
     const shown = keysOnly ? kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) })) : kvs;
@@ -216,7 +216,7 @@ export class Model {
   }
 }
 
-function inOrder(state: State, range: KeyRange): KeyValue[] {
+function sortedRange(state: State, range: KeyRange): KeyValue[] {
   return [...state.keys()]
     .sort()
     .flatMap((key) => state.get(key) ?? [])
@@ -225,18 +225,18 @@ function inOrder(state: State, range: KeyRange): KeyValue[] {
 
 function holdsAll(request: TxnRequest, state: State): boolean {
   return request.compare.every((compare) => {
-    const found = inOrder(state, compare);
+    const found = sortedRange(state, compare);
     return found.length === 0 ? holds(compare, undefined) : found.every((kv) => holds(compare, kv));
   });
 }
 
 function holds(compare: Compare, kv: KeyValue | undefined): boolean {
   if (compare.target === 'value')
-    return kv !== undefined && ordered(text(kv.value), text(compare.bytes), compare.result);
-  if (compare.target === 'lease') return ordered(kv?.lease ?? 0n, compare.lease, compare.result);
-  return ordered(kv?.[compare.target] ?? 0, compare.number, compare.result);
+    return kv !== undefined && matchesResult(text(kv.value), text(compare.bytes), compare.result);
+  if (compare.target === 'lease') return matchesResult(kv?.lease ?? 0n, compare.lease, compare.result);
+  return matchesResult(kv?.[compare.target] ?? 0, compare.number, compare.result);
 }
 
-function ordered<T extends string | number | bigint>(a: T, b: T, result: Compare['result']): boolean {
+function matchesResult<T extends string | number | bigint>(a: T, b: T, result: Compare['result']): boolean {
   return { equal: a === b, notEqual: a !== b, greater: a > b, less: a < b }[result];
 }

@@ -19,7 +19,7 @@ export const timers = {
   },
 };
 
-export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export const header = (revision: number): ResponseHeader => ({
   clusterId: '1'.padStart(16, '0'),
@@ -46,22 +46,22 @@ export class TestLeases implements Leases {
   }
 }
 
-export interface Opened {
+export interface TestStore {
   readonly store: MvccStore;
   readonly leases: TestLeases;
   /** Closes the store and opens it again from its files. A store in memory is then empty. */
-  reopen(): Promise<Opened>;
+  reopen(): Promise<TestStore>;
   /** Closes the store and removes its files. */
   end(): Promise<void>;
 }
 
-export interface Kind {
+export interface BackendKind {
   readonly name: string;
   readonly isDurable: boolean;
-  open(): Opened;
+  open(): TestStore;
 }
 
-function opened(backend: Backend, again: () => Opened, remove: () => void): Opened {
+function openStore(backend: Backend, openAgain: () => TestStore, remove: () => void): TestStore {
   const leases = new TestLeases();
   const store = new MvccStore({ backend, leases, timers, header });
   store.attachLeases();
@@ -70,7 +70,7 @@ function opened(backend: Backend, again: () => Opened, remove: () => void): Open
     leases,
     reopen: async () => {
       await store.close('reopened');
-      return again();
+      return openAgain();
     },
     end: async () => {
       await store.close('ended');
@@ -79,23 +79,23 @@ function opened(backend: Backend, again: () => Opened, remove: () => void): Open
   };
 }
 
-const memory: Kind = {
+const memory: BackendKind = {
   name: 'memory',
   isDurable: false,
-  open: () => opened(new MemoryBackend(), memory.open, () => undefined),
+  open: () => openStore(new MemoryBackend(), memory.open, () => undefined),
 };
 
-export function openLmdb(directory: string, remove: () => void): Opened {
+export function openLmdb(directory: string, remove: () => void): TestStore {
   // Without a cache, so that bodies are read from the file.
   const backend = new LmdbBackend({
     path: join(directory, 'state.mdb'),
     writeIntervalMs: 1,
     cacheBytesMax: 0,
   });
-  return opened(backend, () => openLmdb(directory, remove), remove);
+  return openStore(backend, () => openLmdb(directory, remove), remove);
 }
 
-const lmdb: Kind = {
+const lmdb: BackendKind = {
   name: 'lmdb',
   isDurable: true,
   open: () => {
@@ -104,7 +104,7 @@ const lmdb: Kind = {
   },
 };
 
-export const kinds: readonly Kind[] = [memory, lmdb];
+export const kinds: readonly BackendKind[] = [memory, lmdb];
 
 export function request(...success: readonly Operation[]): TxnRequest {
   return { compare: [], success, failure: [] };

@@ -5,23 +5,23 @@ import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { validateTxn } from '../../src/mvcc/txn.js';
 import { type Step, step } from './mvcc-arbitraries.js';
 import { Model } from './mvcc-model.js';
-import { bytes, everything, type Kind, kinds, type Opened, text } from './mvcc-stores.js';
+import { type BackendKind, bytes, everything, kinds, type TestStore, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
 /** Converts a value for comparison, regardless of the type of its byte arrays and the order of its fields. */
-function plain(value: unknown): unknown {
+function normalize(value: unknown): unknown {
   if (value instanceof StoreError) return { error: value.code };
   if (value instanceof Uint8Array) return text(value);
   if (typeof value === 'bigint') return `${value}n`;
-  if (Array.isArray(value)) return value.map(plain);
+  if (Array.isArray(value)) return value.map(normalize);
   if (typeof value !== 'object' || value === null) return value;
-  const entries = Object.entries(value).map(([name, of]) => [name, plain(of)] as const);
+  const entries = Object.entries(value).map(([name, field]) => [name, normalize(field)] as const);
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function same(found: unknown, wanted: unknown, what: string): void {
-  const [a, b] = [found, wanted].map((value) => JSON.stringify(plain(value)));
+function assertSame(found: unknown, wanted: unknown, what: string): void {
+  const [a, b] = [found, wanted].map((value) => JSON.stringify(normalize(value)));
   if (a !== b) throw new Error(`${what}:\n  found  ${a}\n  wanted ${b}`);
 }
 
@@ -30,21 +30,21 @@ function readRange(store: MvccStore, request: RangeRequest) {
   return result instanceof StoreError ? result : { type: 'range', ...result };
 }
 
-async function take({ store }: Opened, model: Model, action: Step, index: number): Promise<void> {
+async function applyStep({ store }: TestStore, model: Model, action: Step, index: number): Promise<void> {
   if ('txn' in action) {
     // Requests that are invalid in any state are refused before they are proposed.
     if (validateTxn(action.txn) === undefined)
-      same(store.txn(action.txn, undefined), model.txn(action.txn), 'txn');
+      assertSame(store.txn(action.txn, undefined), model.txn(action.txn), 'txn');
   } else if ('deleteKeys' in action) {
     model.deleteKeys(action.deleteKeys);
-    same(store.deleteKeys(action.deleteKeys.map(bytes), undefined), model.revision, 'deleteKeys');
+    assertSame(store.deleteKeys(action.deleteKeys.map(bytes), undefined), model.revision, 'deleteKeys');
   } else if ('range' in action) {
-    same(readRange(store, action.range), model.range(action.range), 'range');
+    assertSame(readRange(store, action.range), model.range(action.range), 'range');
   } else if ('compactBack' in action) {
     const revision = model.revision - action.compactBack;
     if (revision <= 0) return;
     const result = store.compact(revision);
-    same(result instanceof StoreError ? result.code : undefined, model.compact(revision), 'compact');
+    assertSame(result instanceof StoreError ? result.code : undefined, model.compact(revision), 'compact');
   } else {
     store.commit(index);
     if ('settles' in action) await store.physicallyCompacted();
@@ -52,53 +52,53 @@ async function take({ store }: Opened, model: Model, action: Step, index: number
 }
 
 /** Compares all readable revisions, all events, and the keys of all leases. */
-function sameHistory({ store, leases }: Opened, model: Model): void {
-  same(store.revision, model.revision, 'revision');
-  same(store.compactRevision, model.compactRevision, 'compactRevision');
+function assertSameHistory({ store, leases }: TestStore, model: Model): void {
+  assertSame(store.revision, model.revision, 'revision');
+  assertSame(store.compactRevision, model.compactRevision, 'compactRevision');
   const from = Math.max(1, model.compactRevision);
   for (let revision = from; revision <= model.revision; revision += 1) {
     const all = { ...everything, revision };
-    same(readRange(store, all), model.range(all), `state at ${revision}`);
+    assertSame(readRange(store, all), model.range(all), `state at ${revision}`);
   }
   const changes = store.changes(everything, { from, eventsMax: 1e6, prevKv: false });
   if (changes instanceof StoreError) throw changes;
   const reported = changes.events.map(
     ({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}`,
   );
-  const happened = model.events.filter((event) => event.revision >= from);
-  same(
+  const expectedEvents = model.events.filter((event) => event.revision >= from);
+  assertSame(
     reported,
-    happened.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`),
+    expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`),
     'events',
   );
   const leased = [...model.at(model.revision).values()].filter((kv) => kv.lease > 0n);
-  same(
+  assertSame(
     [...leases.keys].map(([key, id]) => `${key} ${id}`).sort(),
     leased.map((kv) => `${text(kv.key)} ${kv.lease}`).sort(),
     'leases',
   );
 }
 
-async function run(kind: Kind, steps: readonly Step[]): Promise<void> {
+async function run(kind: BackendKind, steps: readonly Step[]): Promise<void> {
   let opened = kind.open();
   try {
     const model = new Model();
-    for (const [index, action] of steps.entries()) await take(opened, model, action, index + 1);
-    sameHistory(opened, model);
+    for (const [index, action] of steps.entries()) await applyStep(opened, model, action, index + 1);
+    assertSameHistory(opened, model);
     opened.store.commit(steps.length + 1);
     const hash = opened.store.hashNow();
-    same(await opened.store.hash(), hash, 'hash in pieces');
+    assertSame(await opened.store.hash(), hash, 'hash in pieces');
     await opened.store.physicallyCompacted();
-    same(opened.store.hashNow(), hash, 'hash after the physical compaction');
-    sameHistory(opened, model);
+    assertSame(opened.store.hashNow(), hash, 'hash after the physical compaction');
+    assertSameHistory(opened, model);
     if (!kind.isDurable) return;
     opened = await opened.reopen();
-    same(opened.store.appliedIndex, steps.length + 1, 'appliedIndex');
-    same(opened.store.durableIndex, steps.length + 1, 'durableIndex');
-    same(opened.store.hashNow(), hash, 'hash after reopening');
-    sameHistory(opened, model);
+    assertSame(opened.store.appliedIndex, steps.length + 1, 'appliedIndex');
+    assertSame(opened.store.durableIndex, steps.length + 1, 'durableIndex');
+    assertSame(opened.store.hashNow(), hash, 'hash after reopening');
+    assertSameHistory(opened, model);
     await opened.store.defragment();
-    sameHistory(opened, model);
+    assertSameHistory(opened, model);
   } finally {
     await opened.end();
   }

@@ -6,7 +6,7 @@ import { bytes, everything, kinds, put, remove, request, text } from './mvcc-sto
 
 fc.configureGlobal({ seed: 1 });
 
-function take(store: MvccStore, action: Step): void {
+function applyStep(store: MvccStore, action: Step): void {
   if ('txn' in action) store.txn(action.txn, undefined);
   else if ('deleteKeys' in action) store.deleteKeys(action.deleteKeys.map(bytes), undefined);
   else if ('compactBack' in action && store.revision > action.compactBack)
@@ -14,7 +14,7 @@ function take(store: MvccStore, action: Step): void {
 }
 
 /** Splits the snapshot differently, as a transport may. */
-function* recut(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Uint8Array> {
+function* rechunk(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Uint8Array> {
   const whole = Buffer.concat([...chunks]);
   for (let at = 0; at < whole.byteLength; at += bytesEach) yield whole.subarray(at, at + bytesEach);
 }
@@ -27,22 +27,22 @@ for (const from of kinds)
         steps,
         steps,
         fc.integer({ min: 1, max: 500 }),
-        async (first, then, cut) => {
+        async (first, laterSteps, chunkBytes) => {
           const source = from.open();
           let target = to.open();
-          for (const action of first) take(source.store, action);
+          for (const action of first) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('me'));
           source.store.commit(first.length + 1);
           const hash = source.store.hashNow();
-          const reading = source.store.snapshot();
+          const snapshot = source.store.snapshot();
           // The restore must remove everything that the target contained.
-          for (const action of then) take(target.store, action);
+          for (const action of laterSteps) applyStep(target.store, action);
           target.store.meta.put('member/2', bytes('you'));
           target.store.commit(1000);
-          for (const action of then) take(source.store, action);
+          for (const action of laterSteps) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('other'));
           source.store.commit(first.length + 2);
-          await target.store.restore(recut(reading, cut));
+          await target.store.restore(rechunk(snapshot, chunkBytes));
           const restored = target.store;
           if (JSON.stringify(restored.hashNow()) !== JSON.stringify(hash)) throw new Error('another state');
           if (restored.appliedIndex !== first.length + 1) throw new Error('another applied index');
@@ -67,10 +67,10 @@ for (const kind of kinds)
         store.txn(request(put(`k${at % 10_000}`, 'v'.repeat(100))), undefined);
       store.commit(1);
       const hash = store.hashNow().hash;
-      const reading = store.snapshot();
+      const snapshot = store.snapshot();
       const chunks = [
         ...(function* () {
-          const first = reading.next();
+          const first = snapshot.next();
           if (first.done !== true) yield first.value;
         })(),
       ];
@@ -78,7 +78,7 @@ for (const kind of kinds)
       store.commit(2);
       for (let turns = 0; turns < 50; turns += 1) await new Promise((resolve) => setImmediate(resolve));
       t.equal(store.counts.versions, 20_000, 'nothing is freed');
-      for (const chunk of reading) chunks.push(chunk);
+      for (const chunk of snapshot) chunks.push(chunk);
       t.ok(chunks.every((chunk) => chunk.byteLength <= 257 * 1024));
       t.ok(chunks.length > 5);
       await store.physicallyCompacted();
@@ -111,10 +111,10 @@ for (const kind of kinds)
         bad.writeUInt8(bad.readUInt8(at) ^ 0x10, at);
         return bad;
       };
-      const places = [0, 12, 20, 40, 60, 200, whole.byteLength - 3];
+      const offsets = [0, 12, 20, 40, 60, 200, whole.byteLength - 3];
       const cuts = [5, 13, 50, 300, whole.byteLength - 1];
       const bad = [
-        ...places.map(flipped),
+        ...offsets.map(flipped),
         ...cuts.map((at) => whole.subarray(0, at)),
         Buffer.concat([whole, whole]),
       ];
@@ -162,8 +162,8 @@ for (const kind of kinds)
     for (let at = 0; at < 50; at += 1) store.txn(request(put('k', `${at}`)), undefined);
     store.commit(1);
     const chunks = [...store.snapshot()];
-    const reading = store.snapshot();
-    reading.next();
+    const snapshot = store.snapshot();
+    snapshot.next();
     const hashing = t.rejects(store.hash(), { code: 'unavailable' });
     store.compact(40);
     store.commit(2);
@@ -175,7 +175,7 @@ for (const kind of kinds)
     t.throws(() => store.view(), refused);
     await t.rejects(store.hash(), refused);
     await restoring;
-    t.throws(() => reading.next(), /was replaced/);
+    t.throws(() => snapshot.next(), /was replaced/);
     await hashing;
     t.same([store.compactRevision, store.counts.versions, store.appliedIndex], [0, 50, 1]);
     store.compact(50);
@@ -192,14 +192,14 @@ for (const kind of kinds)
       store.txn(request(put(`k${at}`, `${at}`.repeat(at === 200 ? 100_000 : 1_000))), undefined);
     store.commit(1);
     const copies: Buffer[] = [];
-    const memories = new Set<ArrayBufferLike>();
+    const buffers = new Set<ArrayBufferLike>();
     for (const chunk of store.snapshot({ reusesMemory: true })) {
       copies.push(Buffer.from(chunk));
-      memories.add(chunk.buffer);
+      buffers.add(chunk.buffer);
     }
     const chunks = [...store.snapshot()];
     t.ok(Buffer.concat(copies).equals(Buffer.concat(chunks)));
-    t.ok(memories.size < new Set(chunks.map((chunk) => chunk.buffer)).size);
+    t.ok(buffers.size < new Set(chunks.map((chunk) => chunk.buffer)).size);
     await end();
   });
 

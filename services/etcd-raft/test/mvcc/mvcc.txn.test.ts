@@ -7,12 +7,16 @@ const [memory] = kinds;
 if (memory === undefined) throw new Error('there is no backend in memory');
 
 const nested = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...request(...success) });
-const failing = (...failure: readonly Operation[]): TxnRequest => ({ compare: [], success: [], failure });
+const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
+  compare: [],
+  success: [],
+  failure,
+});
 
 t.test('a transaction that changes a key twice is refused, in each branch and at any depth', async (t) => {
   const refused: readonly TxnRequest[] = [
     request(put('a', '1'), put('a', '2')),
-    failing(put('a', '1'), put('a', '2')),
+    withFailureBranch(put('a', '1'), put('a', '2')),
     request(put('b', '1'), remove('a', 'c')),
     request(remove('a'), put('a', '1')),
     request(put('a', '1'), nested(put('a', '2'))),
@@ -21,14 +25,14 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
     request(nested(remove('a')), nested(put('a', '1'))),
   ];
   for (const txn of refused) t.match(validateTxn(txn), { code: 'duplicateKey' });
-  const fine: readonly TxnRequest[] = [
+  const accepted: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
     request({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
     request(remove('a', 'c'), remove('b')),
     request(nested(put('a', '1')), nested(remove('a'))),
     request(put('a', '1'), remove('b', 'a')),
   ];
-  for (const txn of fine) t.equal(validateTxn(txn), undefined);
+  for (const txn of accepted) t.equal(validateTxn(txn), undefined);
 });
 
 t.test('a transaction has at most 128 operations, including the longer nested branch', async (t) => {
@@ -36,7 +40,7 @@ t.test('a transaction has at most 128 operations, including the longer nested br
   const message = 'etcdserver: too many operations in txn request';
   t.equal(validateTxn(request(...puts(128))), undefined);
   t.match(validateTxn(request(...puts(129))), { message });
-  t.match(validateTxn(failing(...puts(129))), { message });
+  t.match(validateTxn(withFailureBranch(...puts(129))), { message });
   t.equal(validateTxn(request(put('x', ''), nested(...puts(126)))), undefined);
   t.match(validateTxn(request(put('x', ''), nested(...puts(127)))), { message });
 });
@@ -70,7 +74,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   t.match(store.range(everything), { count: 1 });
   t.same([...leases.keys], [['a', 3n]]);
   t.match(
-    store.txn(failing(put('c', '1', 77n)), undefined),
+    store.txn(withFailureBranch(put('c', '1', 77n)), undefined),
     { succeeded: true, revision: 2 },
     'the branch that is not taken is not checked',
   );

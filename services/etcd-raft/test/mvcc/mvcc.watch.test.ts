@@ -6,7 +6,7 @@ import { type Interval, IntervalIndex } from '../../src/mvcc/interval-index.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { range, type Step, step } from './mvcc-arbitraries.js';
 import { Model, type ModelEvent } from './mvcc-model.js';
-import { bytes, everything, kinds, put, remove, request, text, turn } from './mvcc-stores.js';
+import { bytes, everything, kinds, nextTurn, put, remove, request, text } from './mvcc-stores.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -60,14 +60,14 @@ class Reader implements WatchSink {
   }
 }
 
-async function level(store: MvccStore): Promise<void> {
+async function waitUntilSynced(store: MvccStore): Promise<void> {
   for (let turns = 0; store.hub.counts.behind > 0; turns += 1) {
     if (turns > 10_000) throw new Error(`${store.hub.counts.behind} watches stay behind`);
-    await turn();
+    await nextTurn();
   }
 }
 
-interface Watching {
+interface TestWatch {
   readonly request: WatchRequest;
   readonly from: number;
   readonly reader: Reader;
@@ -104,14 +104,14 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ turns: fc.integer({ min: 1, max: 3 }) }) },
 );
 
-function wants({ request: wanted, from }: Watching, event: ModelEvent): boolean {
+function shouldReceive({ request: wanted, from }: TestWatch, event: ModelEvent): boolean {
   const { key, rangeEnd, filters = [] } = wanted;
   if (event.revision < from || filters.includes(event.type === 'put' ? 'noPut' : 'noDelete')) return false;
   if (rangeEnd === undefined) return event.key === text(key);
   return event.key >= text(key) && (text(rangeEnd) === '\0' || event.key < text(rangeEnd));
 }
 
-function begin(store: MvccStore, action: { readonly watch: WatchRequest; readonly back: number }) {
+function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; readonly back: number }) {
   const from = Math.max(0, store.revision + 1 - action.back);
   const reader = new Reader();
   const wanted = { ...action.watch, startRevision: from };
@@ -140,11 +140,12 @@ t.test('each watch gets its events once and in order, whatever its reader does',
   const property = fc.asyncProperty(fc.array(watchStep, { minLength: 20, maxLength: 80 }), async (steps) => {
     const { store, end } = memory.open();
     const model = new Model();
-    const all: Watching[] = [];
+    const all: TestWatch[] = [];
     for (const [index, action] of steps.entries()) {
       if ('store' in action) storeStep(store, model, action.store, index + 1);
-      else if ('turns' in action) for (let at = 0; at < action.turns; at += 1) await turn();
-      else if ('watch' in action) all.push(...[begin(store, action)].flatMap((watching) => watching ?? []));
+      else if ('turns' in action) for (let at = 0; at < action.turns; at += 1) await nextTurn();
+      else if ('watch' in action)
+        all.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
       else {
         const reader = all[action.reader]?.reader;
         if (action.room < 0) reader?.goOn();
@@ -153,16 +154,16 @@ t.test('each watch gets its events once and in order, whatever its reader does',
     }
     store.commit(steps.length + 1);
     for (const { reader } of all) reader.goOn();
-    await level(store);
-    for (const watching of all) check(watching, model);
+    await waitUntilSynced(store);
+    for (const testWatch of all) checkWatch(testWatch, model);
     await end();
   });
   await t.resolves(fc.assert(property, { numRuns: 300 }));
 });
 
-function check(watching: Watching, model: Model): void {
-  const { reader } = watching;
-  const wanted = model.events.filter((event) => wants(watching, event));
+function checkWatch(testWatch: TestWatch, model: Model): void {
+  const { reader } = testWatch;
+  const wanted = model.events.filter((event) => shouldReceive(testWatch, event));
   const received = reader.received.map((line) => line.replace(/ was .*/s, ''));
   const all = wanted.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
@@ -185,9 +186,14 @@ function check(watching: Watching, model: Model): void {
   for (const [at, event] of reader.events.entries()) {
     const before = wanted[at]?.prevValue;
     const hasPrevKv = event.prevKv !== undefined;
-    if (hasPrevKv && (watching.request.prevKv !== true || text(event.prevKv.value) !== before))
+    if (hasPrevKv && (testWatch.request.prevKv !== true || text(event.prevKv.value) !== before))
       throw new Error(`prevKv ${text(event.prevKv.value)} instead of ${before}`);
-    if (!hasPrevKv && watching.request.prevKv === true && before !== undefined && model.compactRevision === 0)
+    if (
+      !hasPrevKv &&
+      testWatch.request.prevKv === true &&
+      before !== undefined &&
+      model.compactRevision === 0
+    )
       throw new Error('prevKv is missing');
   }
   let revision = 0;
@@ -212,9 +218,9 @@ for (const kind of kinds)
     t.equal(fast.events.length, 5000, 'the fast reader gets all events immediately');
     t.equal(slow.events.length, 1);
     t.same(store.hub.counts, { watches: 2, behind: 1 });
-    await turn();
+    await nextTurn();
     slow.goOn();
-    await level(store);
+    await waitUntilSynced(store);
     t.same(slow.received, fast.received);
     t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
     await end();
@@ -250,9 +256,9 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   t.equal(whole.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
   t.equal(parts.responses.length, 2);
   parts.goOn(1);
-  await turn();
+  await nextTurn();
   parts.goOn();
-  await level(store);
+  await waitUntilSynced(store);
   t.same(
     parts.responses.map(({ events, fragment }) => [events.length, fragment]),
     [
@@ -277,7 +283,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   const [late, early] = [new Reader(), new Reader()];
   store.hub.watch({ key: bytes('a'), startRevision: 5 }, early);
   store.hub.watch({ key: bytes('a'), startRevision: 6 }, late);
-  await level(store);
+  await waitUntilSynced(store);
   const message = 'etcdserver: mvcc: required revision has been compacted';
   t.same(early.canceledWith, [{ compactRevision: 6, message }]);
   t.same(early.responses, []);
@@ -295,7 +301,7 @@ t.test('a watch whose history is compacted while it waits is cancelled, without 
   store.compact(8);
   store.commit(2);
   reader.goOn();
-  await level(store);
+  await waitUntilSynced(store);
   t.same(reader.events, []);
   t.equal(reader.canceledWith[0]?.compactRevision, 8);
   t.same(store.hub.counts, { watches: 0, behind: 0 });
@@ -323,7 +329,7 @@ t.test(
     );
     t.equal(busy.responses.length, 1, 'a watch that got events gets no progress');
     requesting.goOn();
-    await level(store);
+    await waitUntilSynced(store);
     t.same(
       requesting.responses.map(({ header, events }) => [header.revision, events.length]),
       [
@@ -347,22 +353,22 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
     store.txn(request(put('a', `${at}`)), undefined);
     store.commit(at);
   }
-  await level(store);
-  await turn();
+  await waitUntilSynced(store);
+  await nextTurn();
   t.same(reader.received, ['put a=3 4', 'put a=4 5']);
   await end();
 });
 
 t.test('cancelled watches get no further events; all end when the store closes', async (t) => {
   const { store, end } = memory.open();
-  const [gone, there] = [new Reader(), new Reader()];
+  const [gone, active] = [new Reader(), new Reader()];
   store.hub.watch(everything, gone).cancel();
-  store.hub.watch(everything, there);
+  store.hub.watch(everything, active);
   store.txn(request(put('a', '1')), undefined);
   store.commit(1);
   await end();
   t.same([gone.responses.length, gone.canceledWith.length], [0, 0]);
-  t.same(there.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
+  t.same(active.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
 });
 
 t.test('watches continue after a restored snapshot', async (t) => {
@@ -377,14 +383,14 @@ t.test('watches continue after a restored snapshot', async (t) => {
   for (let at = 2; at < 9; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
   ahead.store.commit(9);
   await store.restore(ahead.store.snapshot());
-  await level(store);
+  await waitUntilSynced(store);
   const all = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `put a=${at} ${at + 1}`);
   t.same(reader.received, all);
   for (let at = 9; at < 12; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
   ahead.store.compact(11);
   ahead.store.commit(12);
   await store.restore(ahead.store.snapshot());
-  await level(store);
+  await waitUntilSynced(store);
   t.equal(
     reader.canceledWith[0]?.compactRevision,
     11,

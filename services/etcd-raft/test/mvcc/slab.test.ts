@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import t from 'tap';
-import { Arena, type Placed } from '../../src/mvcc/slab.js';
+import { Arena, type BodyLocation } from '../../src/mvcc/slab.js';
 
 t.test('bodies stay readable when their slabs are packed, and when they move out of them', async (t) => {
   const arena = new Arena();
   const place = (body: Buffer) => {
-    const placed: Placed = { slab: undefined, at: 0, bodyLength: body.length };
+    const placed: BodyLocation = { slab: undefined, at: 0, bodyLength: body.length };
     arena.place(placed, [body]);
     return { placed, body };
   };

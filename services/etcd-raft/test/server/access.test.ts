@@ -27,7 +27,7 @@ const denied = { code: grpcCodes.permissionDenied, details: 'etcdserver: permiss
 const { healthMethods, kvMethods, leaseKeepAliveMethod, watchMethod } = etcdServices;
 
 /** Resolves to the error with which a gRPC stream ends. */
-async function endOf(stream: Readable): Promise<unknown> {
+async function streamError(stream: Readable): Promise<unknown> {
   const [error] = await once(stream.resume(), 'error');
   return error;
 }
@@ -46,8 +46,8 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
     const client = await member.as(commonName, ...organizations);
     await t.rejects(client.request(kvMethods.range, everything), denied, commonName);
     await t.rejects(client.request(kvMethods.deleteRange, everything), denied);
-    t.match(await endOf(client.open(watchMethod)), denied);
-    t.match(await endOf(client.open(leaseKeepAliveMethod)), denied);
+    t.match(await streamError(client.open(watchMethod)), denied);
+    t.match(await streamError(client.open(leaseKeepAliveMethod)), denied);
     t.same((await client.request(healthMethods.check, {})).status, 'serving', 'any client may check health');
   }
   t.equal((await member.request(kvMethods.range, everything)).count, 1, 'nothing was deleted');
@@ -57,9 +57,9 @@ t.test('an apiserver may write to the store; the dashboard may only read', async
   const api = await member.as('apiserver-0', 'kubelab:apiservers');
   const put = { key: bytes('k'), value: bytes('v') };
   await api.request(kvMethods.put, put);
-  const page = await member.as('dashboard-0', 'kubelab:operators');
-  t.equal((await page.request(kvMethods.range, { key: bytes('k') })).count, 1);
-  await t.rejects(page.request(kvMethods.put, put), denied);
+  const dashboard = await member.as('dashboard-0', 'kubelab:operators');
+  t.equal((await dashboard.request(kvMethods.range, { key: bytes('k') })).count, 1);
+  await t.rejects(dashboard.request(kvMethods.put, put), denied);
   const history = await member.as('kubelab:history', 'kubelab:operators');
   await t.rejects(
     history.request(kvMethods.range, { key: bytes('k') }),
@@ -94,20 +94,20 @@ t.test('chaos-0 uses only the keys with which it checks the store', async (t) =>
   const put = (key: string) => ({ type: 'put' as const, key: bytes(key), value: bytes('v') });
   const txn = (...success: TxnRequest['success']) => store.txn({ compare: [], success, failure: [] });
   const verdictPut = put('/kubelab-verdict/a');
-  const rest = { key: bytes('/kubelab-verdict/'), rangeEnd: new Uint8Array(1) };
+  const openEndedRange = { key: bytes('/kubelab-verdict/'), rangeEnd: new Uint8Array(1) };
   await txn(verdictPut);
   t.equal((await store.range({ key: verdictPut.key })).count, 1);
   const refused = { code: 'permissionDenied' };
   await t.rejects(txn(verdictPut, put('/registry/a')), refused);
   await t.rejects(txn({ type: 'txn', compare: [], success: [], failure: [put('/a')] }), refused);
-  await t.rejects(store.range(rest), refused);
+  await t.rejects(store.range(openEndedRange), refused);
   await t.rejects(
-    store.txn({ compare: [], success: [{ type: 'deleteRange', ...rest }], failure: [] }),
+    store.txn({ compare: [], success: [{ type: 'deleteRange', ...openEndedRange }], failure: [] }),
     refused,
   );
   await t.rejects(store.compact(1), refused);
   const watch = async () => {
-    for await (const _ of store.watch(rest)) break;
+    for await (const _ of store.watch(openEndedRange)) break;
   };
   await t.rejects(watch(), refused);
 });
@@ -116,7 +116,7 @@ t.test('a node may only call the health check of both ports', async (t) => {
   const world = createRealWorld({ host: 'access-test' });
   const { server, close } = openSoloServer(world, silentTelemetry(world, 'etcd-raft', 'access-test'));
   const node = { commonName: 'system:node:node-1', organizations: ['system:nodes'] };
-  const page = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
+  const dashboard = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
   const wire = storeService({ server, leaderElsewhere: () => undefined });
   const wireMethods = [...Object.keys(wire.unary ?? {}), ...Object.keys(wire.stream ?? {})];
   const methods = [...gatewayCalls(server).map(({ path }) => path), ...wireMethods];
@@ -128,7 +128,7 @@ t.test('a node may only call the health check of both ports', async (t) => {
   );
   t.same(
     methods
-      .filter((method) => refuseAccess(page, method) === undefined)
+      .filter((method) => refuseAccess(dashboard, method) === undefined)
       .map((name) => name.replace(/.*[/]/, '')),
     [
       'Range',

@@ -1,12 +1,12 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { RaftMessage } from '../../src/raft/types.js';
-import { CommitNews } from '../../src/server/replication/commit-news.js';
+import { CommitNotifier } from '../../src/server/replication/commit-news.js';
 
-const about = { from: 'a', to: 'b', term: 1 };
-const commit = (index: number): RaftMessage => ({ ...about, type: 'commit', commit: index });
+const envelope = { from: 'a', to: 'b', term: 1 };
+const commit = (index: number): RaftMessage => ({ ...envelope, type: 'commit', commit: index });
 const append = (index: number): RaftMessage => ({
-  ...about,
+  ...envelope,
   type: 'appendEntries',
   prevIndex: index,
   prevTerm: 1,
@@ -15,19 +15,19 @@ const append = (index: number): RaftMessage => ({
 });
 
 /** Records messages with the time when they are sent, in ms. */
-function listen() {
+function setUp() {
   const simulation = createSimulation({ seed: 1 });
   const sent: string[] = [];
   const send = (message: RaftMessage) => {
     const index = 'commit' in message ? message.commit : 0;
     sent.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
   };
-  const news = new CommitNews(simulation.world('a'), { send });
+  const news = new CommitNotifier(simulation.world('a'), { send });
   return { news, sent, until: (untilMs: number) => simulation.run({ untilMs }) };
 }
 
 t.test('the commit of a single write is sent immediately', async (t) => {
-  const { news, sent, until } = listen();
+  const { news, sent, until } = setUp();
   news.send(commit(1));
   t.same(sent, [], 'the commit index is not sent before the writers have their responses');
   await until(100);
@@ -35,7 +35,7 @@ t.test('the commit of a single write is sent immediately', async (t) => {
 });
 
 t.test('the commit index is sent with the next entries, or alone after the last write', async (t) => {
-  const { news, sent, until } = listen();
+  const { news, sent, until } = setUp();
   news.send(commit(1));
   await until(1);
   news.send(commit(2));
@@ -46,9 +46,9 @@ t.test('the commit index is sent with the next entries, or alone after the last 
 });
 
 t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
-  const { news, sent, until } = listen();
+  const { news, sent, until } = setUp();
   news.send(commit(1));
-  news.send({ ...about, type: 'readIndexReply', context: 1, index: 1 });
+  news.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
   await until(100);
   t.same(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
 });

@@ -7,14 +7,14 @@ t.test('a member with a full disk reports that it cannot continue; the others ca
     await cluster.startAll(['a', 'b', 'c']);
     const broken = cluster.leaderName() === 'a' ? 'b' : 'a';
     const member = cluster.members.get(broken);
-    let why: Error | undefined;
+    let failure: Error | undefined;
     member?.failed()?.then((error) => {
-      why = error;
+      failure = error;
     });
     cluster.simulation.diskFaults(broken).full = true;
     await cluster.leader().txn(txnOf(put('k', 'v')), caller());
-    await cluster.until(() => why !== undefined);
-    t.match(why, { name: 'RaftUnavailableError', message: /the disk failed/ });
+    await cluster.until(() => failure !== undefined);
+    t.match(failure, { name: 'RaftUnavailableError', message: /the disk failed/ });
     await cluster.leader().txn(txnOf(put('k', 'w')), caller());
   });
 });

@@ -1,12 +1,12 @@
 import t from 'tap';
 import { bytes, caller, EtcdCluster, get, put, refused, txnOf } from './etcd-cluster.js';
 
-const three = ['a', 'b', 'c'];
+const memberNames = ['a', 'b', 'c'];
 
-async function secured(seed: number): Promise<{ readonly group: EtcdCluster; readonly root: string }> {
+async function startWithAuth(seed: number): Promise<{ readonly group: EtcdCluster; readonly root: string }> {
   const group = new EtcdCluster(seed);
   const root = await group.run(async () => {
-    await group.startAll(three);
+    await group.startAll(memberNames);
     const { auth } = group.follower();
     await auth.userAdd({ name: 'root', password: 'secret', noPassword: false }, caller());
     await auth.userGrantRole('root', 'root', caller());
@@ -17,7 +17,7 @@ async function secured(seed: number): Promise<{ readonly group: EtcdCluster; rea
 }
 
 t.test('with authentication, users can only do what was granted, at any member', async (t) => {
-  const { group, root } = await secured(1);
+  const { group, root } = await startWithAuth(1);
   await group.run(async () => {
     const { auth } = group.of('a');
     await auth.roleAdd('app', caller(root));
@@ -28,7 +28,7 @@ t.test('with authentication, users can only do what was granted, at any member',
     await auth.userGrantRole('alice', 'app', caller(root));
     const { token } = await group.of('b').auth.authenticate('alice', 'pass', caller());
     const denied = 'etcdserver: permission denied';
-    for (const name of three) {
+    for (const name of memberNames) {
       const server = group.of(name);
       const write = (what: string) => refused(server.txn(txnOf(put(what, '1')), caller(token)));
       t.equal(await write('app/1'), 'it was not refused');
@@ -59,7 +59,7 @@ t.test('with authentication, users can only do what was granted, at any member',
 });
 
 t.test('leases do not bypass permissions', async (t) => {
-  const { group, root } = await secured(2);
+  const { group, root } = await startWithAuth(2);
   await group.run(async () => {
     const { auth } = group.of('a');
     await auth.roleAdd('app', caller(root));
@@ -85,7 +85,7 @@ t.test('leases do not bypass permissions', async (t) => {
 });
 
 t.test('logins need the password; changing it revokes tokens; disabling auth allows all', async (t) => {
-  const { group, root } = await secured(3);
+  const { group, root } = await startWithAuth(3);
   await group.run(async () => {
     const { auth } = group.follower();
     const failed = 'etcdserver: authentication failed, invalid user ID or password';

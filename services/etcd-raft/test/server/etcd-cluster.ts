@@ -174,8 +174,8 @@ export class EtcdCluster {
     return new Promise((resolve) => this.simulation.schedule(ms, resolve));
   }
 
-  async until(holds: () => boolean | Promise<boolean>): Promise<void> {
-    while (!(await holds())) await this.wait(20);
+  async until(condition: () => boolean | Promise<boolean>): Promise<void> {
+    while (!(await condition())) await this.wait(20);
   }
 }
 

@@ -1,25 +1,25 @@
 import t from 'tap';
 import { caller, EtcdCluster, get, put, refused, text, txnOf } from './etcd-cluster.js';
 
-const three = ['a', 'b', 'c'];
+const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 300;
 /** Longest time between the end of a lease and its revocation: the leader's interval, plus the proposal. */
-const lateMs = 700;
+const revokeDelayMs = 700;
 
-async function cluster(seed: number, config = {}): Promise<EtcdCluster> {
-  const made = new EtcdCluster(seed, { electionTimeoutMs, ...config });
-  await made.run(() => made.startAll(three));
-  return made;
+async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
+  const group = new EtcdCluster(seed, { electionTimeoutMs, ...config });
+  await group.run(() => group.startAll(memberNames));
+  return group;
 }
 
 /** Resolves to the time when the key has disappeared. */
-async function gone(group: EtcdCluster, key: string): Promise<number> {
+async function waitForDeletion(group: EtcdCluster, key: string): Promise<number> {
   await group.until(async () => (await get(group.leader(), key).catch(() => 'unknown')) === undefined);
   return group.simulation.nowMs;
 }
 
 t.test('any member grants and renews leases; their keys are deleted with them in one revision', async (t) => {
-  const group = await cluster(1);
+  const group = await startCluster(1);
   await group.run(async () => {
     const server = group.follower();
     const short = await server.leaseGrant({ id: 0n, ttl: 0 }, caller());
@@ -37,8 +37,8 @@ t.test('any member grants and renews leases; their keys are deleted with them in
     t.same([left.ttl, left.grantedTtl, left.keys.map(text)], [3, 4, ['x', 'y']]);
     t.same((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
     const renewedMs = group.simulation.nowMs;
-    const goneMs = await gone(group, 'x');
-    t.ok(goneMs - renewedMs >= 4_000 && goneMs - renewedMs < 4_000 + lateMs, `${goneMs - renewedMs}`);
+    const goneMs = await waitForDeletion(group, 'x');
+    t.ok(goneMs - renewedMs >= 4_000 && goneMs - renewedMs < 4_000 + revokeDelayMs, `${goneMs - renewedMs}`);
     const { kvs, header: after } = await server.range({ key: Buffer.from('z') }, caller());
     t.equal(kvs.length, 1);
     t.equal(after.revision, header.revision + 1);
@@ -52,10 +52,10 @@ t.test('any member grants and renews leases; their keys are deleted with them in
 });
 
 t.test('the response to a renewal has a revision from before the renewal', async (t) => {
-  const group = await cluster(6);
+  const group = await startCluster(6);
   await group.run(async () => {
     const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());
-    const [name = ''] = three.filter((candidate) => candidate !== group.leaderName());
+    const [name = ''] = memberNames.filter((candidate) => candidate !== group.leaderName());
     const server = group.of(name);
     const before = await server.txn(txnOf(put('x', '1')), caller());
     const slow = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };
@@ -70,7 +70,7 @@ t.test('the response to a renewal has a revision from before the renewal', async
 
 t.test('after a leader change, a lease lasts at least its TTL, and still expires', async (t) => {
   for (const seed of [2, 3, 4]) {
-    const group = await cluster(seed);
+    const group = await startCluster(seed);
     await group.run(async () => {
       const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 5 }, caller());
       await group.leader().txn(txnOf(put('x', '1', id)), caller());
@@ -80,10 +80,10 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
       const dead = group.leaderName() ?? '';
       group.crash(dead);
       await group.until(() => group.leaderName() !== undefined);
-      const goneMs = await gone(group, 'x');
+      const goneMs = await waitForDeletion(group, 'x');
       const livedMs = goneMs - renewedMs;
       t.ok(livedMs >= 5_000, `lived ${livedMs} ms`);
-      t.ok(livedMs < 5_000 + 6 * electionTimeoutMs + lateMs, `lived ${livedMs} ms`);
+      t.ok(livedMs < 5_000 + 6 * electionTimeoutMs + revokeDelayMs, `lived ${livedMs} ms`);
     });
   }
 });
@@ -91,7 +91,7 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
 t.test(
   'a long lease keeps its remaining time over leader changes, from checkpoint to checkpoint',
   async (t) => {
-    const group = await cluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
+    const group = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
     await group.run(async () => {
       const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 1_000 }, caller());
       await group.wait(310_000);
@@ -101,7 +101,7 @@ t.test(
       const { ttl } = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
       t.ok(ttl <= 704 && ttl > 690, `${ttl} s left`);
       t.equal((await group.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
-      await group.start(leader, three);
+      await group.start(leader, memberNames);
       group.crash(group.leaderName() ?? '');
       await group.until(() => group.leaderName() !== undefined);
       const renewed = await group.leader().leaseTimeToLive({ id, keys: false }, caller());

@@ -2,42 +2,42 @@ import t from 'tap';
 import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
 import { caller, EtcdCluster, get, put, refused, txnOf } from './etcd-cluster.js';
 
-const three = ['a', 'b', 'c'];
+const memberNames = ['a', 'b', 'c'];
 const urlOf = (host: string) => [`https://${host}:2380`];
 
-async function cluster(seed: number): Promise<EtcdCluster> {
-  const made = new EtcdCluster(seed, { snapshotEntries: 30, snapshotKeepEntries: 5 });
-  await made.run(async () => {
-    await made.startAll(three);
-    await made.until(async () => {
-      const { members } = await made.leader().memberList({ linearizable: true }, caller());
+async function startCluster(seed: number): Promise<EtcdCluster> {
+  const group = new EtcdCluster(seed, { snapshotEntries: 30, snapshotKeepEntries: 5 });
+  await group.run(async () => {
+    await group.startAll(memberNames);
+    await group.until(async () => {
+      const { members } = await group.leader().memberList({ linearizable: true }, caller());
       return members.every(({ clientUrls }) => clientUrls.length > 0);
     });
   });
-  return made;
+  return group;
 }
 
-async function list(group: EtcdCluster, by = group.leader()) {
-  return (await by.memberList({ linearizable: true }, caller())).members;
+async function listMembers(group: EtcdCluster, server = group.leader()) {
+  return (await server.memberList({ linearizable: true }, caller())).members;
 }
 
 async function idOf(group: EtcdCluster, name: string): Promise<string> {
-  const found = (await list(group)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
+  const found = (await listMembers(group)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
   return found?.id ?? '0'.repeat(16);
 }
 
 t.test('members identify each other by name, and all compute the same ids', async (t) => {
-  const group = await cluster(1);
+  const group = await startCluster(1);
   await group.run(async () => {
-    const members = await list(group);
-    t.same(members.map(({ name }) => name).sort(), three);
+    const members = await listMembers(group);
+    t.same(members.map(({ name }) => name).sort(), memberNames);
     for (const { id, clientUrls, isLearner } of members) {
       t.match(id, /^[0-9a-f]{16}$/);
       t.equal(isLearner, false);
       t.equal(clientUrls.length, 1);
     }
     const headers = await Promise.all(
-      three.map(async (name) => (await group.of(name).status(caller())).header),
+      memberNames.map(async (name) => (await group.of(name).status(caller())).header),
     );
     t.equal(new Set(headers.map(({ clusterId }) => clusterId)).size, 1);
     t.equal(new Set(headers.map(({ memberId }) => memberId)).size, 3);
@@ -46,14 +46,14 @@ t.test('members identify each other by name, and all compute the same ids', asyn
 
 t.test('clients get an address that they can reach', async (t) => {
   const initialCluster = { a: { host: 'etcd-a', port: 2380 } };
-  const reached = (host: string) =>
+  const advertisedFor = (host: string) =>
     clientAddress({
       name: 'a',
       initialCluster,
       listen: { host: '0.0.0.0', port: 2380 },
       listenClient: { host, port: 2379 },
     });
-  t.same(['0.0.0.0', '::', '10.0.0.1'].map(reached), [
+  t.same(['0.0.0.0', '::', '10.0.0.1'].map(advertisedFor), [
     { host: 'etcd-a', port: 2379 },
     { host: 'etcd-a', port: 2379 },
     { host: '10.0.0.1', port: 2379 },
@@ -61,7 +61,7 @@ t.test('clients get an address that they can reach', async (t) => {
 });
 
 t.test('a new member joins as a learner and is promoted; then the old one can leave', async (t) => {
-  const group = await cluster(2);
+  const group = await startCluster(2);
   await group.run(async () => {
     for (let at = 0; at < 100; at += 1) await group.leader().txn(txnOf(put(`k${at}`, 'x')), caller());
     const follower = group.follower();
@@ -78,40 +78,40 @@ t.test('a new member joins as a learner and is promoted; then the old one can le
       await refused(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member which is in sync with leader',
     );
-    await group.start('d', [...three, 'd'], { initialClusterState: 'existing' });
+    await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     await group.until(
       async () => (await refused(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
     t.equal(await get(group.of('d'), 'k99'), 'x');
-    t.equal((await list(group, group.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
-    await group.until(async () => (await list(group)).some(({ name }) => name === 'd'));
+    t.equal((await listMembers(group, group.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
+    await group.until(async () => (await listMembers(group)).some(({ name }) => name === 'd'));
     t.equal(
       await refused(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member',
     );
 
-    const gone = group.leaderName() ?? '';
-    await group.of('d').memberRemove(await idOf(group, gone), caller());
-    group.crash(gone);
+    const oldLeader = group.leaderName() ?? '';
+    await group.of('d').memberRemove(await idOf(group, oldLeader), caller());
+    group.crash(oldLeader);
     await group.until(() => group.leaderName() !== undefined);
-    t.equal((await list(group)).length, 3);
+    t.equal((await listMembers(group)).length, 3);
     t.equal(await refused(group.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
     group.crash('d');
-    await group.start('d', [...three, 'd'], { initialClusterState: 'existing' });
+    await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
     t.equal(await get(group.of('d'), 'after'), '1');
-    t.equal((await list(group, group.of('d'))).length, 3);
+    t.equal((await listMembers(group, group.of('d'))).length, 3);
   });
 });
 
 t.test('changes that are invalid, or could lose the quorum, are refused', async (t) => {
-  const group = await cluster(3);
+  const group = await startCluster(3);
   await group.run(async () => {
     const server = group.follower();
-    const none = '1'.repeat(16);
-    t.equal(await refused(server.memberRemove(none, caller())), 'etcdserver: member not found');
-    t.equal(await refused(server.memberPromote(none, caller())), 'etcdserver: member not found');
+    const unknownId = '1'.repeat(16);
+    t.equal(await refused(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
+    t.equal(await refused(server.memberPromote(unknownId, caller())), 'etcdserver: member not found');
     t.equal(
-      await refused(server.memberUpdate({ id: none, peerUrls: urlOf('x') }, caller())),
+      await refused(server.memberUpdate({ id: unknownId, peerUrls: urlOf('x') }, caller())),
       'etcdserver: member not found',
     );
     t.equal(
@@ -123,7 +123,7 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       await refused(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
-    const [first = '', second = ''] = three.filter((name) => group.of(name) !== server);
+    const [first = '', second = ''] = memberNames.filter((name) => group.of(name) !== server);
     await server.memberRemove(await idOf(group, first), caller());
     await group.until(() => group.leaderName() !== undefined);
     t.equal(
@@ -131,14 +131,14 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       'etcdserver: re-configuration failed due to not enough started members',
     );
     await server.memberRemove(await idOf(group, 'd'), caller());
-    t.equal((await list(group)).length, 2);
+    t.equal((await listMembers(group)).length, 2);
   });
 });
 
 t.test('while a member is down, no voter is added, and only that member can be removed', async (t) => {
-  const group = await cluster(6);
+  const group = await startCluster(6);
   await group.run(async () => {
-    const [down = '', up = ''] = three.filter((name) => name !== group.leaderName());
+    const [down = '', up = ''] = memberNames.filter((name) => name !== group.leaderName());
     const ids = { down: await idOf(group, down), up: await idOf(group, up) };
     group.crash(down);
     const add = (host: string, isLearner: boolean) =>
@@ -155,9 +155,9 @@ t.test('while a member is down, no voter is added, and only that member can be r
 });
 
 t.test('leadership is transferred to the named member', async (t) => {
-  const group = await cluster(4);
+  const group = await startCluster(4);
   await group.run(async () => {
-    const to = three.find((name) => name !== group.leaderName()) ?? '';
+    const to = memberNames.find((name) => name !== group.leaderName()) ?? '';
     await group.leader().moveLeader(await idOf(group, to), caller());
     await group.until(() => group.leaderName() === to);
     t.equal(await refused(group.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
@@ -165,12 +165,12 @@ t.test('leadership is transferred to the named member', async (t) => {
 });
 
 t.test('a member that moved is reached at its new address', async (t) => {
-  const group = await cluster(5);
+  const group = await startCluster(5);
   await group.run(async () => {
-    const moved = three.find((name) => name !== group.leaderName()) ?? '';
+    const moved = memberNames.find((name) => name !== group.leaderName()) ?? '';
     const id = await idOf(group, moved);
     await group.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
-    const found = (await list(group)).find((member) => member.id === id);
+    const found = (await listMembers(group)).find((member) => member.id === id);
     t.same([found?.peerUrls, found?.name], [urlOf('elsewhere'), moved]);
     await group.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
     await group.leader().txn(txnOf(put('k', '1')), caller());

@@ -6,83 +6,83 @@ import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
 import { restoreSnapshot } from '../../src/server/bootstrap/saved-snapshot.js';
 import { bytes, caller, EtcdCluster, get, put, refused, text, txnOf } from './etcd-cluster.js';
 
-const three = ['a', 'b', 'c'];
+const memberNames = ['a', 'b', 'c'];
 
-async function cluster(seed: number, config = {}): Promise<EtcdCluster> {
-  const made = new EtcdCluster(seed, config);
-  await made.run(() => made.startAll(three));
-  return made;
+async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
+  const group = new EtcdCluster(seed, config);
+  await group.run(() => group.startAll(memberNames));
+  return group;
 }
 
-const same = (group: EtcdCluster) => () =>
+const hasConverged = (group: EtcdCluster) => () =>
   new Set([...group.members.values()].map(({ state }) => `${state.appliedIndex} ${state.fingerprint()}`))
     .size === 1;
 
 t.test('any member accepts writes and shows them immediately; reads are linearizable on each', async (t) => {
-  const group = await cluster(1);
+  const group = await startCluster(1);
   await group.run(async () => {
-    for (const name of three) {
+    for (const name of memberNames) {
       const { header, succeeded } = await group.of(name).txn(txnOf(put(name, 'x')), caller());
       t.equal(succeeded, true);
-      const now = { key: bytes(name), serializable: true };
-      const { kvs } = await group.of(name).range(now, caller());
+      const staleRead = { key: bytes(name), serializable: true };
+      const { kvs } = await group.of(name).range(staleRead, caller());
       t.equal(kvs[0]?.modRevision, header.revision);
-      for (const other of three) t.equal(await get(group.of(other), name), 'x');
+      for (const other of memberNames) t.equal(await get(group.of(other), name), 'x');
     }
-    await group.until(same(group));
+    await group.until(hasConverged(group));
   });
 });
 
 t.test("invalid requests are refused with etcd's error messages", async (t) => {
-  const group = await cluster(2, { maxRequestBytes: 1_000 });
+  const group = await startCluster(2, { maxRequestBytes: 1_000 });
   await group.run(async () => {
     const server = group.follower();
-    const text = (work: Promise<unknown>) => refused(work);
+    const errorOf = (work: Promise<unknown>) => refused(work);
     t.equal(
-      await text(server.txn(txnOf(put('k', 'x'.repeat(1_000))), caller())),
+      await errorOf(server.txn(txnOf(put('k', 'x'.repeat(1_000))), caller())),
       'etcdserver: request is too large',
     );
     t.equal(
-      await text(server.txn(txnOf(put('k', '1'), put('k', '2')), caller())),
+      await errorOf(server.txn(txnOf(put('k', '1'), put('k', '2')), caller())),
       'etcdserver: duplicate key given in txn request',
     );
-    t.equal(await text(server.txn(txnOf(put('', '1')), caller())), 'etcdserver: key is not provided');
+    t.equal(await errorOf(server.txn(txnOf(put('', '1')), caller())), 'etcdserver: key is not provided');
     t.equal(
-      await text(server.range({ key: bytes('k'), revision: 99 }, caller())),
+      await errorOf(server.range({ key: bytes('k'), revision: 99 }, caller())),
       'etcdserver: mvcc: required revision is a future revision',
     );
     t.equal(
-      await text(server.txn(txnOf(put('k', '1', 5n)), caller())),
+      await errorOf(server.txn(txnOf(put('k', '1', 5n)), caller())),
       'etcdserver: requested lease not found',
     );
-    t.match(await text(server.txn(bytes('nonsense'), caller())), /^etcdserver: invalid request/);
+    t.match(await errorOf(server.txn(bytes('nonsense'), caller())), /^etcdserver: invalid request/);
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
     await server.compact({ revision: 3, physical: true }, caller());
     const compacted = 'etcdserver: mvcc: required revision has been compacted';
-    t.equal(await text(server.range({ key: bytes('k'), revision: 2 }, caller())), compacted);
-    t.equal(await text(server.compact({ revision: 3, physical: false }, caller())), compacted);
+    t.equal(await errorOf(server.range({ key: bytes('k'), revision: 2 }, caller())), compacted);
+    t.equal(await errorOf(server.compact({ revision: 3, physical: false }, caller())), compacted);
     t.equal(
-      await text(server.compact({ revision: 9, physical: false }, caller())),
+      await errorOf(server.compact({ revision: 9, physical: false }, caller())),
       'etcdserver: mvcc: required revision is a future revision',
     );
-    t.equal(await text(server.leaseRevoke(77n, caller())), 'etcdserver: requested lease not found');
+    t.equal(await errorOf(server.leaseRevoke(77n, caller())), 'etcdserver: requested lease not found');
     t.equal(
-      await text(server.leaseGrant({ id: 0n, ttl: 9_000_000_001 }, caller())),
+      await errorOf(server.leaseGrant({ id: 0n, ttl: 9_000_000_001 }, caller())),
       'etcdserver: too large lease TTL',
     );
-    t.equal(await text(server.moveLeader('0'.repeat(16), caller())), 'etcdserver: not leader');
+    t.equal(await errorOf(server.moveLeader('0'.repeat(16), caller())), 'etcdserver: not leader');
     t.equal(
-      await text(group.leader().moveLeader('1'.repeat(16), caller())),
+      await errorOf(group.leader().moveLeader('1'.repeat(16), caller())),
       'etcdserver: bad leader transferee',
     );
   });
 });
 
 t.test('a read-only transaction is not logged, and is as fresh as a read', async (t) => {
-  const group = await cluster(3);
+  const group = await startCluster(3);
   await group.run(async () => {
     await group.leader().txn(txnOf(put('k', '1')), caller());
-    await group.until(same(group));
+    await group.until(hasConverged(group));
     const before = group.members.get('a')?.state.appliedIndex;
     const { responses } = await group.follower().txn(txnOf({ type: 'range', key: bytes('k') }), caller());
     t.match(responses[0], { type: 'range', count: 1 });
@@ -93,7 +93,7 @@ t.test('a read-only transaction is not logged, and is as fresh as a read', async
 t.test('a write with too large a response is executed, and the error says so', async (t) => {
   const group = new EtcdCluster(6);
   await group.run(async () => {
-    await group.startAll(three);
+    await group.startAll(memberNames);
     const value = 'v'.repeat(2 ** 20);
     for (let at = 0; at < 9; at += 1) await group.leader().txn(txnOf(put(`k${at}`, value)), caller());
     const all = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
@@ -104,49 +104,49 @@ t.test('a write with too large a response is executed, and the error says so', a
 });
 
 t.test('without a majority a write is refused, and certainly not executed', async (t) => {
-  const group = await cluster(4);
+  const group = await startCluster(4);
   await group.run(async () => {
-    const alone = three.find((name) => name !== group.leaderName()) ?? '';
-    for (const name of three) if (name !== alone) group.crash(name);
+    const survivor = memberNames.find((name) => name !== group.leaderName()) ?? '';
+    for (const name of memberNames) if (name !== survivor) group.crash(name);
     // A request that was in flight when the leader died may have been committed.
     // Later ones were certainly refused.
     await group.wait(1_000);
-    t.equal(await refused(group.of(alone).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
-    t.equal(await refused(group.of(alone).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
-    const { kvs } = await group.of(alone).range({ key: bytes('k'), serializable: true }, caller());
+    t.equal(await refused(group.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
+    t.equal(await refused(group.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
+    const { kvs } = await group.of(survivor).range({ key: bytes('k'), serializable: true }, caller());
     t.same(kvs, []);
-    t.match(await group.of(alone).status(caller()), { errors: ['etcdserver: no leader'] });
+    t.match(await group.of(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
   });
 });
 
 t.test('when a leader dies, another is elected; writes wait for it instead of failing', async (t) => {
-  const group = await cluster(5);
+  const group = await startCluster(5);
   await group.run(async () => {
     await group.leader().txn(txnOf(put('k', '1')), caller());
     const dead = group.leaderName() ?? '';
     group.crash(dead);
-    const survivor = group.of(three.find((name) => name !== dead) ?? '');
+    const survivor = group.of(memberNames.find((name) => name !== dead) ?? '');
     let outcome = '';
     // The outcome of a write that was sent to the dead leader is unknown; a later write succeeds.
     await refused(survivor.txn(txnOf(put('k', '2')), caller()));
     outcome = await refused(survivor.txn(txnOf(put('k', '3')), caller()));
     t.equal(outcome, 'it was not refused');
-    await group.start(dead, three);
+    await group.start(dead, memberNames);
     await group.until(async () => (await get(group.of(dead), 'k')) === '3');
-    await group.until(same(group));
+    await group.until(hasConverged(group));
   });
 });
 
-interface Seen {
+interface WatchRecorder {
   readonly events: StoreEvent[];
   readonly sink: WatchSink;
   canceled: string;
   notices: number;
 }
 
-function watcher(): Seen {
+function watcher(): WatchRecorder {
   const events: StoreEvent[] = [];
-  const seen: Seen = {
+  const seen: WatchRecorder = {
     events,
     canceled: '',
     notices: 0,
@@ -166,7 +166,7 @@ function watcher(): Seen {
 }
 
 t.test('watches deliver past and new events, and are cancelled at a compacted revision', async (t) => {
-  const group = await cluster(6, { watchProgressNotifyIntervalMs: 1_000 });
+  const group = await startCluster(6, { watchProgressNotifyIntervalMs: 1_000 });
   await group.run(async () => {
     const server: EtcdServer = group.follower();
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
@@ -197,10 +197,10 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
 });
 
 t.test('watches move away from a partitioned member, and miss no events', async (t) => {
-  const group = await cluster(10);
+  const group = await startCluster(10);
   await group.run(async () => {
-    const cutOff = three.find((name) => name !== group.leaderName()) ?? '';
-    const others = three.filter((name) => name !== cutOff);
+    const cutOff = memberNames.find((name) => name !== group.leaderName()) ?? '';
+    const others = memberNames.filter((name) => name !== cutOff);
     const seen = new Map<string, string[]>();
     // Each watch is on a random member.
     for (const name of ['p', 'q', 'r', 's', 't', 'u', 'v', 'w']) {
@@ -229,7 +229,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
 });
 
 t.test('a full store refuses puts until space is freed and the alarm is cleared', async (t) => {
-  const group = await cluster(7, { quotaBackendBytes: 64 * 1024 });
+  const group = await startCluster(7, { quotaBackendBytes: 64 * 1024 });
   await group.run(async () => {
     const full = 'etcdserver: mvcc: database space exceeded';
     let response = '';
@@ -240,7 +240,7 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
       .follower()
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
-    for (const name of three) {
+    for (const name of memberNames) {
       t.equal(await refused(group.of(name).txn(txnOf(put('small', '1')), caller())), full);
       t.equal(await refused(group.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
       t.match((await group.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
@@ -249,14 +249,14 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
     t.match(deleted.responses, [{ type: 'deleteRange', deleted: 1 }]);
     await group.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
     await group.wait(1_000);
-    for (const name of three) await group.of(name).defragment(caller());
+    for (const name of memberNames) await group.of(name).defragment(caller());
     await group.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.equal(await refused(group.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
   });
 });
 
 t.test('acknowledged writes survive a crash of all members', async (t) => {
-  const group = await cluster(8, { snapshotEntries: 20, snapshotKeepEntries: 5 });
+  const group = await startCluster(8, { snapshotEntries: 20, snapshotKeepEntries: 5 });
   await group.run(async () => {
     const server = group.leader();
     const { id } = await server.leaseGrant({ id: 0n, ttl: 600 }, caller());
@@ -265,9 +265,9 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     await server.auth.roleAdd('reader', caller());
     const { members } = await server.memberList({ linearizable: true }, caller());
     const before = await server.status(caller());
-    for (const name of three) group.crash(name);
-    await group.startAll(three);
-    await group.until(same(group));
+    for (const name of memberNames) group.crash(name);
+    await group.startAll(memberNames);
+    await group.until(hasConverged(group));
     const after = group.follower();
     t.equal(await get(after, 'k3'), '59');
     t.same((await after.memberList({ linearizable: true }, caller())).members, members);
@@ -284,13 +284,13 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
 t.test(
   'a saved snapshot becomes a new cluster, with other members; hashes are the same on all members',
   async (t) => {
-    const group = await cluster(9);
+    const group = await startCluster(9);
     await group.run(async () => {
       const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
       await group.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
       await group.leader().auth.roleAdd('reader', caller());
-      await group.until(same(group));
-      const hashes = await Promise.all(three.map((name) => group.of(name).hashKv(0, caller())));
+      await group.until(hasConverged(group));
+      const hashes = await Promise.all(memberNames.map((name) => group.of(name).hashKv(0, caller())));
       t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
       const { chunks, header } = await group.follower().snapshot(caller());
       const file: Uint8Array[] = [];
@@ -339,7 +339,7 @@ t.test('old history is compacted automatically, by age or number of revisions', 
     { mode: 'revision', retention: 5 },
   ]) {
     const slow = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 1_000 };
-    const group = await cluster(10, { autoCompaction, ...slow });
+    const group = await startCluster(10, { autoCompaction, ...slow });
     await group.run(async () => {
       for (let at = 0; at < 20; at += 1) await group.leader().txn(txnOf(put('k', `${at}`)), caller());
       t.equal((await group.leader().status(caller())).compactRevision, 0);
@@ -351,7 +351,7 @@ t.test('old history is compacted automatically, by age or number of revisions', 
 });
 
 t.test("a client finds the leader from the members' responses", async (t) => {
-  const group = await cluster(11);
+  const group = await startCluster(11);
   await group.run(async () => {
     const store = group.client('client');
     const { header } = await store.txn(decodeTxn(txnOf(put('k', '1'))));

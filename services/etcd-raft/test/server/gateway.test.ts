@@ -14,10 +14,10 @@ t.before(async () => {
 });
 t.teardown(() => member.close());
 
-const lease = async () => (await member.request(leaseMethods.grant, { ttl: 60 })).id;
+const grantLease = async () => (await member.request(leaseMethods.grant, { ttl: 60 })).id;
 
 /** Waits until `count` clients have their keys, and each had time to get a response. */
-async function inLine(name: string, count: number): Promise<void> {
+async function waitForCandidates(name: string, count: number): Promise<void> {
   const key = bytes(`${name}/`);
   for (let seen = 0; seen < 5; ) {
     const { kvs } = await member.request(etcdServices.kvMethods.range, { key, rangeEnd: prefixEnd(key) });
@@ -28,21 +28,21 @@ async function inLine(name: string, count: number): Promise<void> {
 t.test('a lock has one holder, and passes to the next client on unlock or loss of the lease', async (t) => {
   const events: string[] = [];
   const name = bytes('mutex');
-  const lock = async (who: string, of: bigint) => {
-    const { key } = await member.request(lockMethods.lock, { name, lease: of });
+  const lock = async (who: string, leaseId: bigint) => {
+    const { key } = await member.request(lockMethods.lock, { name, lease: leaseId });
     events.push(`${who} has it`);
     return key;
   };
-  const [first, second] = [await lease(), await lease()];
+  const [first, second] = [await grantLease(), await grantLease()];
   const key = await lock('a', first);
   const b = lock('b', second);
-  await inLine('mutex', 2);
+  await waitForCandidates('mutex', 2);
   const c = lock('c', 0n);
-  await inLine('mutex', 3);
+  await waitForCandidates('mutex', 3);
   events.push('a unlocks');
   await member.request(lockMethods.unlock, { key });
   await b;
-  await inLine('mutex', 2);
+  await waitForCandidates('mutex', 2);
   events.push("b's lease ends");
   await member.request(leaseMethods.revoke, { id: second });
   await c;
@@ -54,32 +54,32 @@ t.test('an election has one leader, and observers see each of them with its valu
   const campaign = (value: string) => member.request(electionMethods.campaign, { name, value: bytes(value) });
   const observer = member.open(observeMethod);
   observer.write({ name });
-  const heard: (string | undefined)[] = [];
-  observer.on('data', ({ kv }) => heard.push(text(kv?.value)));
-  const heardOf = async (value: string) => {
-    while (heard.at(-1) !== value) await once(observer, 'data');
+  const received: (string | undefined)[] = [];
+  observer.on('data', ({ kv }) => received.push(text(kv?.value)));
+  const waitForValue = async (value: string) => {
+    while (received.at(-1) !== value) await once(observer, 'data');
   };
 
   const { leader: alice } = await campaign('alice');
   const { ttl } = await member.request(leaseMethods.timeToLive, { id: alice?.lease ?? 0n });
   t.ok(ttl > 50 && ttl <= 60, 'a campaign without a lease gets one of 60 s');
   const elected = campaign('bob');
-  await inLine('office', 2);
+  await waitForCandidates('office', 2);
   const { kv } = await member.request(electionMethods.leader, { name });
   t.equal(text(kv?.value), 'alice');
-  await heardOf('alice');
+  await waitForValue('alice');
   await member.request(electionMethods.proclaim, { leader: alice, value: bytes('alice, still') });
-  await heardOf('alice, still');
+  await waitForValue('alice, still');
   await member.request(electionMethods.resign, { leader: alice });
-  await heardOf('bob');
+  await waitForValue('bob');
   t.equal(text((await elected).leader?.name), 'office');
-  t.same(heard, ['alice', 'alice, still', 'bob']);
+  t.same(received, ['alice', 'alice, still', 'bob']);
   observer.on('error', () => undefined);
   observer.cancel();
 });
 
 t.test('after its last keep-alive, a client gets the response before the stream closes', async (t) => {
-  const id = await lease();
+  const id = await grantLease();
   const stream = member.open(leaseKeepAliveMethod);
   const responses: number[] = [];
   stream.on('data', ({ ttl }) => responses.push(ttl));
@@ -96,16 +96,16 @@ t.test('watches continue when their client sends no further requests', async (t)
   stream.end();
   t.match(await once(stream, 'data'), [{ created: true }]);
   for (const value of ['1', '2']) {
-    const heard = once(stream, 'data');
+    const received = once(stream, 'data');
     await member.server.txn(txnOf(put('watched', value)), caller());
-    const [{ events }] = await heard;
+    const [{ events }] = await received;
     t.equal(text(events[0].kv.value), value);
   }
   stream.on('error', () => undefined);
   stream.cancel();
 });
 
-const largest = 2n ** 63n - 1n;
+const int64Max = 2n ** 63n - 1n;
 /** Encodes a message whose fields are all int64. */
 const int64s = (fields: Readonly<Record<number, bigint>>) => {
   const writer = new protobuf.ProtobufWriter();
@@ -123,10 +123,10 @@ t.test('requests with integers above 2^53, and with unknown variants', async (t)
   const search = (body: Buffer) =>
     member.request({ ...range, request: { ...range.request, encode: () => body } }, {});
   for (const [name, fields, expected] of [
-    ['limit', { 3: largest }, { kvs: { length: 1 } }],
-    ['max_mod_revision', { 11: largest }, { kvs: { length: 1 } }],
-    ['min_mod_revision', { 10: largest }, { kvs: { length: 0 } }],
-    ['revision', { 4: largest }, /required revision is a future revision/],
+    ['limit', { 3: int64Max }, { kvs: { length: 1 } }],
+    ['max_mod_revision', { 11: int64Max }, { kvs: { length: 1 } }],
+    ['min_mod_revision', { 10: int64Max }, { kvs: { length: 0 } }],
+    ['revision', { 4: int64Max }, /required revision is a future revision/],
     ['sort_order', { 5: 9n }, /INVALID_ARGUMENT: etcdserver: invalid sort option/],
     ['sort_target', { 6: 9n }, /INVALID_ARGUMENT: etcdserver: invalid sort option/],
   ] as const) {
@@ -135,29 +135,29 @@ t.test('requests with integers above 2^53, and with unknown variants', async (t)
     else t.match(await response, expected, name);
   }
   const { grant } = leaseMethods;
-  const long = { ...grant, request: { ...grant.request, encode: () => int64s({ 1: largest }) } };
+  const long = { ...grant, request: { ...grant.request, encode: () => int64s({ 1: int64Max }) } };
   await t.rejects(member.request(long, {}), { message: /OUT_OF_RANGE: etcdserver: too large lease TTL/ });
 });
 
 t.test('watches with any id and start revision; unknown filters are ignored', async (t) => {
   const stream = member.open(watchMethod);
-  const heard: unknown[] = [];
-  stream.on('data', (response) => heard.push(response));
+  const received: unknown[] = [];
+  stream.on('data', (response) => received.push(response));
   const responses = async (count: number) => {
-    while (heard.length < count) await once(stream, 'data');
-    return heard.splice(0);
+    while (received.length < count) await once(stream, 'data');
+    return received.splice(0);
   };
-  stream.write({ create: { key: bytes('id'), watchId: largest } });
-  t.match(await responses(1), [{ watchId: largest, created: true }]);
+  stream.write({ create: { key: bytes('id'), watchId: int64Max } });
+  t.match(await responses(1), [{ watchId: int64Max, created: true }]);
   stream.write({ create: { key: bytes('id'), watchId: 5, startRevision: -1 } });
   t.match(await responses(2), [
     { watchId: 5, created: true },
     { watchId: 5, canceled: true, compactRevision: 1, cancelReason: /has been compacted/ },
   ]);
   await member.server.txn(txnOf(put('id', '1')), caller());
-  t.match(await responses(1), [{ watchId: largest, events: { length: 1 } }], 'the other watch continues');
-  stream.write({ cancel: { watchId: largest } });
-  t.match(await responses(1), [{ watchId: largest, canceled: true }]);
+  t.match(await responses(1), [{ watchId: int64Max, events: { length: 1 } }], 'the other watch continues');
+  stream.write({ cancel: { watchId: int64Max } });
+  t.match(await responses(1), [{ watchId: int64Max, canceled: true }]);
   const filters = Buffer.from('0a070a0169 2a020901'.replace(' ', ''), 'hex');
   t.same(etcdMessages.watchRequest.decode(filters).create?.filters, ['noDelete']);
   stream.on('error', () => undefined);
@@ -165,11 +165,11 @@ t.test('watches with any id and start revision; unknown filters are ignored', as
 });
 
 t.test('a request may have the size that the server allows', async (t) => {
-  const roomy = await startGrpcMember(t.testdir(), { maxRequestBytes: 4 * 2 ** 20 });
+  const largeLimitMember = await startGrpcMember(t.testdir(), { maxRequestBytes: 4 * 2 ** 20 });
   const large = { key: bytes('large'), value: new Uint8Array(3 * 2 ** 20) };
   const { put: method } = etcdServices.kvMethods;
   await t.rejects(member.request(method, large), { code: grpcCodes.resourceExhausted });
   // The message passed the gateway and reached the server, which has its own limit.
-  await t.rejects(roomy.request(method, large), { message: /etcdserver: request is too large/ });
-  await roomy.close();
+  await t.rejects(largeLimitMember.request(method, large), { message: /etcdserver: request is too large/ });
+  await largeLimitMember.close();
 });

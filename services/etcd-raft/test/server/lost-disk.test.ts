@@ -12,7 +12,7 @@ const members = Object.fromEntries(names.map((host) => [host, { host, port: 2380
 
 const write = (cluster: EtcdCluster, key: string) => cluster.leader().txn(txnOf(put(key, 'yes')), caller());
 
-async function started(cluster: EtcdCluster): Promise<void> {
+async function startWithData(cluster: EtcdCluster): Promise<void> {
   await cluster.startAll(names);
   await cluster.wait(1_000);
   await write(cluster, 'kept');
@@ -40,7 +40,7 @@ async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> 
 t.test('a copy that was corrupted in transit is refused before the old data is removed', async (t) => {
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
-    await started(cluster);
+    await startWithData(cluster);
     async function* damaged() {
       for await (const piece of withHash((await cluster.leader().snapshot(caller())).chunks))
         yield piece.fill(255, 0, 1);
@@ -53,7 +53,7 @@ t.test('a copy that was corrupted in transit is refused before the old data is r
 t.test('a member that has lost its log does not run under its old id', async (t) => {
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
-    await started(cluster);
+    await startWithData(cluster);
     const lost = /a has lost its data.*kubelab replace a.*kubelab restore/;
     await loseDisk(cluster, 'a', '/data/wal');
     await t.rejects(cluster.start('a', names), lost, 'only the log is gone');
@@ -67,7 +67,7 @@ t.test('a member that has lost its log does not run under its old id', async (t)
 t.test('two wiped members do not bootstrap a store while the third is down, nor later', async (t) => {
   const cluster = new EtcdCluster(2, { waitForMembers: true });
   await cluster.run(async () => {
-    await started(cluster);
+    await startWithData(cluster);
     cluster.crash('c');
     for (const name of ['a', 'b']) await loseDisk(cluster, name);
     const startBoth = (reason: RegExp) =>
@@ -97,7 +97,7 @@ t.test('an initial member that starts late still joins', async (t) => {
 t.test('with --remote-restore a lost member stays reachable, but only for administrators', async (t) => {
   const cluster = new EtcdCluster(4, { remoteRestore: true, waitForMembers: true });
   await cluster.run(async () => {
-    await started(cluster);
+    await startWithData(cluster);
     await loseDisk(cluster, 'a');
     const telemetry = silentTelemetry(cluster.simulation.world('a'), 'etcd-raft', 'a');
     const steps = t.capture(telemetry.tracer, 'step');
@@ -133,7 +133,7 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
 t.test('a fenced member does not start, and only the latest restore can install its snapshot', async (t) => {
   const cluster = new EtcdCluster(5);
   await cluster.run(async () => {
-    await started(cluster);
+    await startWithData(cluster);
     await stageEverywhere(cluster, 'first');
     await folderOf(cluster, 'a').fence('first');
     cluster.crash('a');
@@ -151,11 +151,11 @@ t.test('a fenced member does not start, and only the latest restore can install 
 async function mistakesAfterRestore(revision: number): Promise<string[]> {
   const cluster = new EtcdCluster(6, { waitForMembers: true });
   return cluster.run(async () => {
-    await started(cluster);
+    await startWithData(cluster);
     await stageEverywhere(cluster, 'x');
     const client = cluster.client('apiserver');
     const watch = client.watch({ key: bytes('lost'), startRevision: 1 });
-    const ending = (async () => {
+    const watchError = (async () => {
       for await (const _response of watch);
     })().catch((error: unknown) => (error instanceof StoreError ? error.code : error));
     await write(cluster, 'kept');
@@ -173,7 +173,7 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
       'a revision repeats': next <= seen,
       'the revision of a key goes back': (kept?.modRevision ?? 0) <= seen,
       'the watcher keeps a key that is gone':
-        (await Promise.race([ending, cluster.wait(5_000)])) !== 'compacted',
+        (await Promise.race([watchError, cluster.wait(5_000)])) !== 'compacted',
     };
     await client.close();
     return Object.entries(mistakes).flatMap(([mistake, isMade]) => (isMade ? [mistake] : []));

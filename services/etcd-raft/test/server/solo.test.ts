@@ -11,14 +11,14 @@ const put = (key: string, value = '') => ({ type: 'put', key: bytes(key), value:
 const write = (store: Store, ...operations: ReturnType<typeof put>[]) =>
   store.txn({ compare: [], success: operations, failure: [] });
 
-function opened(t: Test): Store {
+function openStore(t: Test): Store {
   const world = createRealWorld({ host: 'solo' });
   const store = openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));
   t.teardown(() => store.close());
   return store;
 }
 
-async function code(call: Promise<unknown>): Promise<string> {
+async function errorCodeOf(call: Promise<unknown>): Promise<string> {
   try {
     await call;
     return 'none';
@@ -29,12 +29,12 @@ async function code(call: Promise<unknown>): Promise<string> {
 }
 
 t.test('a new store is empty at revision 1; a resolved transaction is visible', async (t) => {
-  const store = opened(t);
+  const store = openStore(t);
   const { header, kvs } = await store.range(all);
   t.equal(header.revision, 1);
   t.strictSame(kvs, []);
-  const made = await write(store, put('b', '1'), put('c', '2'));
-  t.equal(made.header.revision, 2);
+  const response = await write(store, put('b', '1'), put('c', '2'));
+  t.equal(response.header.revision, 2);
   const found = await store.range(all);
   t.strictSame(
     found.kvs.map(({ key, value, modRevision }) => [textOf(key), textOf(value), modRevision]),
@@ -43,13 +43,13 @@ t.test('a new store is empty at revision 1; a resolved transaction is visible', 
       ['c', '2', 2],
     ],
   );
-  const taken = { key: bytes('b'), target: 'createRevision', result: 'equal', number: 0 } as const;
-  t.equal((await store.txn({ compare: [taken], success: [put('b')], failure: [] })).succeeded, false);
+  const isAbsent = { key: bytes('b'), target: 'createRevision', result: 'equal', number: 0 } as const;
+  t.equal((await store.txn({ compare: [isAbsent], success: [put('b')], failure: [] })).succeeded, false);
   t.equal((await store.status()).role, 'leader');
 });
 
 t.test('a watch delivers all events from a revision on in order, also to a slow reader', async (t) => {
-  const store = opened(t);
+  const store = openStore(t);
   await write(store, put('b', '0'));
   const watch = store.watch({ ...all, startRevision: 2 });
   const big = 'x'.repeat(400 * 1024);
@@ -66,7 +66,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
 });
 
 t.test('a watch without a start revision first reports the current one, and reports progress', async (t) => {
-  const store = opened(t);
+  const store = openStore(t);
   await write(store, put('b'));
   const watch = store.watch({ ...all, progressNotify: true });
   const responses = watch[Symbol.asyncIterator]();
@@ -80,17 +80,17 @@ t.test('a watch without a start revision first reports the current one, and repo
 });
 
 t.test('compacted revisions are refused, for reads and watches', async (t) => {
-  const store = opened(t);
+  const store = openStore(t);
   for (const value of ['1', '2', '3']) await write(store, put('b', value));
   await store.compact(3, { physical: true });
-  t.equal(await code(store.range({ ...all, revision: 2 })), 'compacted');
+  t.equal(await errorCodeOf(store.range({ ...all, revision: 2 })), 'compacted');
   const watch = store.watch({ ...all, startRevision: 2 });
-  t.equal(await code(watch[Symbol.asyncIterator]().next()), 'compacted');
+  t.equal(await errorCodeOf(watch[Symbol.asyncIterator]().next()), 'compacted');
   t.equal((await store.range({ ...all, revision: 3 })).kvs.length, 1);
 });
 
 t.test('leases are granted, renewed and revoked with their keys', async (t) => {
-  const store = opened(t);
+  const store = openStore(t);
   const { id } = await store.leaseGrant({ id: 0n, ttl: 60 });
   await store.txn({ compare: [], success: [{ ...put('b'), lease: id }], failure: [] });
   t.equal((await store.leaseKeepAlive(id)).ttl, 60);
@@ -100,15 +100,15 @@ t.test('leases are granted, renewed and revoked with their keys', async (t) => {
 });
 
 t.test('two clusters are independent; a closed one refuses calls, and its watches end', async (t) => {
-  const [first, second] = [opened(t), opened(t)];
+  const [first, second] = [openStore(t), openStore(t)];
   await write(first, put('b'));
   t.strictSame((await second.range(all)).kvs, []);
   const next = first.watch(all)[Symbol.asyncIterator]();
   await next.next();
-  const finished = code(next.next());
+  const finished = errorCodeOf(next.next());
   await first.close();
   await first.close();
   t.equal(await finished, 'unavailable');
-  t.not(await code(write(first, put('c'))), 'none');
+  t.not(await errorCodeOf(write(first, put('c'))), 'none');
   t.equal((await write(second, put('c'))).header.revision, 2);
 });

@@ -24,7 +24,7 @@ const heartbeat = (to: string, round: number): RaftMessage => ({
 });
 
 /** Records messages with their receiver and time, in ms. `c` is not needed for a majority. */
-function listen() {
+function setUp() {
   const simulation = createSimulation({ seed: 1 });
   const sent: string[] = [];
   const send = (message: RaftMessage) => {
@@ -43,13 +43,13 @@ function listen() {
 }
 
 t.test('a single write is sent to all followers immediately', async (t) => {
-  const { spares, until } = listen();
+  const { spares, until } = setUp();
   for (const to of ['b', 'c']) spares.send(append(to, 1));
   t.same(await until(1), ['b: entries 1 after 0, commit 0 at 0', 'c: entries 1 after 0, commit 0 at 0']);
 });
 
 t.test('a spare follower gets consecutive writes together, a moment later', async (t) => {
-  const { spares, until } = listen();
+  const { spares, until } = setUp();
   for (const index of [1, 2, 3, 4]) spares.send(append('c', index));
   spares.send(append('b', 4));
   t.same(await until(1), ['c: entries 1 after 0, commit 0 at 0', 'b: entries 4 after 3, commit 3 at 0']);
@@ -57,7 +57,7 @@ t.test('a spare follower gets consecutive writes together, a moment later', asyn
 });
 
 t.test('of consecutive heartbeats only the last is sent, in its place among the entries', async (t) => {
-  const { spares, until } = listen();
+  const { spares, until } = setUp();
   for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
   spares.send(append('c', 1));
   for (const round of [4, 5]) spares.send(heartbeat('c', round));
@@ -70,7 +70,7 @@ t.test('of consecutive heartbeats only the last is sent, in its place among the 
 });
 
 t.test('urgent messages stay in order, and large messages are sent without delay', async (t) => {
-  const { spares, until } = listen();
+  const { spares, until } = setUp();
   spares.send(append('c', 1));
   spares.send(append('c', 2));
   spares.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });

@@ -18,11 +18,11 @@ function stores(): { readonly auth: AuthStore; readonly reopened: () => AuthStor
   return { auth: open(), reopened: open };
 }
 
-function as(auth: AuthStore, user: string): Principal {
+function principalOf(auth: AuthStore, user: string): Principal {
   return { user, authRevision: auth.revision, internal: false };
 }
 
-function withRoot(auth: AuthStore): void {
+function addRoot(auth: AuthStore): void {
   auth.apply({ type: 'userAdd', user: 'root', passwordHash: '' });
   auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
 }
@@ -48,25 +48,25 @@ t.test("invalid requests are refused with etcd's error messages, and change noth
   auth.apply({ type: 'userAdd', user: 'a', passwordHash: '' });
   auth.apply({ type: 'roleAdd', role: 'r' });
   const { revision } = auth;
-  const text = (operation: Parameters<AuthStore['apply']>[0]) => auth.apply(operation)?.message;
-  t.equal(text({ type: 'userAdd', user: '', passwordHash: '' }), 'etcdserver: user name is empty');
-  t.equal(text({ type: 'userAdd', user: 'a', passwordHash: '' }), 'etcdserver: user name already exists');
-  t.equal(text({ type: 'userDelete', user: 'b' }), 'etcdserver: user name not found');
-  t.equal(text({ type: 'userGrantRole', user: 'a', role: 'x' }), 'etcdserver: role name not found');
+  const errorOf = (operation: Parameters<AuthStore['apply']>[0]) => auth.apply(operation)?.message;
+  t.equal(errorOf({ type: 'userAdd', user: '', passwordHash: '' }), 'etcdserver: user name is empty');
+  t.equal(errorOf({ type: 'userAdd', user: 'a', passwordHash: '' }), 'etcdserver: user name already exists');
+  t.equal(errorOf({ type: 'userDelete', user: 'b' }), 'etcdserver: user name not found');
+  t.equal(errorOf({ type: 'userGrantRole', user: 'a', role: 'x' }), 'etcdserver: role name not found');
   t.equal(
-    text({ type: 'userRevokeRole', user: 'a', role: 'r' }),
+    errorOf({ type: 'userRevokeRole', user: 'a', role: 'r' }),
     'etcdserver: role is not granted to the user',
   );
-  t.equal(text({ type: 'roleAdd', role: '' }), 'etcdserver: role name is empty');
-  t.equal(text({ type: 'roleAdd', role: 'r' }), 'etcdserver: role name already exists');
-  t.equal(text({ type: 'roleDelete', role: 'x' }), 'etcdserver: role name not found');
+  t.equal(errorOf({ type: 'roleAdd', role: '' }), 'etcdserver: role name is empty');
+  t.equal(errorOf({ type: 'roleAdd', role: 'r' }), 'etcdserver: role name already exists');
+  t.equal(errorOf({ type: 'roleDelete', role: 'x' }), 'etcdserver: role name not found');
   t.equal(
-    text({ type: 'roleRevokePermission', role: 'r', key: key('k') }),
+    errorOf({ type: 'roleRevokePermission', role: 'r', key: key('k') }),
     'etcdserver: permission is not granted to the role',
   );
   const backwards = { type: 'read', key: key('b'), rangeEnd: key('a') } as const;
   t.equal(
-    text({ type: 'roleGrantPermission', role: 'r', permission: backwards }),
+    errorOf({ type: 'roleGrantPermission', role: 'r', permission: backwards }),
     'etcdserver: invalid auth management',
   );
   t.equal(auth.revision, revision);
@@ -74,7 +74,7 @@ t.test("invalid requests are refused with etcd's error messages, and change noth
 
 t.test('permissions apply to the granted ranges until they are revoked, also after a restart', async (t) => {
   const { auth, reopened } = stores();
-  withRoot(auth);
+  addRoot(auth);
   auth.apply({ type: 'roleAdd', role: 'app' });
   const permission = { type: 'readWrite', key: key('app/'), rangeEnd: key('app0') } as const;
   auth.apply({ type: 'roleGrantPermission', role: 'app', permission });
@@ -83,7 +83,7 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
   auth.apply({ type: 'userGrantRole', user: 'alice', role: 'app' });
   auth.apply({ type: 'enable', tokenKey });
   for (const store of [auth, reopened()]) {
-    const alice = as(store, 'alice');
+    const alice = principalOf(store, 'alice');
     t.equal(store.checkRange(alice, { key: key('app/1') }, 'write'), undefined);
     t.equal(store.checkRange(alice, { key: key('app/'), rangeEnd: key('app0') }, 'read'), undefined);
     t.equal(
@@ -96,14 +96,17 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
       'etcdserver: permission denied',
     );
     t.equal(store.checkAdmin(alice)?.code, 'permissionDenied');
-    t.equal(store.checkAdmin(as(store, 'root')), undefined);
-    t.equal(store.checkRange(as(store, 'root'), { key: key('z') }, 'write'), undefined);
-    t.equal(store.checkRange(as(store, 'bob'), { key: key('app/1') }, 'read')?.code, 'permissionDenied');
+    t.equal(store.checkAdmin(principalOf(store, 'root')), undefined);
+    t.equal(store.checkRange(principalOf(store, 'root'), { key: key('z') }, 'write'), undefined);
+    t.equal(
+      store.checkRange(principalOf(store, 'bob'), { key: key('app/1') }, 'read')?.code,
+      'permissionDenied',
+    );
     const nobody = { user: undefined, authRevision: store.revision, internal: false };
     t.equal(store.checkUser(nobody)?.message, 'etcdserver: user name is empty');
     t.equal(store.checkUser({ ...nobody, internal: true }), undefined);
   }
-  const before = as(auth, 'alice');
+  const before = principalOf(auth, 'alice');
   auth.apply({
     type: 'roleRevokePermission',
     role: 'app',
@@ -114,7 +117,10 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
     auth.checkRange(before, { key: key('app/1') }, 'read')?.message,
     'etcdserver: revision of auth store is old',
   );
-  t.equal(auth.checkRange(as(auth, 'alice'), { key: key('app/1') }, 'read')?.code, 'permissionDenied');
+  t.equal(
+    auth.checkRange(principalOf(auth, 'alice'), { key: key('app/1') }, 'read')?.code,
+    'permissionDenied',
+  );
   auth.apply({ type: 'roleDelete', role: 'app' });
   t.same(auth.user('alice')?.roles, []);
 });
@@ -132,12 +138,12 @@ t.test('adjacent permission ranges cover a request that spans both; ranges with 
 
 t.test('a token identifies its user at any member until it expires or is revoked', async (t) => {
   const { auth, reopened } = stores();
-  withRoot(auth);
+  addRoot(auth);
   auth.apply({ type: 'userAdd', user: 'älice.x', passwordHash: 'one' });
   auth.apply({ type: 'enable', tokenKey });
   const token = new Tokens(auth).issue('älice.x', 1_000);
-  const elsewhere = reopened();
-  const tokens = new Tokens(elsewhere);
+  const otherMember = reopened();
+  const tokens = new Tokens(otherMember);
   t.equal(tokens.verify(token, 1_000), 'älice.x');
   t.equal(tokens.verify(token, 1_000 + tokenTtlMs), undefined);
   t.equal(tokens.verify(`${token}x`, 1_000), undefined);
@@ -146,24 +152,24 @@ t.test('a token identifies its user at any member until it expires or is revoked
     undefined,
   );
   t.equal(tokens.verify('nonsense', 1_000), undefined);
-  elsewhere.apply({ type: 'userChangePassword', user: 'älice.x', passwordHash: 'two' });
+  otherMember.apply({ type: 'userChangePassword', user: 'älice.x', passwordHash: 'two' });
   t.equal(tokens.verify(token, 1_000), undefined);
   const root = tokens.issue('root', 1_000);
   t.equal(tokens.verify(root, 1_000), 'root');
-  elsewhere.apply({ type: 'disable' });
-  elsewhere.apply({ type: 'enable', tokenKey: new Uint8Array(32).fill(8) });
+  otherMember.apply({ type: 'disable' });
+  otherMember.apply({ type: 'enable', tokenKey: new Uint8Array(32).fill(8) });
   t.equal(tokens.verify(root, 1_000), undefined);
 });
 
 t.test('a token is valid while it is used, however many others exist', async (t) => {
   const { auth } = stores();
-  withRoot(auth);
+  addRoot(auth);
   auth.apply({ type: 'enable', tokenKey });
   const tokens = new Tokens(auth);
   const [used, unused] = [tokens.issue('root', 0), tokens.issue('root', 1)];
-  const oftenMs = tokenTtlMs - 1_000;
+  const useIntervalMs = tokenTtlMs - 1_000;
   t.equal(tokens.verify(unused, 1), 'root');
-  for (let nowMs = 0; nowMs < 4 * tokenTtlMs; nowMs += oftenMs) {
+  for (let nowMs = 0; nowMs < 4 * tokenTtlMs; nowMs += useIntervalMs) {
     for (let other = 0; other < 600; other += 1) tokens.verify(tokens.issue('root', nowMs + other), nowMs);
     t.equal(tokens.verify(used, nowMs), 'root');
   }
@@ -182,10 +188,10 @@ t.test('a password matches only its own hash, and a missing hash matches nothing
 
 t.test('logins wait in a limited queue, and cancelled ones are not hashed', async (t) => {
   const hasher = createPasswordHasher();
-  const gone = new AbortController();
-  const logins = Array.from({ length: 150 }, () => hasher.matches('secret', '', gone.signal));
+  const cancellation = new AbortController();
+  const logins = Array.from({ length: 150 }, () => hasher.matches('secret', '', cancellation.signal));
   await t.rejects(hasher.matches('secret', ''), { code: 'tooManyRequests' });
-  gone.abort();
+  cancellation.abort();
   const completed = (await Promise.allSettled(logins)).filter(({ status }) => status === 'fulfilled');
   t.equal(completed.length, 2, 'only the logins that were already being hashed finish');
   t.equal(await hasher.matches('secret', ''), false);

@@ -4,14 +4,14 @@ import { Lessor, leaseLimits } from '../../src/state/lessor.js';
 
 const key = (text: string) => Buffer.from(text);
 
-function lessor(meta = new MetaMap()): Lessor {
-  const made = new Lessor(() => meta);
-  made.load();
-  return made;
+function createLessor(meta = new MetaMap()): Lessor {
+  const leases = new Lessor(() => meta);
+  leases.load();
+  return leases;
 }
 
 t.test('a lease is granted once, within bounds, and returns its keys in order', async (t) => {
-  const leases = lessor();
+  const leases = createLessor();
   t.equal(leases.grant(7n, 60, 0), undefined);
   t.equal(leases.grant(7n, 60, 0)?.message, 'etcdserver: lease already exists');
   t.equal(leases.grant(8n, leaseLimits.ttlMax + 1, 0)?.message, 'etcdserver: too large lease TTL');
@@ -25,11 +25,11 @@ t.test('a lease is granted once, within bounds, and returns its keys in order', 
 
 t.test('leases and checkpoints survive a restart, and only the leader expires leases', async (t) => {
   const meta = new MetaMap();
-  const before = lessor(meta);
+  const before = createLessor(meta);
   before.grant(0x7fffffffffffffffn, 600, 0);
   before.grant(2n, 5, 0);
   before.checkpoint([{ id: 0x7fffffffffffffffn, remainingTtl: 200 }], 0);
-  const after = lessor(meta);
+  const after = createLessor(meta);
   t.same(after.ids(), [2n, 0x7fffffffffffffffn]);
   t.match(after.get(0x7fffffffffffffffn), { ttl: 600, remainingTtl: 200 });
   t.same(after.takeExpired(1e12), []);
@@ -43,7 +43,7 @@ t.test('leases and checkpoints survive a restart, and only the leader expires le
 });
 
 t.test('a renewal counts from now, fails after expiry, and needs its checkpoint cleared', async (t) => {
-  const leases = lessor();
+  const leases = createLessor();
   leases.promote(0, 500);
   leases.grant(1n, 10, 0);
   t.same(leases.renew(1n, 9_999), { ttl: 10 });
@@ -60,7 +60,7 @@ t.test('a renewal counts from now, fails after expiry, and needs its checkpoint 
 });
 
 t.test('only leases longer than the interval are checkpointed, once per interval', async (t) => {
-  const leases = lessor();
+  const leases = createLessor();
   leases.promote(0, 0);
   leases.grant(1n, 300, 0);
   leases.grant(2n, 1_000, 0);
@@ -72,7 +72,7 @@ t.test('only leases longer than the interval are checkpointed, once per interval
 });
 
 t.test('leases expire in order, a limited number at a time, also after renewals', async (t) => {
-  const leases = lessor();
+  const leases = createLessor();
   leases.promote(0, 0);
   for (let id = 1n; id <= 1_200n; id += 1n) leases.grant(id, 2 + (Number(id) % 7), 0);
   for (let id = 1n; id <= 600n; id += 1n) leases.renew(id, 1_000);

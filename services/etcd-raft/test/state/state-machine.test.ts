@@ -9,10 +9,10 @@ import { LmdbBackend } from '../../src/mvcc/lmdb-backend.adapter.js';
 import { MemoryBackend } from '../../src/mvcc/memory-backend.js';
 import { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { type Command, encodeEntry, type Origin } from '../../src/state/entry.js';
-import { encodeMemberFacts, initialMemberId } from '../../src/state/members.js';
+import { encodeMemberInfo, initialMemberId } from '../../src/state/members.js';
 import { StoreState } from '../../src/state/state-machine.js';
 
-const nobody: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: false };
+const anonymous: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: false };
 const timers = {
   setImmediate: (callback: () => void) => {
     const immediate = setImmediate(callback);
@@ -22,7 +22,7 @@ const timers = {
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const ids = ['a', 'b', 'c'].map((name) => initialMemberId('token', name, [`https://${name}:1`])).sort();
 const configuration: Configuration = { voters: ids, votersOutgoing: [], learners: [] };
-const facts = encodeMemberFacts(
+const memberInfo = encodeMemberInfo(
   ids.map((id, at) => ({ id, name: `m${at}`, peerUrls: [`https://m${at}:1`] })),
 );
 
@@ -87,14 +87,14 @@ function commandsOf(seed: number, count: number): readonly Command[] {
   return Array.from({ length: count }, (_, at) => randomCommand(at));
 }
 
-function begin(state: StoreState): void {
-  state.applyConfiguration(1, configuration, facts);
+function bootstrap(state: StoreState): void {
+  state.applyConfiguration(1, configuration, memberInfo);
   state.finishBatch(1);
 }
 
 function applyAll(state: StoreState, commands: readonly Command[], from: number, batch: number): void {
   commands.forEach((command, at) => {
-    state.apply(from + at, encodeEntry(command, nobody));
+    state.apply(from + at, encodeEntry(command, anonymous));
     if (at % batch === batch - 1 || at === commands.length - 1) state.finishBatch(from + at);
   });
 }
@@ -102,23 +102,24 @@ function applyAll(state: StoreState, commands: readonly Command[], from: number,
 t.test('the same entries result in the same state, in any batches, and after a snapshot', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const commands = commandsOf(seed * 7_919, 300);
-    const straight = open();
-    begin(straight);
-    applyAll(straight, commands, 2, 300);
+    const uninterrupted = open();
+    bootstrap(uninterrupted);
+    applyAll(uninterrupted, commands, 2, 300);
     const interrupted = open();
-    begin(interrupted);
+    bootstrap(interrupted);
     applyAll(interrupted, commands.slice(0, 150), 2, 7);
     const chunks = [...interrupted.snapshot()].map((chunk) => new Uint8Array(chunk));
     const restored = open();
     // The restore must remove everything that the target contained.
-    begin(restored);
+    bootstrap(restored);
     applyAll(restored, commandsOf(seed, 50), 2, 10);
     await restored.restore(chunks);
     t.equal(restored.fingerprint(), interrupted.fingerprint());
     t.same(restored.members.configuration, configuration);
     applyAll(restored, commands.slice(150), 152, 3);
-    t.equal(restored.fingerprint(), straight.fingerprint());
-    for (const id of straight.lessor.ids()) t.same(restored.lessor.keys(id), straight.lessor.keys(id));
+    t.equal(restored.fingerprint(), uninterrupted.fingerprint());
+    for (const id of uninterrupted.lessor.ids())
+      t.same(restored.lessor.keys(id), uninterrupted.lessor.keys(id));
   }
 });
 
@@ -129,29 +130,29 @@ t.test('the state on disk has an index, and the configuration at that index', as
   const commands = commandsOf(77, 200);
   const state = open(new LmdbBackend({ path }));
   t.equal(state.durable, undefined, 'nothing is durable yet');
-  begin(state);
+  bootstrap(state);
   applyAll(state, commands, 2, 20);
   const voters = ids.slice(0, 2);
   state.applyConfiguration(202, { ...configuration, voters }, new Uint8Array(0));
   state.finishBatch(202);
   const before = state.fingerprint();
   await state.store.close('over');
-  const again = open(new LmdbBackend({ path }));
-  t.same(again.durable, { index: 202, configuration: { ...configuration, voters } });
-  t.equal(again.appliedIndex, 202);
-  t.equal(again.fingerprint(), before);
-  t.same(again.lessor.ids(), state.lessor.ids());
-  for (const id of state.lessor.ids()) t.same(again.lessor.keys(id), state.lessor.keys(id));
-  t.equal(again.members.list.length, 2);
-  t.ok(again.members.wasRemoved(ids[2] ?? ''));
-  await again.store.close('over');
+  const reopened = open(new LmdbBackend({ path }));
+  t.same(reopened.durable, { index: 202, configuration: { ...configuration, voters } });
+  t.equal(reopened.appliedIndex, 202);
+  t.equal(reopened.fingerprint(), before);
+  t.same(reopened.lessor.ids(), state.lessor.ids());
+  for (const id of state.lessor.ids()) t.same(reopened.lessor.keys(id), state.lessor.keys(id));
+  t.equal(reopened.members.list.length, 2);
+  t.ok(reopened.members.wasRemoved(ids[2] ?? ''));
+  await reopened.store.close('over');
 });
 
 t.test('alarms block the affected operations, and are replicated', async (t) => {
   const state = open();
-  begin(state);
+  bootstrap(state);
   const run = (index: number, command: Command) => {
-    const result = state.apply(index, encodeEntry(command, nobody));
+    const result = state.apply(index, encodeEntry(command, anonymous));
     state.finishBatch(index);
     return result.type === 'refused' ? result.error.message : result.type;
   };

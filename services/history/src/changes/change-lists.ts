@@ -1,29 +1,29 @@
-import { inOrder } from '@kubelab/history/change-order';
+import { sortChanges } from '@kubelab/history/change-order';
 import type { Change, ChangeList, DifferenceList, RolloutList } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
-import { numberIn, periodIn, textIn } from '../request-fields.js';
+import { readNumber, readPeriod, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
 import { type ChangeLog, type ChangeSearch, tags } from './change-log.js';
-import { limitIn, positionIn, positionText, revisionIn, textsIn } from './fields.js';
+import { positionText, readLimit, readPosition, readRevision, readStrings } from './fields.js';
 import { Latest } from './latest.js';
-import { visibility } from './permissions.js';
+import { createAccessCheck } from './permissions.js';
 
 const changesMax = 2_000;
 const differencesMax = 10_000;
-const withoutMax = 100;
+const excludedResourcesMax = 100;
 
 export async function listChanges(log: ChangeLog, gaps: Gaps, query: Query): Promise<ChangeList> {
   const { fields } = query;
   const { position, oldestMs } = log.log;
-  const search = { after: positionIn(fields), afterRevision: numberIn(fields, 'afterRevision') };
+  const search = { after: readPosition(fields), afterRevision: readNumber(fields, 'afterRevision') };
   const { changes, more } = await latestChanges(log, query, search);
   return {
     changes,
     more,
     position: positionText(position),
     oldestMs,
-    gaps: await gaps.find(periodIn(fields), ({ lane }) => lane === 'changes'),
+    gaps: await gaps.find(readPeriod(fields), ({ lane }) => lane === 'changes'),
   };
 }
 
@@ -42,23 +42,23 @@ export async function listRollouts(log: ChangeLog, query: Query): Promise<Rollou
 }
 
 export async function listDifferences(log: ChangeLog, query: Query): Promise<DifferenceList> {
-  const [from, to] = [revisionIn(query.fields, 'from'), revisionIn(query.fields, 'to')];
+  const [from, to] = [readRevision(query.fields, 'from'), readRevision(query.fields, 'to')];
   const search = { afterRevision: Math.min(from, to), untilRevision: Math.max(from, to) };
-  const ends = new Map<string, { first: Change; last: Change }>();
-  for await (const change of matching(log, query, search)) {
+  const firstAndLast = new Map<string, { first: Change; last: Change }>();
+  for await (const change of matchingChanges(log, query, search)) {
     const key = `${change.group}/${change.resource}/${change.namespace}/${change.name}`;
-    const { first, last } = ends.get(key) ?? { first: change, last: change };
-    ends.set(key, {
+    const { first, last } = firstAndLast.get(key) ?? { first: change, last: change };
+    firstAndLast.set(key, {
       first: change.revision < first.revision ? change : first,
       last: change.revision > last.revision ? change : last,
     });
-    if (ends.size > differencesMax)
+    if (firstAndLast.size > differencesMax)
       throw new WireError(
         'resourceExhausted',
         `more than ${differencesMax} objects have changed: choose a namespace or an object`,
       );
   }
-  const differences = [...ends]
+  const differences = [...firstAndLast]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, { first, last }]): DifferenceList['differences'] => {
       const { group, resource, namespace, name } = last;
@@ -78,35 +78,42 @@ async function latestChanges(
   search: Partial<ChangeSearch>,
   isWanted?: (change: Change) => boolean,
 ): Promise<Pick<ChangeList, 'changes' | 'more'>> {
-  const latest = new Latest<Change>(limitIn(query.fields, changesMax));
-  for await (const change of matching(log, query, { ...search, cutoffMs: () => latest.cutoffMs }, isWanted))
+  const latest = new Latest<Change>(readLimit(query.fields, changesMax));
+  for await (const change of matchingChanges(
+    log,
+    query,
+    { ...search, cutoffMs: () => latest.cutoffMs },
+    isWanted,
+  ))
     latest.add(change, change.timeMs, JSON.stringify(change).length);
-  return { changes: inOrder(latest.finish()), more: latest.more };
+  return { changes: sortChanges(latest.finish()), more: latest.more };
 }
 
 /** Yields the changes that match the fields of a ChangeQuery, and that the reader may see. */
-async function* matching(
+async function* matchingChanges(
   log: ChangeLog,
   { fields, reader, signal }: Query,
   search: Partial<ChangeSearch>,
   isWanted: (change: Change) => boolean = () => true,
 ): AsyncGenerator<Change> {
   const names = ['group', 'resource', 'namespace', 'name', 'kind'] as const;
-  const [group, resource, namespace, name, kind] = names.map((field) => textIn(fields, field));
+  const [group, resource, namespace, name, kind] = names.map((field) => readString(fields, field));
   const requested = { group, resource, namespace, name, kind };
-  const without = textsIn(fields, 'without', withoutMax);
-  const isVisible = await visibility(reader, requested);
+  const excludedResources = readStrings(fields, 'without', excludedResourcesMax);
+  const isVisible = await createAccessCheck(reader, requested);
   const requiredTags = [
     tags.change,
     name ? tags.name(name) : [],
     resource ? tags.resource(resource) : [],
     namespace ? tags.namespace(namespace) : [],
   ].flat();
-  const filter = { requiredTags, byPeople: fields.byPeople === true, ...periodIn(fields) };
+  const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };
   for await (const { change } of log.search({ signal, ...filter, ...search })) {
     if (change.heartbeats !== undefined || !isWanted(change)) continue;
     if (names.some((field) => (requested[field] ?? change[field]) !== change[field])) continue;
-    if (without.includes(change.group === '' ? change.resource : `${change.resource}.${change.group}`))
+    if (
+      excludedResources.includes(change.group === '' ? change.resource : `${change.resource}.${change.group}`)
+    )
       continue;
     if (await isVisible(change)) yield change;
   }

@@ -51,7 +51,7 @@ const objectField = ',"object":';
 /** Stores the lane `changes` of the apiservers. */
 export class ChangeLog implements LaneSink {
   readonly log: TaggedLog<ChangeHead>;
-  readonly #followers: ((found: FoundChange) => void)[] = [];
+  readonly #listeners: ((found: FoundChange) => void)[] = [];
 
   constructor(log: TaggedLog<ChangeHead>) {
     this.log = log;
@@ -62,8 +62,8 @@ export class ChangeLog implements LaneSink {
   }
 
   /** Reports each change once it is stored. */
-  follow(follower: (found: FoundChange) => void): void {
-    this.#followers.push(follower);
+  follow(listener: (found: FoundChange) => void): void {
+    this.#listeners.push(listener);
   }
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
@@ -79,7 +79,7 @@ export class ChangeLog implements LaneSink {
       tags: tagHashes(found.flatMap(tagsOf)),
     };
     await this.log.append(head, body);
-    for (const follower of this.#followers) found.forEach(follower);
+    for (const listener of this.#listeners) found.forEach(listener);
   }
 
   /**
@@ -122,14 +122,14 @@ export function isEvent({ group, resource }: Change): boolean {
 }
 
 /** Returns the object that an Event is about. */
-export function subjectOf({ object }: ChangeRecord): Readonly<Record<string, unknown>> {
+export function involvedObjectOf({ object }: ChangeRecord): Readonly<Record<string, unknown>> {
   return propertiesOf(object?.involvedObject);
 }
 
 function tagsOf(found: FoundChange): string[] {
   const { change } = found;
   if (change.heartbeats !== undefined) return [tags.name(change.name)];
-  const { uid, name } = isEvent(change) ? subjectOf(recordOf(found)) : {};
+  const { uid, name } = isEvent(change) ? involvedObjectOf(recordOf(found)) : {};
   return [
     tags.change,
     tags.name(change.name),

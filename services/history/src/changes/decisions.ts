@@ -1,8 +1,8 @@
 import type { LaneSink, Recorder, RecorderContext } from '../recorder.js';
-import { textIn } from '../request-fields.js';
+import { readString } from '../request-fields.js';
 import { linesOf, splitLines, type TaggedHead, TaggedLog, tagHashes } from './tagged-log.js';
 
-const share = 0.005;
+const diskShare = 0.005;
 
 /** A line of the lane `decisions`: a pod's uid, and the scheduler's DecisionRecord that placed it. */
 interface Placement {
@@ -14,7 +14,7 @@ const parse = (line: string): Placement => JSON.parse(line);
 
 /** Keeps the schedulers' decisions. `history.decision { uid }` returns `{ decision }`, or else `{}`. */
 export async function recordDecisions({ world, folder }: RecorderContext): Promise<Recorder> {
-  const log = new TaggedLog(world, await folder.openLog<TaggedHead>('decisions', share));
+  const log = new TaggedLog(world, await folder.openLog<TaggedHead>('decisions', diskShare));
   const decisions: LaneSink = {
     cursor: (source) => log.cursor(source),
     append: (head, body) => {
@@ -27,7 +27,7 @@ export async function recordDecisions({ world, folder }: RecorderContext): Promi
     methods: {
       decision: async ({ fields, reader, signal }) => {
         reader.requireOperator('the decisions of schedulers');
-        const uid = textIn(fields, 'uid') ?? '';
+        const uid = readString(fields, 'uid') ?? '';
         for await (const block of log.search({ tags: [uid], signal })) {
           const placements = linesOf(block).map(parse);
           const found = placements.find((placement) => placement.uid === uid);

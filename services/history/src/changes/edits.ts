@@ -1,17 +1,17 @@
-import { inOrder } from '@kubelab/history/change-order';
-import type { ChangeRecord, Edit, EditList, ObjectPlace } from '@kubelab/history/changes';
+import { sortChanges } from '@kubelab/history/change-order';
+import type { ChangeRecord, Edit, EditList, ObjectLocation } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
-import { editsIn } from '../diagnosis/edits.js';
+import { toEdits } from '../diagnosis/edits.js';
 import type { Query } from '../recorder.js';
-import { textIn } from '../request-fields.js';
+import { readString } from '../request-fields.js';
 import { type ChangeLog, recordOf, tags } from './change-log.js';
 import { Latest } from './latest.js';
-import { visibility } from './permissions.js';
+import { createAccessCheck } from './permissions.js';
 
 const recordsMax = 5_000;
 
 /** Without a name, all objects of the collection. */
-type Place = Omit<ObjectPlace, 'name'> & { readonly name: string | undefined };
+type EditScope = Omit<ObjectLocation, 'name'> & { readonly name: string | undefined };
 
 export async function listEdits(
   log: ChangeLog,
@@ -19,22 +19,22 @@ export async function listEdits(
   nowMs: number,
 ): Promise<EditList> {
   const [group, resource, namespace, name] = ['group', 'resource', 'namespace', 'name'].map((field) =>
-    textIn(fields, field),
+    readString(fields, field),
   );
   if (group === undefined || !resource || namespace === undefined || name === '')
     throw new WireError('invalidArgument', 'expected { group, resource, namespace, name? }');
-  const place = { group, resource, namespace, name };
-  await visibility(reader, place);
-  return { edits: await findEdits(log, place, signal, nowMs) };
+  const scope = { group, resource, namespace, name };
+  await createAccessCheck(reader, scope);
+  return { edits: await findEdits(log, scope, signal, nowMs) };
 }
 
 export async function findEdits(
   log: ChangeLog,
-  place: Place,
+  scope: EditScope,
   signal: AbortSignal,
   nowMs: number,
 ): Promise<Edit[]> {
-  const { group, resource, namespace, name } = place;
+  const { group, resource, namespace, name } = scope;
   const latest = new Latest<ChangeRecord>(recordsMax);
   const tag = name === undefined ? tags.resource(resource) : tags.name(name);
   // The heartbeats of a Node have no other tag than its name.
@@ -45,5 +45,5 @@ export async function findEdits(
     if ((name ?? change.name) === change.name)
       latest.add(recordOf(found), change.timeMs, Buffer.byteLength(line));
   }
-  return editsIn(inOrder(latest.finish()), nowMs);
+  return toEdits(sortChanges(latest.finish()), nowMs);
 }

@@ -1,10 +1,10 @@
 import type { EventList } from '@kubelab/history/changes';
 import type { Query } from '../recorder.js';
-import { periodIn, textIn } from '../request-fields.js';
-import { type ChangeLog, isEvent, recordOf, subjectOf, tags } from './change-log.js';
-import { limitIn } from './fields.js';
+import { readPeriod, readString } from '../request-fields.js';
+import { type ChangeLog, involvedObjectOf, isEvent, recordOf, tags } from './change-log.js';
+import { readLimit } from './fields.js';
 import { Latest } from './latest.js';
-import { visibility } from './permissions.js';
+import { createAccessCheck } from './permissions.js';
 
 const eventsMax = 1_000;
 
@@ -13,20 +13,26 @@ const eventsMax = 1_000;
  * listed.
  */
 export async function listEvents(log: ChangeLog, { fields, reader, signal }: Query): Promise<EventList> {
-  const namespace = textIn(fields, 'namespace');
-  const about = { uid: textIn(fields, 'uid'), kind: textIn(fields, 'kind'), name: textIn(fields, 'name') };
-  const latest = new Latest<EventList['events'][number]>(limitIn(fields, eventsMax));
-  const isVisible = await visibility(reader, { group: '', resource: 'events', namespace });
-  const known = about.uid ?? about.name;
-  const tag = known === undefined ? tags.resource('events') : tags.about(known);
+  const namespace = readString(fields, 'namespace');
+  const objectFilter = {
+    uid: readString(fields, 'uid'),
+    kind: readString(fields, 'kind'),
+    name: readString(fields, 'name'),
+  };
+  const latest = new Latest<EventList['events'][number]>(readLimit(fields, eventsMax));
+  const isVisible = await createAccessCheck(reader, { group: '', resource: 'events', namespace });
+  const uidOrName = objectFilter.uid ?? objectFilter.name;
+  const tag = uidOrName === undefined ? tags.resource('events') : tags.about(uidOrName);
   const cutoffMs = () => latest.cutoffMs;
-  for await (const found of log.search({ ...periodIn(fields), tags: [tag], cutoffMs, signal })) {
+  for await (const found of log.search({ ...readPeriod(fields), tags: [tag], cutoffMs, signal })) {
     const { change, line } = found;
     if (!isEvent(change) || change.type === 'deleted') continue;
     if ((namespace ?? change.namespace) !== change.namespace) continue;
     const record = recordOf(found);
-    const subject = subjectOf(record);
-    if (Object.entries(about).some(([field, value]) => value !== undefined && subject[field] !== value))
+    const subject = involvedObjectOf(record);
+    if (
+      Object.entries(objectFilter).some(([field, value]) => value !== undefined && subject[field] !== value)
+    )
       continue;
     if (!(await isVisible(change))) continue;
     const { timeMs, uid } = change;

@@ -1,21 +1,21 @@
 import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
-import { numberIn, textIn } from '../request-fields.js';
+import { readNumber, readString } from '../request-fields.js';
 import type { Position } from './tagged-log.js';
 
 type Fields = Query['fields'];
 
-export function limitIn(fields: Fields, max: number): number {
-  return Math.max(1, numberIn(fields, 'limit', max) ?? max);
+export function readLimit(fields: Fields, max: number): number {
+  return Math.max(1, readNumber(fields, 'limit', max) ?? max);
 }
 
-export function revisionIn(fields: Fields, name: string): number {
+export function readRevision(fields: Fields, name: string): number {
   const value = fields[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value > 0) return value;
   throw new WireError('invalidArgument', `'${name}' must be an etcd revision (a positive integer)`);
 }
 
-export function textsIn(fields: Fields, name: string, countMax: number): string[] {
+export function readStrings(fields: Fields, name: string, countMax: number): string[] {
   const value = fields[name] ?? [];
   if (Array.isArray(value) && value.length <= countMax && value.every((item) => typeof item === 'string'))
     return value;
@@ -26,8 +26,8 @@ export function positionText({ segment, bytes }: Position): string {
   return `${segment}:${bytes}`;
 }
 
-export function positionIn(fields: Fields): Position | undefined {
-  const text = textIn(fields, 'after');
+export function readPosition(fields: Fields): Position | undefined {
+  const text = readString(fields, 'after');
   if (text === undefined) return undefined;
   const [, segment, bytes] = /^(\d{1,10}):(\d{1,10})$/.exec(text) ?? [];
   if (segment !== undefined) return { segment: Number(segment), bytes: Number(bytes) };

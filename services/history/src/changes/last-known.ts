@@ -5,9 +5,9 @@ import type { LastKnownObjects, LastKnownQuery } from '@kubelab/history/last-kno
 import { limits, WireError } from '@kubelab/wire';
 import { aborted } from '@kubelab/world';
 import type { Recorder, RecorderContext, Source } from '../recorder.js';
-import { textIn } from '../request-fields.js';
+import { readString } from '../request-fields.js';
 import { type ChangeLog, recordOf, tags } from './change-log.js';
-import { objectsIn, type Snapshot, Snapshots, withoutFieldSets } from './snapshots.js';
+import { decodeObjects, type Snapshot, Snapshots, withoutFieldSets } from './snapshots.js';
 
 const responseBytesMax = 6 * 2 ** 20;
 /** Writes that are further apart are ordered by time, because restoring a backup lowers the revision. */
@@ -20,7 +20,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
   const { sources, telemetry } = context;
   const snapshots = new Snapshots(context, api, changes);
   /** A connection is tested only after `quietMs` without a message. */
-  const heardMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
+  const lastContactMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
   let lostMs = 0;
   const following = sources.each(async (source) => {
     if (!isApiserver(source)) return;
@@ -28,7 +28,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
       if (event === 'refused') return;
       // An apiserver's last writes may be missing from its journal.
       snapshots.invalidate();
-      lostMs = Math.max(lostMs, heardMs(event === 'silent' ? limits.silenceMaxMs : 0));
+      lostMs = Math.max(lostMs, lastContactMs(event === 'silent' ? limits.silenceMaxMs : 0));
     });
     await aborted(source.over);
     stop();
@@ -39,7 +39,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
     methods: {
       objects: async ({ fields, reader, signal }): Promise<LastKnownObjects> => {
         const [group, resource, namespace] = ['group', 'resource', 'namespace'].map((field) =>
-          textIn(fields, field),
+          readString(fields, field),
         );
         if (group === undefined || !resource)
           throw new WireError('invalidArgument', 'expected { group, resource, namespace? }');
@@ -47,7 +47,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
         await reader.require({ verb: 'list', ...query });
         const snapshot = snapshots.get(query);
         const connected = sources.list().filter((source) => isApiserver(source) && source.client.connected);
-        const contactMs = Math.max(lostMs, ...connected.map(({ client }) => heardMs(client.silentMs)));
+        const contactMs = Math.max(lostMs, ...connected.map(({ client }) => lastContactMs(client.silentMs)));
         return {
           items: await replay(changes, snapshot, query, signal),
           asOfMs: contactMs || changes.log.newestMs,
@@ -103,7 +103,7 @@ async function replay(
       }),
     );
   }
-  for (const object of snapshot ? objectsIn(snapshot) : []) {
+  for (const object of snapshot ? decodeObjects(snapshot) : []) {
     if (!versions.has(keyOf(object)) && (!namespace || object.metadata.namespace === namespace)) add(object);
   }
   return [...objects].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object);

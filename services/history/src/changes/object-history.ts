@@ -1,30 +1,35 @@
-import { inOrder } from '@kubelab/history/change-order';
-import type { ChangeRecord, ObjectAtRevision, ObjectPlace, ObjectRevisions } from '@kubelab/history/changes';
+import { sortChanges } from '@kubelab/history/change-order';
+import type {
+  ChangeRecord,
+  ObjectAtRevision,
+  ObjectLocation,
+  ObjectRevisions,
+} from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Query } from '../recorder.js';
-import { periodIn, textIn } from '../request-fields.js';
+import { readPeriod, readString } from '../request-fields.js';
 import { type ChangeLog, recordOf, tags } from './change-log.js';
-import { limitIn, revisionIn } from './fields.js';
+import { readLimit, readRevision } from './fields.js';
 import { Latest } from './latest.js';
-import { requireObject } from './permissions.js';
+import { requireObjectAccess } from './permissions.js';
 
 const revisionsMax = 500;
 /**
  * The number of latest changes to compare. The clocks of apiservers may differ, so the latest time need not
  * belong to the latest revision.
  */
-const candidates = 4;
+const candidatesMax = 4;
 /** Limit of heartbeats that are read for one object. A Node has about 10,000 in a week. */
 const heartbeatsMax = 20_000;
 
 export function objectRevisions(log: ChangeLog, query: Query): Promise<ObjectRevisions> {
-  return latestRecords(log, query, { limit: limitIn(query.fields, revisionsMax) });
+  return latestRecords(log, query, { limit: readLimit(query.fields, revisionsMax) });
 }
 
 export async function objectAtRevision(log: ChangeLog, query: Query): Promise<ObjectAtRevision> {
-  const untilRevision = revisionIn(query.fields, 'revision');
-  const { records } = await latestRecords(log, query, { limit: candidates, untilRevision });
+  const untilRevision = readRevision(query.fields, 'revision');
+  const { records } = await latestRecords(log, query, { limit: candidatesMax, untilRevision });
   const record = records.findLast(({ heartbeats }) => heartbeats === undefined);
   if (record === undefined) return {};
   const { object, ...change } = record;
@@ -42,21 +47,24 @@ async function latestRecords(
   { fields, reader, signal }: Query,
   { limit, untilRevision }: { readonly limit: number; readonly untilRevision?: number },
 ): Promise<ObjectRevisions> {
-  const place = placeIn(fields);
-  await requireObject(reader, place);
+  const place = readObjectPlace(fields);
+  await requireObjectAccess(reader, place);
   const latest = new Latest<ChangeRecord>(limit);
   const heartbeats: ChangeRecord[] = [];
   const cutoffMs = () => latest.cutoffMs;
-  const search = { ...periodIn(fields), tags: [tags.name(place.name)], untilRevision, cutoffMs, signal };
+  const search = { ...readPeriod(fields), tags: [tags.name(place.name)], untilRevision, cutoffMs, signal };
   for await (const found of log.search(search)) {
     const { change, line } = found;
-    if (!isAt(change, place)) continue;
+    if (!isSameObject(change, place)) continue;
     if (change.heartbeats === undefined) latest.add(recordOf(found), change.timeMs, Buffer.byteLength(line));
     else if (heartbeats.length < heartbeatsMax) heartbeats.push(change);
   }
   const changes = latest.finish();
-  const between = heartbeats.filter(({ timeMs }) => timeMs >= (changes[0]?.timeMs ?? 0));
-  return { records: joinHeartbeats(inOrder([...changes, ...between])), hasOlder: latest.more > 0 };
+  const recentHeartbeats = heartbeats.filter(({ timeMs }) => timeMs >= (changes[0]?.timeMs ?? 0));
+  return {
+    records: joinHeartbeats(sortChanges([...changes, ...recentHeartbeats])),
+    hasOlder: latest.more > 0,
+  };
 }
 
 function joinHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
@@ -74,13 +82,13 @@ function joinHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
   return joined;
 }
 
-function isAt(a: ObjectPlace, b: ObjectPlace): boolean {
+function isSameObject(a: ObjectLocation, b: ObjectLocation): boolean {
   return a.name === b.name && a.namespace === b.namespace && a.resource === b.resource && a.group === b.group;
 }
 
-function placeIn(fields: Query['fields']): ObjectPlace {
+function readObjectPlace(fields: Query['fields']): ObjectLocation {
   const [group, resource, namespace, name] = ['group', 'resource', 'namespace', 'name'].map((field) =>
-    textIn(fields, field),
+    readString(fields, field),
   );
   if (group === undefined || !resource || namespace === undefined || !name)
     throw new WireError('invalidArgument', 'expected { group, resource, namespace, name }');

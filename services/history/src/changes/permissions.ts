@@ -1,4 +1,4 @@
-import type { ObjectPlace } from '@kubelab/history/changes';
+import type { ObjectLocation } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
 import type { Permission, Reader } from '../reader.js';
 
@@ -6,7 +6,7 @@ import type { Permission, Reader } from '../reader.js';
 const collectionsMax = 1_000;
 
 /** Throws `permissionDenied` unless the reader may list the object's collection or get the object. */
-export async function requireObject(reader: Reader, place: ObjectPlace): Promise<void> {
+export async function requireObjectAccess(reader: Reader, place: ObjectLocation): Promise<void> {
   if (await reader.may(listPermission(place))) return;
   await reader.require({ ...listPermission(place), verb: 'get', name: place.name });
 }
@@ -15,18 +15,18 @@ export async function requireObject(reader: Reader, place: ObjectPlace): Promise
  * Returns the check for each object that a query finds. If the query names a resource and a namespace in
  * which the reader may see nothing, it throws `permissionDenied` instead.
  */
-export async function visibility(
+export async function createAccessCheck(
   reader: Reader,
-  requested: { readonly [Field in keyof ObjectPlace]?: string | undefined },
-): Promise<(place: ObjectPlace) => Promise<boolean>> {
+  requested: { readonly [Field in keyof ObjectLocation]?: string | undefined },
+): Promise<(place: ObjectLocation) => Promise<boolean>> {
   const { group, resource, namespace, name } = requested;
   if (group !== undefined && resource !== undefined && namespace !== undefined) {
     if (name === undefined) await reader.require(listPermission({ group, resource, namespace }));
-    else await requireObject(reader, { group, resource, namespace, name });
+    else await requireObjectAccess(reader, { group, resource, namespace, name });
   }
   const verdicts = new Map<string, boolean>();
   let reviewed = 0;
-  const judge = async (place: ObjectPlace) => {
+  const isAllowed = async (place: ObjectLocation) => {
     if (await reader.may(listPermission({ ...place, namespace: '' }))) return true;
     reviewed += 1;
     if (reviewed > collectionsMax)
@@ -36,12 +36,12 @@ export async function visibility(
   };
   return async (place) => {
     const key = `${place.group}/${place.resource}/${place.namespace}`;
-    const verdict = verdicts.get(key) ?? (await judge(place));
+    const verdict = verdicts.get(key) ?? (await isAllowed(place));
     verdicts.set(key, verdict);
     return verdict;
   };
 }
 
-function listPermission({ group, resource, namespace }: Omit<ObjectPlace, 'name'>): Permission {
+function listPermission({ group, resource, namespace }: Omit<ObjectLocation, 'name'>): Permission {
   return { verb: 'list', group, resource, namespace: namespace === '' ? undefined : namespace };
 }

@@ -30,7 +30,7 @@ interface Page {
   readonly items: readonly KubeObject[];
 }
 
-export function* objectsIn({ pages }: Snapshot): Generator<KubeObject> {
+export function* decodeObjects({ pages }: Snapshot): Generator<KubeObject> {
   for (const page of pages) {
     for (const line of splitLines(inflateRawSync(page))) yield JSON.parse(line);
   }

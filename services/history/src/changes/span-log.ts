@@ -42,17 +42,17 @@ export class SpanLog implements LaneSink {
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
     const lines = splitLines(body).map((text): Line => ({ span: JSON.parse(text), text }));
-    for (const { span } of lines) if (isNotable(span)) this.#remember(span.traceId);
-    const isKnown = ({ span }: Line) => this.#notableIds.has(span.traceId);
-    const notable = [...this.#undecided, ...lines].filter(isKnown);
-    const routine = lines.filter((line) => !isKnown(line));
-    this.#undecided = lastLines([...this.#undecided.filter((line) => !isKnown(line)), ...routine]);
+    for (const { span } of lines) if (isNotable(span)) this.#markNotable(span.traceId);
+    const isInNotableTrace = ({ span }: Line) => this.#notableIds.has(span.traceId);
+    const notable = [...this.#undecided, ...lines].filter(isInNotableTrace);
+    const routine = lines.filter((line) => !isInNotableTrace(line));
+    this.#undecided = lastLines([...this.#undecided.filter((line) => !isInNotableTrace(line)), ...routine]);
     // The cursor is written last. After a crash between the writes, the batch arrives again.
     await write(this.notable, notable, routine.length === 0 ? cursor : undefined);
     await write(this.routine, routine, cursor);
   }
 
-  #remember(traceId: string): void {
+  #markNotable(traceId: string): void {
     this.#notableIds.delete(traceId);
     this.#notableIds.add(traceId);
     const [oldest = ''] = this.#notableIds;

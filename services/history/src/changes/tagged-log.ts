@@ -80,7 +80,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     let yieldedAtMs = clock.monotonicMs();
     for (const segment of this.#log.segments(search).toReversed()) {
       if (segment.number < (after?.segment ?? 0)) return;
-      if (!isInPeriod(segment) || this.#lacks(segment, hashes, required)) continue;
+      if (!isInPeriod(segment) || this.#lacksTags(segment, hashes, required)) continue;
       signal.throwIfAborted();
       const blocks = await this.#read(segment, segment.number === after?.segment ? after.bytes : 0);
       for (const block of blocks.reverse()) {
@@ -93,7 +93,11 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     }
   }
 
-  #lacks(segment: Segment, hashes: ReadonlySet<number> | undefined, required: readonly number[]): boolean {
+  #lacksTags(
+    segment: Segment,
+    hashes: ReadonlySet<number> | undefined,
+    required: readonly number[],
+  ): boolean {
     const known = this.#filters.get(segment);
     if (known?.bytes !== segment.bytes) return false;
     const lacks = (hash: number) => !known.filter.mayHave(hash);

@@ -5,8 +5,8 @@ import type { SpanRecord } from '@kubelab/telemetry';
 /** Limit of components, and of mentions, in a summary. A trace may reach thousands of hollow nodes. */
 const namesMax = 50;
 /** Write conflicts are common and are retried, so they do not count as errors. */
-const races = /^(a condition did not hold|Operation cannot be fulfilled)/;
-const aboutAttributes = ['k8s.object', 'url.path', 'k8s.pod.name', 'kubelab.store.key'];
+const conflictErrors = /^(a condition did not hold|Operation cannot be fulfilled)/;
+const subjectAttributes = ['k8s.object', 'url.path', 'k8s.pod.name', 'kubelab.store.key'];
 
 /** Returns a summary for each trace that the spans belong to. */
 export function summariesOf(spans: readonly SpanRecord[]): TraceSummary[] {
@@ -18,7 +18,7 @@ export function summariesOf(spans: readonly SpanRecord[]): TraceSummary[] {
 function summaryOf(span: SpanRecord): TraceSummary {
   const { traceId, startMs, endMs, instance, name, attributes } = span;
   const text = (attribute: string) => String(attributes[attribute] ?? '');
-  const about = aboutAttributes.map(text).find((value) => value !== '') ?? '';
+  const about = subjectAttributes.map(text).find((value) => value !== '') ?? '';
   const user = text('http.request.method') === '' ? '' : text('enduser.id');
   const first = { name, instance, about, user, isRoot: span.parentSpanId === '' };
   const summary = {
@@ -39,7 +39,7 @@ function summaryOf(span: SpanRecord): TraceSummary {
 
 /** A Warning counts too, except that of a probe, which many pods cause while they start. */
 function errorOf({ error, attributes }: SpanRecord): string | undefined {
-  if (error !== '' && !races.test(error)) return error;
+  if (error !== '' && !conflictErrors.test(error)) return error;
   const reason = attributes['kubelab.warning'];
   return reason === undefined || reason === 'Unhealthy' ? undefined : `Warning ${reason}`;
 }
@@ -55,15 +55,15 @@ export function addSummary(summaries: Map<string, TraceSummary>, part: TraceSumm
   const isEarlier =
     (part.startMs - known.startMs || depthOf(part) - depthOf(known) || known.lastMs - part.lastMs) < 0;
   const [early, late] = isEarlier ? [part, known] : [known, part];
-  const joined = (a: readonly string[] = [], b: readonly string[] = []) =>
+  const union = (a: readonly string[] = [], b: readonly string[] = []) =>
     [...new Set([...a, ...b])].slice(0, namesMax);
   summaries.set(part.traceId, {
     ...early,
     lastMs: Math.max(early.lastMs, late.lastMs),
     spans: early.spans + late.spans,
-    components: joined(early.components, late.components),
-    mentions: joined(early.mentions, late.mentions),
-    request: namingRequest(early.request, late.request),
+    components: union(early.components, late.components),
+    mentions: union(early.mentions, late.mentions),
+    request: primaryRequest(early.request, late.request),
     error: early.error ?? late.error,
   });
 }
@@ -72,7 +72,7 @@ function depthOf({ first }: TraceSummary): number {
   return first.isRoot === true ? 0 : first.user === '' ? 2 : 1;
 }
 
-function namingRequest(a: TraceRequest | undefined, b: TraceRequest | undefined): TraceRequest | undefined {
+function primaryRequest(a: TraceRequest | undefined, b: TraceRequest | undefined): TraceRequest | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   const isMinor = ({ action }: TraceRequest) => Number(/^(get|list) | Event$/i.test(action));
   return (isMinor(a) - isMinor(b) || a.startMs - b.startMs) <= 0 ? a : b;

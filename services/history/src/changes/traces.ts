@@ -2,8 +2,8 @@ import type { SpanList, TraceList, TraceSummary } from '@kubelab/history/changes
 import type { SpanRecord } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
-import { periodIn, textIn } from '../request-fields.js';
-import { limitIn, textsIn } from './fields.js';
+import { readPeriod, readString } from '../request-fields.js';
+import { readLimit, readStrings } from './fields.js';
 import { Latest } from './latest.js';
 import type { SpanHead, SpanLog } from './span-log.js';
 import { linesOf, type TaggedLog } from './tagged-log.js';
@@ -19,9 +19,9 @@ const summariesMax = 10_000;
 
 export async function listTraces(log: SpanLog, query: Query): Promise<TraceList> {
   query.reader.requireOperator('traces');
-  const limit = limitIn(query.fields, tracesMax);
-  const routine = query.fields.routine === true ? await summaries(log.routine, query, limit) : [];
-  const all = [...routine, ...(await summaries(log.notable, query, limit))];
+  const limit = readLimit(query.fields, tracesMax);
+  const routine = query.fields.routine === true ? await findSummaries(log.routine, query, limit) : [];
+  const all = [...routine, ...(await findSummaries(log.notable, query, limit))];
   // A notable trace may have its first spans in the routine log. The summary from the notable log wins.
   const traces = [...new Map(all.map((trace) => [trace.traceId, trace])).values()];
   traces.sort((a, b) => b.startMs - a.startMs);
@@ -29,9 +29,9 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
 }
 
 /** Returns the matching traces that began in the period: all, or more than `limit` of the latest. */
-async function summaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
-  const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = periodIn(fields);
-  const matches = traceFilter(textIn(fields, 'search') ?? '', fields.failed === true);
+async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
+  const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
+  const matches = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);
   const isWanted = (trace: TraceSummary) =>
     trace.startMs >= sinceMs && trace.startMs <= untilMs && matches(trace);
   const found = new Map<string, TraceSummary>();
@@ -50,7 +50,7 @@ async function summaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, li
 
 export async function listSpans(log: SpanLog, { fields, reader, signal }: Query): Promise<SpanList> {
   reader.requireOperator('traces');
-  const traceIds = textsIn(fields, 'traceIds', traceIdsMax);
+  const traceIds = readStrings(fields, 'traceIds', traceIdsMax);
   if (!traceIds.every((id) => /^[0-9a-f]{32}$/.test(id)))
     throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
   const spans = new Map<string, SpanRecord>();

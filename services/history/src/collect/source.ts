@@ -11,10 +11,10 @@ export function dialSources(
   addresses: MayChange<Readonly<Record<string, Address>>>,
   stopping: AbortSignal,
 ): Sources {
-  const starters = new Set<(source: Source) => void>();
+  const sourceListeners = new Set<(source: Source) => void>();
   const sources = new PerEntry(addresses, (name, address) => {
     const source = dialSource(context, tls, name, address);
-    for (const start of starters) start(source);
+    for (const start of sourceListeners) start(source);
     return source;
   });
   stopping.addEventListener('abort', () => {
@@ -29,7 +29,7 @@ export function dialSources(
         const done = work(source).finally(() => running.delete(done));
         running.add(done);
       };
-      starters.add(start);
+      sourceListeners.add(start);
       for (const source of sources.values()) start(source);
       await aborted(stopping);
       await Promise.all(running);
@@ -50,17 +50,17 @@ function dialSource(context: WireContext, tls: TlsMaterial, name: string, addres
     refused: (machine?: string) => report('refused', machine),
     lost: (_server, how) => report(how),
   });
-  const over = new AbortController();
+  const removal = new AbortController();
   return {
     name,
     client,
-    over: over.signal,
+    over: removal.signal,
     follow: (listener: Listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
     end: () => {
-      over.abort();
+      removal.abort();
       void client.close();
     },
   };

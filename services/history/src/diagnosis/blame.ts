@@ -25,13 +25,13 @@ export interface Suspect extends Scope {
 }
 
 /** For `did`: the edit has made the test true. */
-export function made(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['did']> {
+export function becameTrue(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['did']> {
   return (before, after) => !test(before) && test(after);
 }
 
 /** The deletion of an object that is missing. */
 export function deletionOf(scope: Scope): Suspect {
-  return { ...scope, did: made((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
+  return { ...scope, did: becameTrue((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
 }
 
 /** Returns the changes that match the suspects, oldest first. */
@@ -39,7 +39,7 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
   const found: ObjectChange[] = [];
   const creations: ObjectChange[] = [];
   for (const suspect of suspects) {
-    const [last, ...earlier] = fitting(await evidence.edits(suspect), suspect);
+    const [last, ...earlier] = matchingChanges(await evidence.edits(suspect), suspect);
     if (last === undefined) continue;
     (last.type === 'created' && suspect.creation !== 'counts' ? creations : found).push(last);
     // If a workload never worked after several edits, any of them can be the cause.
@@ -49,7 +49,7 @@ export async function blame(evidence: Evidence, ...suspects: readonly Suspect[])
 }
 
 /** Marks the inferred changes for which there is no evidence except their time. */
-export function weigh(
+export function markCircumstantial(
   changes: readonly ObjectChange[],
   isEvident: (field: FieldChange) => boolean,
 ): ObjectChange[] {
@@ -79,7 +79,7 @@ function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): bo
 }
 
 /** Returns the edits that match the suspect, latest first. */
-function fitting(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
+function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
   const { fields: wanted = /./, only = () => true, did = () => true, isInferred = false } = suspect;
   const found: ObjectChange[] = [];
   for (const edit of edits.toReversed()) {

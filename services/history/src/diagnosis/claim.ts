@@ -5,7 +5,7 @@ import type { Evidence, Finding, Ref } from './contract.js';
 import { because, finding, get, refOf, warningOf, worst } from './findings.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
-import { argumentsOf } from './words.js';
+import { kubectlArgsOf } from './words.js';
 
 /** If a controller has made the PVC from a StatefulSet's template, the author of that template is named. */
 export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
@@ -22,10 +22,13 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
   const changes = await blame(evidence, {
     ...refOf(owner),
     fields: /^spec.volumeClaimTemplates/,
-    only: (change) => last.fields.some((own) => change.field.endsWith(own.field) && change.new === own.new),
+    only: (change) =>
+      last.fields.some(
+        (claimChange) => change.field.endsWith(claimChange.field) && change.new === claimChange.new,
+      ),
     isInferred: last.isInferred,
   });
-  const remedy = `Its PVC remains until you delete it: 'kubectl delete ${argumentsOf(last)}'.`;
+  const remedy = `Its PVC remains until you delete it: 'kubectl delete ${kubectlArgsOf(last)}'.`;
   return changes.length === 0 ? found : { ...found, changes, remedy };
 }
 
@@ -86,16 +89,19 @@ export async function diagnoseClaims(
   const found: Finding[] = [];
   for (const chain of chains) {
     const ref = { kind: 'PersistentVolumeClaim', namespace, name: chain.name };
-    const own = await (chain.claim
+    const claimFinding = await (chain.claim
       ? diagnoseClaim(evidence, chain.claim)
       : ((await diagnoseRejectedClaim(evidence, pod, chain.name)) ?? diagnoseMissing(evidence, ref, source)));
     const { text, isAwaited } = claimState(chain, pod.spec?.nodeName ?? '');
-    const use =
-      chain.claim && own.state === 'broken'
+    const referenceChanges =
+      chain.claim && claimFinding.state === 'broken'
         ? await blame(evidence, { ...referenceTo(source, chain.name), creation: 'never' })
         : [];
-    if (own.state !== 'works')
-      found.push({ ...own, changes: [...own.changes, ...use].sort((a, b) => a.timeMs - b.timeMs) });
+    if (claimFinding.state !== 'works')
+      found.push({
+        ...claimFinding,
+        changes: [...claimFinding.changes, ...referenceChanges].sort((a, b) => a.timeMs - b.timeMs),
+      });
     else if (isAwaited) found.push(finding('waiting', ref, `is ${text}`));
   }
   return worst(found);

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange } from './contract.js';
 import { refOf } from './findings.js';
-import { settingsEdits } from './settings.js';
+import { configEditSuspects } from './settings.js';
 import { nameOf } from './words.js';
 import { sourceOf } from './workload-state.js';
 
@@ -19,11 +19,14 @@ export async function configurationChanges(
   const byName = new Map<string, Suspect>();
   for (const pod of pods) {
     const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-    const ofTemplate = {
+    const templateSuspect = {
       ...refOf(await sourceOf(evidence, pod)),
       fields: /\]\.(env|args|command|configMap|secret)/,
     };
-    for (const suspect of [ofTemplate, ...containers.flatMap((container) => settingsEdits(pod, container))])
+    for (const suspect of [
+      templateSuspect,
+      ...containers.flatMap((container) => configEditSuspects(pod, container)),
+    ])
       byName.set(nameOf(suspect), suspect);
   }
   const suspects = [...byName.values()].slice(0, objectsMax).map(async (suspect): Promise<Suspect> => {

@@ -1,53 +1,53 @@
 import type { Probe } from '@kubelab/api';
-import { blame, type Suspect, weigh } from './blame.js';
+import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Finding } from './contract.js';
-import { because, conditionOf, expected, finding, refOf, timeOf, warningOf } from './findings.js';
+import { because, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { listeningOn } from './listening.js';
-import { diagnoseSettings } from './missing.js';
+import { diagnoseConfigError } from './missing.js';
 import { startMs } from './on-time.js';
-import { targetOf } from './ports.js';
+import { targetPortOf } from './ports.js';
 import { type ContainerCase, explainProgram } from './program-failure.js';
-import { settingsEdits } from './settings.js';
+import { configEditSuspects } from './settings.js';
 import { controllerOf } from './workload-state.js';
 
 /** A container that crashes at its start can count as ready for a moment, but not for this long. */
 const steadyMs = 10_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
-const settingsMs = 300_000;
+const configWindowMs = 300_000;
 const logLineLengthMax = 300;
 const backOffMsMax = 300_000;
-const program = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
+const programFields = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
 
 /** Returns undefined if the container is not the reason why its pod is not ready. */
-export async function diagnoseContainer(given: ContainerCase): Promise<Finding | undefined> {
-  const { evidence, pod, source, container, status } = given;
+export async function diagnoseContainer(context: ContainerCase): Promise<Finding | undefined> {
+  const { evidence, pod, source, container, status } = context;
   const { waiting, running, terminated } = status.state ?? {};
   const { reason = '', message = '' } = waiting ?? {};
   const ref = refOf(pod);
-  if (reason.includes('Image')) return diagnoseImage(given);
+  if (reason.includes('Image')) return diagnoseImage(context);
   if (reason.startsWith('CreateContainer')) {
     const text = `cannot create its container ${container.name}`;
-    const settings = await diagnoseSettings(evidence, message, source);
+    const settings = await diagnoseConfigError(evidence, message, source);
     if (settings !== undefined) return because(ref, text, settings);
-    const suspect = { ...source, fields: new RegExp(program), isInferred: true };
+    const suspect = { ...source, fields: new RegExp(programFields), isInferred: true };
     return finding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
   }
   // A running init container may be reported as ready, but the pod waits until it exits.
   const blocksPod =
     container.restartPolicy !== 'Always' &&
     pod.spec?.initContainers?.some(({ name }) => name === container.name);
-  if (blocksPod && running !== undefined) return diagnoseInit(given, timeOf(running.startedAt));
+  if (blocksPod && running !== undefined) return diagnoseInit(context, timeOf(running.startedAt));
   if (status.ready) return undefined;
   const hasFailed =
     terminated !== undefined && terminated.exitCode !== 0 && pod.spec?.restartPolicy === 'Never';
-  if (hasFailed || /CrashLoop|RunContainer|Hook/.test(reason)) return diagnoseEnd(given);
-  if (running !== undefined) return diagnoseProbe(given, timeOf(running.startedAt));
-  return terminated && { ...(await diagnoseEnd(given)), state: 'waiting' };
+  if (hasFailed || /CrashLoop|RunContainer|Hook/.test(reason)) return diagnoseTermination(context);
+  if (running !== undefined) return diagnoseProbe(context, timeOf(running.startedAt));
+  return terminated && { ...(await diagnoseTermination(context)), state: 'waiting' };
 }
 
 /** The image may be the container's own, or that of an image volume. */
-async function diagnoseImage(given: ContainerCase): Promise<Finding> {
-  const { evidence, pod, source, container, status } = given;
+async function diagnoseImage(context: ContainerCase): Promise<Finding> {
+  const { evidence, pod, source, container, status } = context;
   const { reason, message = '' } = status.state?.waiting ?? {};
   const volumes = (pod.spec?.volumes ?? []).filter(({ image }) => image !== undefined);
   // The message of ErrImagePull is the runtime's, and need not quote the image. The Event does.
@@ -70,19 +70,19 @@ async function diagnoseImage(given: ContainerCase): Promise<Finding> {
   const text = `cannot pull the image ${image}${volume ? ` of its volume ${volume.name}` : ''} (${reason}): ${details}`;
   const suspect = volume
     ? { ...source, fields: new RegExp(`volumes\\[${volume.name}\\]\\.image`) }
-    : fieldsOf(given, 'image');
+    : suspectFields(context, 'image');
   const only: Suspect['only'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
   return finding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
 }
 
 /** Suspects fields of this container. Its name is a DNS label, so it needs no escapes. */
-function fieldsOf({ source, container }: ContainerCase, fields: string): Suspect {
+function suspectFields({ source, container }: ContainerCase, fields: string): Suspect {
   return { ...source, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
 }
 
-async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
-  const { evidence, pod, container, status } = given;
+async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
+  const { evidence, pod, container, status } = context;
   const { exitCode, reason, message, startedAt, finishedAt } =
     status.state?.terminated ?? status.lastState?.terminated ?? {};
   const ref = refOf(pod);
@@ -91,7 +91,7 @@ async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
   const run = { container: container.name, sinceMs, untilMs: timeOf(finishedAt) + 1_000 };
   const line = sinceMs > 0 && run.untilMs > 0 ? await evidence.lastLogLine(pod, run) : undefined;
   const output = line === undefined ? '' : await evidence.redactOutput(pod, line);
-  const found = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
+  const failureFinding = async (text: string, ...suspects: Suspect[]): Promise<Finding> => ({
     ...finding(
       'broken',
       ref,
@@ -102,58 +102,62 @@ async function diagnoseEnd(given: ContainerCase): Promise<Finding> {
     lastLogLine:
       output.length > logLineLengthMax ? `${output.slice(0, logLineLengthMax)}...` : output || undefined,
   });
-  const inferred = (fields: string, clearedAfterMs = steadyMs) => ({
-    ...fieldsOf(given, fields),
+  const inferredSuspect = (fields: string, clearedAfterMs = steadyMs) => ({
+    ...suspectFields(context, fields),
     clearedAfterMs,
     isInferred: true,
   });
   if (reason === 'StartError' || exitCode === undefined)
-    return found(`cannot be started: ${message ?? status.state?.waiting?.message}`, {
-      ...inferred('command|image$|workingDir|lifecycle'),
+    return failureFinding(`cannot be started: ${message ?? status.state?.waiting?.message}`, {
+      ...inferredSuspect('command|image$|workingDir|lifecycle'),
       isInferred: false,
     });
   if (reason === 'OOMKilled') {
-    const killed = await found(
+    const killed = await failureFinding(
       'ran out of memory (OOMKilled)',
-      inferred(`resources.limits.memory|${program}`),
+      inferredSuspect(`resources.limits.memory|${programFields}`),
     );
-    return { ...killed, changes: weigh(killed.changes, ({ field }) => !field.includes('.env')) };
+    return { ...killed, changes: markCircumstantial(killed.changes, ({ field }) => !field.includes('.env')) };
   }
-  const warning = await probeWarning(given, /^(Liveness|Startup)/);
+  const warning = await probeWarning(context, /^(Liveness|Startup)/);
   if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
     const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
-    const suspect = inferred(
-      `livenessProbe|startupProbe|ports|${program}`,
+    const suspect = inferredSuspect(
+      `livenessProbe|startupProbe|ports|${programFields}`,
       steadyMs + toleratedMs(container.livenessProbe) + graceMs,
     );
-    const restarted = await found(`was restarted by the kubelet: ${warning.message}`, suspect);
-    return explainProgram(given, restarted, { output: `${warning.message} ${output}`, sinceMs });
+    const restarted = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
+    return explainProgram(context, restarted, { output: `${warning.message} ${output}`, sinceMs });
   }
-  const exited = await found(
+  const exited = await failureFinding(
     `terminated with exit code ${exitCode}`,
-    inferred(program),
-    ...settingsOf(given),
+    inferredSuspect(programFields),
+    ...configSuspects(context),
   );
   const previous = status.state?.terminated ? '' : ' --previous';
   const remedy = `To see its logs, run 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previous}'.`;
-  return explainProgram(given, { ...exited, remedy }, { output, sinceMs });
+  return explainProgram(context, { ...exited, remedy }, { output, sinceMs });
 }
 
-async function diagnoseInit(given: ContainerCase, startedMs: number): Promise<Finding> {
-  const { evidence, pod, container, status } = given;
+async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<Finding> {
+  const { evidence, pod, container, status } = context;
   const text = `is waiting for its init container ${container.name} to finish`;
   if (evidence.nowMs - startedMs <= startMs)
-    return expected(finding('waiting', refOf(pod), text), status.restartCount === 0);
-  const changes = await blame(evidence, { ...fieldsOf(given, program), creation: 'never', isInferred: true });
+    return markExpected(finding('waiting', refOf(pod), text), status.restartCount === 0);
+  const changes = await blame(evidence, {
+    ...suspectFields(context, programFields),
+    creation: 'never',
+    isInferred: true,
+  });
   const waiting = finding('waiting', refOf(pod), text, changes);
-  return explainProgram(given, waiting, { output: '', sinceMs: startedMs });
+  return explainProgram(context, waiting, { output: '', sinceMs: startedMs });
 }
 
-async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<Finding> {
-  const { evidence, pod, container, status } = given;
+async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise<Finding> {
+  const { evidence, pod, container, status } = context;
   const ref = refOf(pod);
   const isStarting = status.started === false && container.startupProbe !== undefined;
-  const warning = await probeWarning(given, isStarting ? /^Startup/ : /^Readiness/);
+  const warning = await probeWarning(context, isStarting ? /^Startup/ : /^Readiness/);
   const { initialDelaySeconds = 0, periodSeconds = 10 } = container.readinessProbe ?? {};
   const firstPeriodMs = (initialDelaySeconds + periodSeconds) * 1_000;
   const readyUntilMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
@@ -161,20 +165,23 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedMs + 1_000);
   if (warning === undefined) {
     const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startMs;
-    const waiting = expected(
+    const waiting = markExpected(
       finding('waiting', ref, `is waiting for its container ${container.name}`),
       isFirstStart && isOnTime,
     );
     // Init containers often wait for a Service.
     return evidence.nowMs - startedMs > startMs
-      ? explainProgram(given, waiting, { output: '', sinceMs: startedMs })
+      ? explainProgram(context, waiting, { output: '', sinceMs: startedMs })
       : waiting;
   }
   const text = `is not ready (container ${container.name}): ${warning.message}`;
-  const suspect = fieldsOf(given, `${isStarting ? 'startup' : 'readiness'}Probe|ports|${program}`);
+  const suspect = suspectFields(
+    context,
+    `${isStarting ? 'startup' : 'readiness'}Probe|ports|${programFields}`,
+  );
   // A startup probe is expected to fail at first. Only a restart shows that its time was not enough.
   const isWithinBudget = isStarting && status.restartCount === 0;
-  const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...settingsOf(given)];
+  const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...configSuspects(context)];
   const changes = await blame(evidence, ...suspects);
   const isNewProbe = changes.some(
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
@@ -187,14 +194,14 @@ async function diagnoseProbe(given: ContainerCase, startedMs: number): Promise<F
   const state = isLate ? 'broken' : 'waiting';
   const probe = isStarting ? container.startupProbe : container.readinessProbe;
   const targetPort = (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
-  const port = targetPort === undefined ? undefined : targetOf({ port: 0, targetPort }, pod);
+  const port = targetPort === undefined ? undefined : targetPortOf({ port: 0, targetPort }, pod);
   const listening = await listeningOn(evidence, pod, { port });
   const sockets = 'text' in listening ? listening.text : '';
   const symptom =
     sockets === ''
       ? finding(state, ref, text, changes)
       : because(ref, text, finding(state, ref, sockets, changes));
-  return explainProgram(given, expected(symptom, isFirstStart && !isLate), {
+  return explainProgram(context, markExpected(symptom, isFirstStart && !isLate), {
     output: `${warning.message} ${sockets}`,
     sinceMs: startedMs,
   });
@@ -219,12 +226,12 @@ function toleratedMs({
 }
 
 /** Suspects recent updates of the ConfigMaps and Secrets that the container reads. */
-function settingsOf({ pod, container, status }: ContainerCase): Suspect[] {
+function configSuspects({ pod, container, status }: ContainerCase): Suspect[] {
   // Each restart can make the pod ready for a moment, so a crash loop is older than the condition.
   const failingMs =
     timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
-  const recentMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - settingsMs;
+  const recentMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
   // A running container has missed all changes since its start, however old they are.
   const sinceMs = Math.min(recentMs, timeOf(status.state?.running?.startedAt) || recentMs);
-  return settingsEdits(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
+  return configEditSuspects(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
 }

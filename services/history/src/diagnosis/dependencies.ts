@@ -7,14 +7,14 @@ import { readyCount } from './endpoints.js';
 import { conditionOf, finding, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
-import { argumentsOf, nameOf } from './words.js';
+import { kubectlArgsOf, nameOf } from './words.js';
 import { is, selects } from './workload-state.js';
 
 const dependenciesMax = 10;
 /** A deleted Service is suspected if a pod that names it becomes unready within this time. */
 const deletionMs = 300_000;
 
-interface Client {
+interface ClientContainer {
   readonly evidence: Evidence;
   readonly pod: Pod;
   readonly container: Container;
@@ -25,7 +25,7 @@ interface Client {
  * that reason is always an inference. `output` is what it or its probe printed since `sinceMs`.
  */
 export async function diagnoseDependencies(
-  client: Client,
+  client: ClientContainer,
   { output, sinceMs }: { readonly output: string; readonly sinceMs: number },
 ): Promise<Finding | undefined> {
   const { evidence, pod } = client;
@@ -35,7 +35,7 @@ export async function diagnoseDependencies(
   const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
   const hosts = hostsOf(client.container, output);
   const named = (await evidence.list('Service'))
-    .filter((candidate) => isNamed(candidate, pod, hosts))
+    .filter((candidate) => matchesHost(candidate, pod, hosts))
     .map(keyOf);
   const keys = new Set([
     ...failed.map(({ service }) => service),
@@ -47,7 +47,7 @@ export async function diagnoseDependencies(
     const service = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === key);
     if (service === undefined || selects(service, pod)) continue;
     const cause =
-      (await diagnoseDenial(evidence, pod, service)) ?? (await diagnoseEmpty(evidence, pod, service));
+      (await diagnoseDenial(evidence, pod, service)) ?? (await diagnoseNoEndpoints(evidence, pod, service));
     if (cause !== undefined) return cause;
     const attempt = failed.find(
       (candidate) => candidate.service === key && candidate.backend?.result !== 'denied',
@@ -58,12 +58,12 @@ export async function diagnoseDependencies(
       remedy: followUp(service),
     };
   }
-  return diagnoseDeleted(client, hosts);
+  return diagnoseDeletedService(client, hosts);
 }
 
 /** Looks for a Service that the container names, and that was deleted shortly before it began to fail. */
-async function diagnoseDeleted(
-  { evidence, pod }: Client,
+async function diagnoseDeletedService(
+  { evidence, pod }: ClientContainer,
   hosts: ReadonlySet<string>,
 ): Promise<Finding | undefined> {
   const { namespace } = refOf(pod);
@@ -77,7 +77,7 @@ async function diagnoseDeleted(
       is('Service', before) &&
       !existing.has(keyOf(before)) &&
       !selects(before, pod) &&
-      isNamed(before, pod, hosts),
+      matchesHost(before, pod, hosts),
     sinceMs: failingMs - deletionMs,
     untilMs: failingMs + sameMomentMs,
   });
@@ -87,7 +87,7 @@ async function diagnoseDeleted(
 /** Returns the Services that a pod's commands or variables name. */
 export async function servicesNamedBy(evidence: Evidence, pod: Pod): Promise<Service[]> {
   const hosts = new Set(pod.spec?.containers.flatMap((container) => [...hostsOf(container, '')]));
-  return (await evidence.list('Service')).filter((service) => isNamed(service, pod, hosts));
+  return (await evidence.list('Service')).filter((service) => matchesHost(service, pod, hosts));
 }
 
 /** Returns the words in the container's settings or output that may be host names. */
@@ -100,11 +100,19 @@ function hostsOf(container: Container, output: string): Set<string> {
   return new Set(words.map((word) => word.replace(/(\/|\.svc\b).*/, '')));
 }
 
-function isNamed({ metadata: { name, namespace } }: Service, pod: Pod, hosts: ReadonlySet<string>): boolean {
+function matchesHost(
+  { metadata: { name, namespace } }: Service,
+  pod: Pod,
+  hosts: ReadonlySet<string>,
+): boolean {
   return hosts.has(`${name}.${namespace}`) || (namespace === pod.metadata.namespace && hosts.has(name));
 }
 
-async function diagnoseEmpty(evidence: Evidence, pod: Pod, service: Service): Promise<Finding | undefined> {
+async function diagnoseNoEndpoints(
+  evidence: Evidence,
+  pod: Pod,
+  service: Service,
+): Promise<Finding | undefined> {
   const ref = refOf(service);
   const slices = await evidence.list('EndpointSlice', ref.namespace);
   if (service.spec?.type === 'ExternalName' || readyCount(keyOf(service), slices) > 0) return undefined;
@@ -126,5 +134,5 @@ async function diagnoseEmpty(evidence: Evidence, pod: Pod, service: Service): Pr
 }
 
 function followUp(service: Service): string {
-  return `To diagnose that Service, run 'kubelab why ${argumentsOf(refOf(service))}'.`;
+  return `To diagnose that Service, run 'kubelab why ${kubectlArgsOf(refOf(service))}'.`;
 }

@@ -45,9 +45,9 @@ export async function diagnose(
 
 async function diagnosePodAndDns(evidence: Evidence, pod: Pod): Promise<Finding[]> {
   const podDiagnosis = await diagnosePod(evidence, pod);
-  const ofDns = await diagnoseDeniedDns(evidence, pod);
-  if (ofDns === undefined) return [podDiagnosis];
-  return podDiagnosis.state === 'works' ? [ofDns] : [podDiagnosis, ofDns];
+  const dnsFinding = await diagnoseDeniedDns(evidence, pod);
+  if (dnsFinding === undefined) return [podDiagnosis];
+  return podDiagnosis.state === 'works' ? [dnsFinding] : [podDiagnosis, dnsFinding];
 }
 
 /** Returns the latest change of any of these objects, whatever it did. */

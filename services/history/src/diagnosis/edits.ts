@@ -4,42 +4,43 @@ import { timeOf } from './findings.js';
 import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
 
 /** Pairs each write with the state that it replaced. `records` are in the order of their revisions. */
-export function editsIn(records: readonly ChangeRecord[], nowMs: number): Edit[] {
+export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[] {
   const states = new Map<number | undefined, KubeObject | undefined>();
   const latest = new Map<string, KubeObject>();
   /**
    * Revisions of status updates whose spec has changed, which means that an earlier edit was not recorded.
    */
-  const afterLoss = new Set<number>();
+  const afterLostEdit = new Set<number>();
   for (const { revision, previous, uid, object } of records) {
     // A heartbeat has no object, and leaves it as it was.
     if (!isKubeObject(object)) states.set(revision, states.get(previous));
     else {
       const { managedFields: _, ...metadata } = object.metadata;
       states.set(revision, { ...object, metadata });
-      if (!states.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec)) afterLoss.add(revision);
+      if (!states.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec))
+        afterLostEdit.add(revision);
       latest.set(uid, object);
     }
   }
   const edits: Edit[] = [];
   /** For each object, going back in time: when it stopped working, and its longest time of working. */
-  const later = new Map<string, { readonly endMs: number; readonly workedMs: number }>();
+  const healthyPeriods = new Map<string, { readonly endMs: number; readonly workedMs: number }>();
   for (const { object: _, heartbeats, ...change } of records.toReversed()) {
     const { uid, type, timeMs } = change;
     const state = states.get(change.revision);
-    const { endMs, workedMs } = later.get(uid) ?? { endMs: nowMs, workedMs: 0 };
+    const { endMs, workedMs } = healthyPeriods.get(uid) ?? { endMs: nowMs, workedMs: 0 };
     const isEdit =
-      (change.subresource !== 'status' || afterLoss.has(change.revision)) && heartbeats === undefined;
+      (change.subresource !== 'status' || afterLostEdit.has(change.revision)) && heartbeats === undefined;
     const before = type === 'deleted' ? state : states.get(change.previous);
     if (isEdit) edits.push({ change, before, after: type === 'deleted' ? undefined : state, workedMs });
-    if (works(state)) later.set(uid, { endMs, workedMs: Math.max(workedMs, endMs - timeMs, 1) });
+    if (isHealthy(state)) healthyPeriods.set(uid, { endMs, workedMs: Math.max(workedMs, endMs - timeMs, 1) });
     // A state that worked until somebody replaced it counts as if it had kept working.
-    else later.set(uid, { endMs: isEdit ? Number.MAX_SAFE_INTEGER : timeMs, workedMs });
+    else healthyPeriods.set(uid, { endMs: isEdit ? Number.MAX_SAFE_INTEGER : timeMs, workedMs });
   }
   return edits.reverse();
 }
 
-function works(object: KubeObject | undefined): boolean {
+function isHealthy(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
   if (is('Pod', object)) return isReady(object);
   if (is('CronJob', object))

@@ -6,7 +6,7 @@ export function serviceOf({ metadata }: EndpointSlice): string {
 }
 
 /** Names the ready endpoints. A pod has the same name in the slices of both IP families. */
-export function readyIn({ metadata, ports, endpoints }: EndpointSlice): string[] {
+export function readyEndpointNames({ metadata, ports, endpoints }: EndpointSlice): string[] {
   const isHeadless = metadata.labels?.['service.kubernetes.io/headless'] !== undefined;
   // Pods that lack a named targetPort are listed without a port, and get no connections.
   if ((ports ?? []).length === 0 && !isHeadless) return [];
@@ -17,5 +17,5 @@ export function readyIn({ metadata, ports, endpoints }: EndpointSlice): string[]
 
 /** Returns the number of ready endpoints of the Service `NAMESPACE/NAME`. */
 export function readyCount(service: string, slices: readonly EndpointSlice[]): number {
-  return new Set(slices.filter((slice) => serviceOf(slice) === service).flatMap(readyIn)).size;
+  return new Set(slices.filter((slice) => serviceOf(slice) === service).flatMap(readyEndpointNames)).size;
 }

@@ -1,23 +1,26 @@
 import { ApiError, findResourceByName, type KindInfo, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import type { Edit, ObjectPlace } from '@kubelab/history/changes';
+import type { Edit, ObjectLocation } from '@kubelab/history/changes';
 import type { Evidence, Objects } from './contract.js';
 import { redactEvidence } from './redaction.js';
 
 const deadlineMs = 10_000;
 
 /** The history's part of the evidence. */
-export interface Past extends Pick<Evidence, 'traffic' | 'sockets' | 'failedConnections' | 'lastLogLine'> {
-  edits(place: Omit<ObjectPlace, 'name'> & { readonly name: string | undefined }): Promise<readonly Edit[]>;
+export interface RecordedEvidence
+  extends Pick<Evidence, 'traffic' | 'sockets' | 'failedConnections' | 'lastLogLine'> {
+  edits(
+    place: Omit<ObjectLocation, 'name'> & { readonly name: string | undefined },
+  ): Promise<readonly Edit[]>;
 }
 
-export const noPast = {
+export const noRecordedEvidence = {
   edits: async () => [],
   traffic: async () => ({}),
   sockets: async () => [],
   failedConnections: async () => [],
   lastLogLine: async () => undefined,
-} satisfies Past;
+} satisfies RecordedEvidence;
 
 export function kindNamed(name: string): KindInfo {
   const kind = findResourceByName(name.toLowerCase());
@@ -56,19 +59,19 @@ export const listedKinds: readonly KindInfo[] = (
 /** Fetches each result once, when it is first needed. Lists reject with ApiError. */
 export function gatherEvidence(
   client: Client,
-  past: Past,
+  recorded: RecordedEvidence,
   nowMs: number,
   options: { readonly readsSecrets?: boolean } = {},
 ): Evidence {
   const responses = new Map<string, Promise<unknown>>();
-  const once = <T>(key: string, fetch: () => Promise<T>): Promise<T> => {
+  const cached = <T>(key: string, fetch: () => Promise<T>): Promise<T> => {
     if (!responses.has(key)) responses.set(key, fetch());
     return responses.get(key) as Promise<T>;
   };
   const raw: Omit<Evidence, 'redactOutput'> = {
     nowMs,
     list: <Kind extends keyof Objects>(kind: Kind, namespace = '') =>
-      once(`list ${kind} ${namespace}`, async () => {
+      cached(`list ${kind} ${namespace}`, async () => {
         const options = {
           namespace: namespace || undefined,
           fieldSelector: kind === 'Event' ? 'type=Warning' : undefined,
@@ -78,14 +81,14 @@ export function gatherEvidence(
       }),
     edits: ({ kind, namespace, name }) => {
       const { group, resource } = kindNamed(kind);
-      return once(`edits ${kind} ${namespace} ${name}`, () =>
-        past.edits({ group, resource, namespace, name }),
+      return cached(`edits ${kind} ${namespace} ${name}`, () =>
+        recorded.edits({ group, resource, namespace, name }),
       );
     },
-    traffic: (service) => once(`traffic ${service}`, () => past.traffic(service)),
-    sockets: (namespace) => once(`sockets ${namespace}`, () => past.sockets(namespace)),
-    failedConnections: () => once('failedConnections', past.failedConnections),
-    lastLogLine: past.lastLogLine,
+    traffic: (service) => cached(`traffic ${service}`, () => recorded.traffic(service)),
+    sockets: (namespace) => cached(`sockets ${namespace}`, () => recorded.sockets(namespace)),
+    failedConnections: () => cached('failedConnections', recorded.failedConnections),
+    lastLogLine: recorded.lastLogLine,
     secretType: async ({ namespace, name }) => {
       if (!options.readsSecrets) return undefined;
       try {

@@ -4,9 +4,9 @@ import { hiddenValue, isHiddenInReports } from '@kubelab/telemetry/redaction';
 import type { FieldChange } from './contract.js';
 
 const valueLengthMax = 120;
-const bookkeeping = /^(status|kind|apiVersion|metadata\.(?!labels|deletionTimestamp).*)$/;
+const ignoredFields = /^(status|kind|apiVersion|metadata\.(?!labels|deletionTimestamp).*)$/;
 /** Values that are only understood as a whole. */
-const whole =
+const atomicFields =
   /(^spec\.(selector|podSelector|ingress|egress|taints)|\.(nodeSelector|tolerations|clientConfig\.service))$/;
 
 /** Lists the fields that an edit has changed. Items of lists go by name: `spec.containers[web].image`. */
@@ -16,17 +16,17 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
     old: hiddenValue,
     new: hiddenValue,
   }));
-  const visit = (field: string, was: unknown, is: unknown): void => {
-    if (bookkeeping.test(field) || deepEqual(was, is)) return;
-    const [a, b] = [partsOf(was), partsOf(is)];
-    if (a !== undefined && b !== undefined && !whole.test(field)) {
+  const visit = (field: string, oldValue: unknown, newValue: unknown): void => {
+    if (ignoredFields.test(field) || deepEqual(oldValue, newValue)) return;
+    const [a, b] = [partsOf(oldValue), partsOf(newValue)];
+    if (a !== undefined && b !== undefined && !atomicFields.test(field)) {
       for (const part of new Set([...a.keys(), ...b.keys()]))
         visit(field === '' ? part.slice(1) : `${field}${part}`, a.get(part), b.get(part));
     } else if (!field.endsWith('].name')) {
-      const isSecret = isHiddenInReports(change.kind, field, [was, is]);
+      const isSecret = isHiddenInReports(change.kind, field, [oldValue, newValue]);
       const text = (value: unknown) =>
         value === undefined ? undefined : isSecret ? hiddenValue : valueText(value);
-      found.push({ field, old: text(was), new: text(is) });
+      found.push({ field, old: text(oldValue), new: text(newValue) });
     }
   };
   visit('', before, after);

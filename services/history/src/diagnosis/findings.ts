@@ -11,25 +11,25 @@ export function refOf({ kind, metadata: { namespace = '', name } }: KubeObject):
 
 export function finding(
   state: Finding['state'],
-  about: Ref,
+  subject: Ref,
   text: string,
   changes: readonly ObjectChange[] = [],
 ): Finding {
   const line = redactText(text).replace(/\s+/g, ' ').trim().replace(/[.:]$/, '');
   const short = line.length > textLengthMax ? `${line.slice(0, textLengthMax)}...` : line;
-  return { state, links: [{ ...about, text: short }], changes };
+  return { state, links: [{ ...subject, text: short }], changes };
 }
 
 /** Puts a consequence in front of its cause. `changes` have led to the consequence, too. */
 export function because(
-  about: Ref,
+  subject: Ref,
   text: string,
   cause: Finding,
   changes: readonly ObjectChange[] = [],
 ): Finding {
   return {
     ...cause,
-    links: [...finding(cause.state, about, text).links, ...cause.links],
+    links: [...finding(cause.state, subject, text).links, ...cause.links],
     changes: [...changes, ...cause.changes].sort((a, b) => a.timeMs - b.timeMs),
   };
 }
@@ -58,7 +58,7 @@ export function probablyBecause(symptom: Finding, cause: Finding): Finding {
   };
 }
 
-export function expected(found: Finding, isExpected = true): Finding {
+export function markExpected(found: Finding, isExpected = true): Finding {
   return { ...found, isExpected: isExpected || undefined };
 }
 
@@ -88,12 +88,12 @@ export async function warningOf(
   evidence: Evidence,
   { metadata }: KubeObject,
   reasons: RegExp,
-  fits: (event: Event) => boolean = () => true,
+  matches: (event: Event) => boolean = () => true,
 ): Promise<Event | undefined> {
   return (await evidence.list('Event', metadata.namespace))
     .filter(({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && reasons.test(reason))
     .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
-    .findLast(fits);
+    .findLast(matches);
 }
 
 interface Condition {

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { Finding } from './contract.js';
-import { expected, finding, refOf } from './findings.js';
-import { argumentsOf } from './words.js';
+import { finding, markExpected, refOf } from './findings.js';
+import { kubectlArgsOf } from './words.js';
 import { countsOf, type Workload } from './workload-state.js';
 
 /* StatefulSets and DaemonSets can keep old pods until a person acts. */
@@ -16,19 +16,23 @@ export function diagnoseStrategy(workload: Workload): Finding | undefined {
   const reason = isOnDelete
     ? 'with the strategy OnDelete, a pod is only updated when it is deleted'
     : `its partition excludes the pods with an ordinal below ${partition}`;
-  return expected(finding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`));
+  return markExpected(
+    finding('off', ref, `has all pods ready, but ${updated} of ${wanted} updated: ${reason}`),
+  );
 }
 
 /** A StatefulSet waits for a broken pod of an earlier template, even if the template has been corrected. */
-export function withStuckPod(
+export function withStuckPodAdvice(
   found: Finding,
   { kind, spec, status }: Workload,
   pods: readonly Pod[],
 ): Finding {
   const link = found.links.find((candidate) => candidate.kind === 'Pod');
   if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || link === undefined) return found;
-  const isOfTemplate = found.changes.at(-1)?.fields.some(({ field }) => field.startsWith('spec.template'));
-  if (found.state !== 'broken' || !isOfTemplate) return found;
+  const isTemplateChange = found.changes
+    .at(-1)
+    ?.fields.some(({ field }) => field.startsWith('spec.template'));
+  if (found.state !== 'broken' || !isTemplateChange) return found;
   const { labels } = pods.find(({ metadata }) => metadata.name === link.name)?.metadata ?? {};
   const lead =
     labels?.['controller-revision-hash'] === status?.updateRevision
@@ -36,6 +40,6 @@ export function withStuckPod(
       : 'The template has changed since. If it is correct now,';
   const advice =
     `${lead} delete the pod, because it blocks the StatefulSet's rollout: ` +
-    `'kubectl delete ${argumentsOf(link)}'.`;
+    `'kubectl delete ${kubectlArgsOf(link)}'.`;
   return { ...found, remedy: [advice, found.remedy].filter(Boolean).join(' ') };
 }

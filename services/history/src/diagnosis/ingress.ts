@@ -11,9 +11,9 @@ const adoptionMs = 30_000;
 
 export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Promise<Finding[]> {
   const ref = refOf(ingress);
-  const ofClass = await diagnoseClass(evidence, ingress);
-  const found: Finding[] = ofClass
-    ? [{ ...because(ref, 'has no controller', ofClass), symptom: 'noRoute' }]
+  const classFinding = await diagnoseClass(evidence, ingress);
+  const found: Finding[] = classFinding
+    ? [{ ...because(ref, 'has no controller', classFinding), symptom: 'noRoute' }]
     : [];
   for (const backend of backendsOf(ingress)) {
     for (const cause of await diagnoseBackend(evidence, ref, backend)) {

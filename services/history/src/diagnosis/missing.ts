@@ -1,5 +1,5 @@
 import { isObject } from '@kubelab/api';
-import { blame, deletionOf, made, type Suspect } from './blame.js';
+import { becameTrue, blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { finding } from './findings.js';
 
@@ -24,7 +24,7 @@ export async function diagnoseMissing(evidence: Evidence, missing: Ref, source?:
 }
 
 /** Follows a kubelet's message about a ConfigMap or a Secret. Undefined if it is about something else. */
-export async function diagnoseSettings(
+export async function diagnoseConfigError(
   evidence: Evidence,
   message: string,
   source: Ref,
@@ -44,7 +44,7 @@ export async function diagnoseSettings(
     ...scope,
     name,
     only: (change) => change.old === undefined || change.new === undefined,
-    did: made((object) => !(isObject(object?.data) && key in object.data)),
+    did: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
   const changes = await blame(evidence, removal, referenceTo(source, key, name ?? key));
   return name === undefined

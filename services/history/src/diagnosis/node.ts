@@ -13,7 +13,7 @@ export function nodeFailure(node: Node): Finding | undefined {
 }
 
 /** The taints that keep pods away, without those that controllers derive from the node's state. */
-export function ownTaints({ spec }: Node) {
+export function customTaints({ spec }: Node) {
   return (spec?.taints ?? []).filter(
     ({ key, effect }) =>
       effect !== 'PreferNoSchedule' && !/^node\.(cloudprovider\.)?kubernetes\.io\//.test(key),
@@ -36,7 +36,7 @@ export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Find
       'is cordoned, so no new pods are scheduled to it',
       await blame(evidence, { ...ref, fields: /^spec.unschedulable/ }),
     );
-  const taints = ownTaints(node).map(({ key, effect }) => `${key}:${effect}`);
+  const taints = customTaints(node).map(({ key, effect }) => `${key}:${effect}`);
   return finding(
     'works',
     ref,

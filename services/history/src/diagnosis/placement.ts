@@ -1,8 +1,8 @@
 import { type KubeObject, type Pod, requiredNodeAffinity, tolerates } from '@kubelab/api';
-import { blame, made, type Suspect } from './blame.js';
+import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, conditionOf, expected, finding, refOf } from './findings.js';
-import { nodeFailure, ownTaints } from './node.js';
+import { because, conditionOf, finding, markExpected, refOf } from './findings.js';
+import { customTaints, nodeFailure } from './node.js';
 import { isNew } from './on-time.js';
 import { is } from './workload-state.js';
 
@@ -19,7 +19,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Scaling down cannot cause a shortage of resources. */
-export const isNoScaleDown: NonNullable<Suspect['only']> = (change) =>
+export const isNotScaleDown: NonNullable<Suspect['only']> = (change) =>
   change.field !== 'spec.replicas' || Number(change.new) > Number(change.old ?? 1);
 
 /** Explains why a pod has no node. */
@@ -39,7 +39,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       await blame(evidence, { ...source, fields: /schedulerName$/, only }),
     );
     const isDefault = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
-    return isDefault ? { ...expected(found, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : found;
+    return isDefault ? { ...markExpected(found, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : found;
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);
@@ -48,7 +48,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
     is('Node', node) &&
     matches(node) &&
     node.spec?.unschedulable !== true &&
-    ownTaints(node).every((taint) =>
+    customTaints(node).every((taint) =>
       pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
     );
   const nodes = await evidence.list('Node');
@@ -56,16 +56,16 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   // The pod might fit on the node that has failed, so no change is blamed.
   if (failure !== undefined) return because(ref, text, failure);
   const fields = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
-  const own =
+  const workloadChanges =
     fields === ''
       ? []
-      : await blame(evidence, { ...source, fields: new RegExp(fields), only: isNoScaleDown });
-  if (own.length > 0) return finding('broken', ref, text, own);
-  const closed = nodes.filter((node) => !admits(node)).slice(0, nodesMax);
-  const did = made((state) => !admits(state));
+      : await blame(evidence, { ...source, fields: new RegExp(fields), only: isNotScaleDown });
+  if (workloadChanges.length > 0) return finding('broken', ref, text, workloadChanges);
+  const excludedNodes = nodes.filter((node) => !admits(node)).slice(0, nodesMax);
+  const did = becameTrue((state) => !admits(state));
   const changes = await blame(
     evidence,
-    ...closed.map((node) => ({ ...refOf(node), did, isInferred: nodes.some(admits) })),
+    ...excludedNodes.map((node) => ({ ...refOf(node), did, isInferred: nodes.some(admits) })),
   );
   return finding('broken', ref, text, changes);
 }

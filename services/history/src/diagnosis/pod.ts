@@ -2,8 +2,8 @@ import type { Pod } from '@kubelab/api';
 import { diagnoseClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, conditionOf, expected, finding, get, refOf, warningOf, worst } from './findings.js';
-import { diagnoseMissing, diagnoseSettings } from './missing.js';
+import { because, conditionOf, finding, get, markExpected, refOf, warningOf, worst } from './findings.js';
+import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { nodeFailure } from './node.js';
 import { isNew, isTerminatingOnTime } from './on-time.js';
 import { diagnosePlacement } from './placement.js';
@@ -15,14 +15,16 @@ const podsMax = 5;
 /** Returns the worst finding about the newest pods that are not ready. */
 export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
   const rank = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
-  const ill = pods
+  const unready = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
     .sort((a, b) => Number(rank(a) < rank(b)) - Number(rank(a) > rank(b)));
   const examine = async (pod: Pod) => {
     const found = await diagnosePod(evidence, pod);
-    return found.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs) ? expected(found) : found;
+    return found.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs)
+      ? markExpected(found)
+      : found;
   };
-  return worst(await Promise.all(ill.slice(0, podsMax).map(examine)));
+  return worst(await Promise.all(unready.slice(0, podsMax).map(examine)));
 }
 
 export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding> {
@@ -56,7 +58,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   const needsClaim =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (claim !== undefined && (claim.state === 'broken' || needsClaim))
-    return expected(
+    return markExpected(
       because(ref, 'is waiting for a volume', claim),
       claim.state === 'waiting' && isNew(pod, evidence.nowMs),
     );
@@ -73,14 +75,14 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
       status && (await diagnoseContainer({ evidence, pod, source, container, status }));
     if (containerDiagnosis !== undefined) found.push(containerDiagnosis);
   }
-  const ofContainer = worst(found);
-  if (ofContainer !== undefined) return ofContainer;
-  const starting = (text: string) => expected(finding('waiting', ref, text), isNew(pod, evidence.nowMs));
+  const containerFinding = worst(found);
+  if (containerFinding !== undefined) return containerFinding;
+  const starting = (text: string) => markExpected(finding('waiting', ref, text), isNew(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')
     return starting(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
   const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
   if (message === undefined) return starting(`is starting on ${pod.spec?.nodeName}`);
-  const settings = await diagnoseSettings(evidence, message, source);
+  const settings = await diagnoseConfigError(evidence, message, source);
   return settings
     ? because(ref, 'cannot mount a volume', settings)
     : finding('waiting', ref, `cannot start: ${message}`);

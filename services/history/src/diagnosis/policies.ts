@@ -9,12 +9,12 @@ import {
   verdictText,
 } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
-import { blame, made, type Suspect } from './blame.js';
+import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
 import { serviceOf } from './endpoints.js';
 import { finding, refOf, timeOf } from './findings.js';
 import { acceptsConnections, keepsFailing, sameMomentMs, staleMs } from './observed-traffic.js';
-import { targetOf } from './ports.js';
+import { targetPortOf } from './ports.js';
 import { is } from './workload-state.js';
 
 /** Limit of pods whose policies are searched for the last change. */
@@ -46,11 +46,11 @@ export async function diagnosePolicies(
   });
   const ports = (service.spec?.ports ?? []).map((port) => ({
     protocol: (port.protocol ?? 'TCP') as Protocol,
-    port: targetOf(port, pod) ?? 0,
+    port: targetPortOf(port, pod) ?? 0,
   }));
   const isClosed = (target: Pod) => {
     const selecting = index.selecting(target, 'ingress');
-    const opened = selecting
+    const allowsPort = selecting
       .flatMap(({ rules }) => rules)
       .some(
         (rule) =>
@@ -60,12 +60,12 @@ export async function diagnosePolicies(
               ports.length === 0 || ports.some((port) => includesPort(range, index.factsOf(target), port)),
           ) ?? true,
       );
-    return selecting.length > 0 && !opened;
+    return selecting.length > 0 && !allowsPort;
   };
   if (pods.every(isClosed)) {
     const names = index.selecting(pod, 'ingress').map(({ key }) => key);
     const text = `is blocked by NetworkPolicy ${names.join(', ')}, which allows no ingress traffic to its ports`;
-    const changes = await blame(evidence, policiesOf(pod, 'Ingress'));
+    const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
     // A node may always reach its own pods.
     const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
     if (wasDenied || !isServing) return finding('broken', refOf(service), text, changes);
@@ -106,18 +106,18 @@ async function diagnoseDeniedClients(
       ports.some((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port })[direction].allowed),
     );
   const blocked = deniedBy('egress').slice(0, blockedMax);
-  const ofIngress = clients.length === 0 || deniedBy('ingress').length > 0 ? names(pod, 'ingress') : [];
-  const deciding = new Set([...ofIngress, ...blocked.flatMap((from) => names(from, 'egress'))]);
-  if (deciding.size === 0) return undefined;
+  const ingressPolicies = clients.length === 0 || deniedBy('ingress').length > 0 ? names(pod, 'ingress') : [];
+  const denyingPolicies = new Set([...ingressPolicies, ...blocked.flatMap((from) => names(from, 'egress'))]);
+  if (denyingPolicies.size === 0) return undefined;
   const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - cutOffMs;
   const suspects = [
-    ...(ofIngress.length > 0 ? [policiesOf(pod, 'Ingress')] : []),
-    ...blocked.map((from) => policiesOf(from, 'Egress')),
-    ...(await namespaceLabelsOf(evidence, server, clients)),
+    ...(ingressPolicies.length > 0 ? [policySuspect(pod, 'Ingress')] : []),
+    ...blocked.map((from) => policySuspect(from, 'Egress')),
+    ...(await namespaceLabelSuspects(evidence, server, clients)),
   ];
   const changes = await blame(
     evidence,
-    ...suspects.map((suspect) => ({ ...suspect, sinceMs, isInferred: deciding.size > 1 })),
+    ...suspects.map((suspect) => ({ ...suspect, sinceMs, isInferred: denyingPolicies.size > 1 })),
   );
   // Denying some clients while serving others is what a policy is for, unless it has just cut them off.
   const changedMs = changes.at(-1)?.timeMs ?? 0;
@@ -125,7 +125,7 @@ async function diagnoseDeniedClients(
   const hasCutOff = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
   if (!hasCutOff && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
   const [client] = clients.map(keyOf);
-  const text = `has clients${client ? `, such as ${client},` : ''} that no rule of NetworkPolicy ${[...deciding].join(', ')} allows`;
+  const text = `has clients${client ? `, such as ${client},` : ''} that no rule of NetworkPolicy ${[...denyingPolicies].join(', ')} allows`;
   return {
     ...finding('broken', ref, text, changes.slice(-1)),
     symptom: 'deniedClients',
@@ -134,7 +134,7 @@ async function diagnoseDeniedClients(
 }
 
 /** Suspects the edits of namespace labels that turned an allowed client into a denied one. */
-async function namespaceLabelsOf(
+async function namespaceLabelSuspects(
   evidence: Evidence,
   { pod, ports, policies }: Server,
   clients: readonly Pod[],
@@ -157,7 +157,7 @@ async function namespaceLabelsOf(
     namespace: '',
     name,
     fields: /^metadata\.labels/,
-    did: made(deniesClient),
+    did: becameTrue(deniesClient),
   }));
 }
 
@@ -197,8 +197,8 @@ export async function diagnoseDenial(
   const verdict = allowed(index, first);
   const suspect =
     verdict.egress.allowed && 'pod' in first.to
-      ? policiesOf(first.to.pod, 'Ingress')
-      : policiesOf(pod, 'Egress');
+      ? policySuspect(first.to.pod, 'Ingress')
+      : policySuspect(pod, 'Egress');
   const text = `is denied ${isDns ? 'DNS queries' : 'connections'} to Service ${key}: ${verdictText(verdict)}`;
   return {
     ...finding('broken', refOf(pod), text, await blame(evidence, suspect)),
@@ -207,7 +207,7 @@ export async function diagnoseDenial(
 }
 
 /** Suspects the edits of the policies that select a pod, and the deletion of one that allowed something. */
-function policiesOf({ metadata }: Pod, type: 'Ingress' | 'Egress'): Suspect {
+function policySuspect({ metadata }: Pod, type: 'Ingress' | 'Egress'): Suspect {
   const rulesOf = (policy: KubeObject | undefined) =>
     is('NetworkPolicy', policy) &&
     policy.spec?.policyTypes?.includes(type) &&

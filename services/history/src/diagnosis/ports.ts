@@ -1,6 +1,6 @@
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { blame, type Suspect, weigh } from './blame.js';
+import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { because, conditionOf, finding, refOf, timeOf } from './findings.js';
 import { listeningOn } from './listening.js';
@@ -11,7 +11,7 @@ import {
   staleMs,
   trafficOfPort,
 } from './observed-traffic.js';
-import { settingsEdits } from './settings.js';
+import { configEditSuspects } from './settings.js';
 import { is, sourceOf } from './workload-state.js';
 
 /** A change is not suspected if connections only began to fail this much later, and worked in between. */
@@ -38,25 +38,25 @@ interface PortCase extends ServiceCase {
 
 const readySinceMs = (pod: Pod) => timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
 
-const declaredBy = ({ spec }: Pod) =>
+const declaredPorts = ({ spec }: Pod) =>
   [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].flatMap(({ ports = [] }) => ports);
 
 /** Returns the port of the pod to which a Service's port leads. Undefined if the pod lacks its name. */
-export function targetOf(
+export function targetPortOf(
   { port, protocol = 'TCP', targetPort = port }: ServicePort,
   pod: Pod,
 ): number | undefined {
   return typeof targetPort === 'number'
     ? targetPort
-    : declaredBy(pod).find(
+    : declaredPorts(pod).find(
         (candidate) => candidate.name === targetPort && (candidate.protocol ?? 'TCP') === protocol,
       )?.containerPort;
 }
 
 function isDeclared(port: ServicePort, pod: Pod): boolean {
-  return declaredBy(pod).some(
+  return declaredPorts(pod).some(
     ({ containerPort, protocol = 'TCP' }) =>
-      containerPort === targetOf(port, pod) && protocol === (port.protocol ?? 'TCP'),
+      containerPort === targetPortOf(port, pod) && protocol === (port.protocol ?? 'TCP'),
   );
 }
 
@@ -77,39 +77,39 @@ function delayedEdit(service: Service, pod: Pod, sinceMs: number): Suspect {
 
 /** Checks one port of a Service. Connections count most, then sockets, and declared ports least. */
 export async function diagnoseTargetPort(
-  whole: ServiceCase,
+  serviceCase: ServiceCase,
   port: ServicePort,
 ): Promise<Finding | undefined> {
-  const { evidence, service, pods } = whole;
+  const { evidence, service, pods } = serviceCase;
   const [pod] = pods;
   if (pod === undefined) return undefined;
-  const traffic = trafficOfPort(whole.traffic, port);
+  const traffic = trafficOfPort(serviceCase.traffic, port);
   const { failures, succeededMs = 0 } = traffic;
   const isRefused = failures !== undefined && failures.count > failures.denied;
-  const given = { ...whole, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
-  const mismatch = `${targetText(port)}, but ${declarationText(given)}`;
-  if (pods.every((other) => targetOf(port, other) === undefined))
+  const portCase = { ...serviceCase, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
+  const mismatch = `${targetText(port)}, but ${declarationText(portCase)}`;
+  if (pods.every((other) => targetPortOf(port, other) === undefined))
     return finding(
       'broken',
       refOf(service),
       mismatch,
-      await blamePort({ ...given, traffic: {}, refusedMs: undefined }, true),
+      await blamePort({ ...portCase, traffic: {}, refusedMs: undefined }, true),
     );
-  const ofSockets = await diagnoseSockets(given);
-  if (ofSockets !== undefined) return ofSockets;
-  const { state } = await listeningOn(evidence, pod, { ...port, port: targetOf(port, pod) });
-  const isUndeclared = state !== 'listening' && declaredBy(pod).length > 0 && !isDeclared(port, pod);
+  const socketFinding = await diagnoseSockets(portCase);
+  if (socketFinding !== undefined) return socketFinding;
+  const { state } = await listeningOn(evidence, pod, { ...port, port: targetPortOf(port, pod) });
+  const isUndeclared = state !== 'listening' && declaredPorts(pod).length > 0 && !isDeclared(port, pod);
   if (isRefused) {
     const isStale = evidence.nowMs - failures.toMs > staleMs;
     const isBrief = !keepsFailing(traffic);
     const hasRecovered = succeededMs > failures.toMs && (isStale || isBrief);
     const isOutdated = isStale && (isBrief || state === 'listening');
-    if (!hasRecovered && !isOutdated) return diagnoseFailures(given, isUndeclared);
+    if (!hasRecovered && !isOutdated) return diagnoseFailures(portCase, isUndeclared);
   }
   // Clients of a headless Service connect to the pods directly, so its target ports do not matter.
   if (!isUndeclared || service.spec?.clusterIP === 'None') return undefined;
   // A program may listen on a port that it does not declare.
-  const changes = await blamePort(given, true);
+  const changes = await blamePort(portCase, true);
   const [change] = changes;
   const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + sameMomentMs : 0);
   return hasWorked ? undefined : finding('doubtful', refOf(service), mismatch, changes);
@@ -120,31 +120,31 @@ function targetText({ port, targetPort = port, protocol = 'TCP' }: ServicePort):
 }
 
 function declarationText({ port: { targetPort }, pod }: PortCase): string {
-  const namesake = declaredBy(pod).find(
+  const declaredPort = declaredPorts(pod).find(
     ({ name, containerPort }) => name === targetPort || containerPort === targetPort,
   );
-  if (namesake !== undefined)
-    return `the protocols differ: its pods declare that port as ${namesake.protocol ?? 'TCP'}`;
-  const ports = declaredBy(pod).map(({ name, containerPort }) =>
+  if (declaredPort !== undefined)
+    return `the protocols differ: its pods declare that port as ${declaredPort.protocol ?? 'TCP'}`;
+  const ports = declaredPorts(pod).map(({ name, containerPort }) =>
     name ? `${containerPort} (${name})` : containerPort,
   );
   return `its pods declare ${ports.join(', ') || 'no port'}`;
 }
 
 /** Looks for ready pods that have no socket for the port. */
-async function diagnoseSockets(given: PortCase): Promise<Finding | undefined> {
-  const { evidence, service, pods, port, traffic, refusedMs } = given;
+async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined> {
+  const { evidence, service, pods, port, traffic, refusedMs } = portCase;
   const states = await Promise.all(
     pods.map(async (pod) => ({
       pod,
-      ...(await listeningOn(evidence, pod, { ...port, port: targetOf(port, pod) })),
+      ...(await listeningOn(evidence, pod, { ...port, port: targetPortOf(port, pod) })),
     })),
   );
-  const deaf = states.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
-  const [first] = deaf;
+  const notListening = states.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
+  const [first] = notListening;
   if (first === undefined) return undefined;
   const { pod, state, text, sockets } = first;
-  const isPartial = deaf.length < pods.length;
+  const isPartial = notListening.length < pods.length;
   const isNew = state !== 'wrongAddress' && evidence.nowMs - readySinceMs(pod) < listenMs;
   // Many Services list ports that are never used, and a headless one may exist only for its DNS records.
   const mayBeUnused = service.spec?.clusterIP === 'None' || (service.spec?.ports?.length ?? 0) > 1;
@@ -155,23 +155,25 @@ async function diagnoseSockets(given: PortCase): Promise<Finding | undefined> {
       ? []
       : [
           {
-            ...portEdit(given, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMs),
+            ...portEdit(portCase, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMs),
             isInferred: isDeclared(port, pod) || state === 'none',
           },
         ]),
-    { ...(await workloadEdit({ ...given, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMs },
+    { ...(await workloadEdit({ ...portCase, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMs },
   );
-  const instead = sockets.flatMap((socket) =>
+  const actualValues = sockets.flatMap((socket) =>
     state === 'wrongAddress' ? [socket.address, 'localhost'] : [`${socket.port}`],
   );
-  const ofObjects = weigh(
+  const objectChanges = markCircumstantial(
     suspects.slice(-1),
-    (change) => !change.field.includes('.env') || instead.some((part) => change.new?.includes(part)),
+    (change) => !change.field.includes('.env') || actualValues.some((part) => change.new?.includes(part)),
   );
-  const isExplained = ofObjects.some(({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial);
-  const ofSettings =
-    refusedMs === undefined || isExplained ? [] : await blameSettings(evidence, pod, instead);
-  const changes = ofSettings.length > 0 ? ofSettings : ofObjects;
+  const isExplained = objectChanges.some(
+    ({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial,
+  );
+  const configChanges =
+    refusedMs === undefined || isExplained ? [] : await blameSettings(evidence, pod, actualValues);
+  const changes = configChanges.length > 0 ? configChanges : objectChanges;
   // The pod may redirect the port, or reopen its socket for each client.
   const sinceMs = Math.max(readySinceMs(pod), changes[0]?.timeMs ?? 0);
   if (
@@ -203,17 +205,17 @@ async function blameSettings(
       .includes(value);
   const only: Suspect['only'] = (change) =>
     values.some((value) => contains(change.new, value) && !contains(change.old, value));
-  const suspects = (pod.spec?.containers ?? []).flatMap((container) => settingsEdits(pod, container));
+  const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + sameMomentMs;
   return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, only, untilMs })))).slice(-1);
 }
 
 /** Explains failed connections without the evidence of sockets. */
-async function diagnoseFailures(given: PortCase, isUndeclared: boolean): Promise<Finding> {
-  const { evidence, service, pods, port, traffic, refusedMs = 0 } = given;
+async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Promise<Finding> {
+  const { evidence, service, pods, port, traffic, refusedMs = 0 } = portCase;
   const ref = refOf(service);
   const failedMs = traffic.failures?.toMs ?? 0;
-  const changes = await blamePort(given, isUndeclared);
+  const changes = await blamePort(portCase, isUndeclared);
   const isStarting =
     changes[0]?.kind !== 'Service' && pods.some((pod) => failedMs - readySinceMs(pod) < listenMs);
   const isStale = evidence.nowMs - failedMs > staleMs && changes.length === 0;
@@ -226,7 +228,7 @@ async function diagnoseFailures(given: PortCase, isUndeclared: boolean): Promise
         failed.backend?.result !== 'denied',
     ) ?? {};
   const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
-  const target = isUndeclared ? `${targetText(port)}, but ${declarationText(given)}` : targetText(port);
+  const target = isUndeclared ? `${targetText(port)}, but ${declarationText(portCase)}` : targetText(port);
   const action = backend?.result === 'refused' ? 'refuses connections' : 'does not respond';
   const found =
     pod === undefined || isUndeclared
@@ -236,7 +238,7 @@ async function diagnoseFailures(given: PortCase, isUndeclared: boolean): Promise
           isUndeclared ? target : `${target}, where no pod accepted the connections`,
           changes,
         )
-      : finding(state, refOf(pod), `${action} on port ${targetOf(port, pod)}`, changes);
+      : finding(state, refOf(pod), `${action} on port ${targetPortOf(port, pod)}`, changes);
   return {
     ...found,
     symptom: isUndeclared && changes.length > 0 ? undefined : 'unexplained',
@@ -266,22 +268,25 @@ async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
 }
 
 /** Returns the latest change that can explain the port's failure, if there is one. */
-async function blamePort(given: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
-  const { evidence, service, pod, pods, refusedMs } = given;
-  const { succeededMs = 0 } = given.traffic;
+async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
+  const { evidence, service, pod, pods, refusedMs } = portCase;
+  const { succeededMs = 0 } = portCase.traffic;
   const workedMs = Math.min(succeededMs, refusedMs ?? succeededMs);
-  const ofService = portEdit(given, workedMs - sameMomentMs);
-  const ofWorkload = { ...(await workloadEdit(given)), sinceMs: workedMs - rolloutMs };
+  const serviceSuspect = portEdit(portCase, workedMs - sameMomentMs);
+  const workloadSuspect = { ...(await workloadEdit(portCase)), sinceMs: workedMs - rolloutMs };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
     if (refusedMs !== undefined) suspects.push(delayedEdit(service, pod, workedMs - rolloutMs));
-    suspects.push(ofService, { ...ofWorkload, fields: /\.ports\[/, isInferred: false });
+    suspects.push(serviceSuspect, { ...workloadSuspect, fields: /\.ports\[/, isInferred: false });
   } else {
-    suspects.push({ ...ofService, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });
+    suspects.push({ ...serviceSuspect, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });
     if (!pods.every((candidate) => succeededMs > readySinceMs(candidate) + sameMomentMs))
-      suspects.push(ofWorkload);
+      suspects.push(workloadSuspect);
   }
-  return weigh((await blame(evidence, ...suspects)).slice(-1), ({ field }) => !field.includes('.env'));
+  return markCircumstantial(
+    (await blame(evidence, ...suspects)).slice(-1),
+    ({ field }) => !field.includes('.env'),
+  );
 }
 
 /**

@@ -1,9 +1,9 @@
 import type { Container, ContainerStatus, Pod } from '@kubelab/api';
-import { blame, mentions, weigh } from './blame.js';
+import { blame, markCircumstantial, mentions } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
 import { finding, probablyBecause, refOf, timeOf } from './findings.js';
-import { argumentsOf, nameOf } from './words.js';
+import { kubectlArgsOf, nameOf } from './words.js';
 import { sourceOf } from './workload-state.js';
 
 export interface ContainerCase {
@@ -23,17 +23,17 @@ const decisiveFields = /\]\.(image$|command|args|\w+Probe|resources|securityCont
  * has the changes that match by their time, and `output` is what the program or probe printed.
  */
 export async function explainProgram(
-  given: ContainerCase,
+  context: ContainerCase,
   symptom: Finding,
   run: { readonly output: string; readonly sinceMs: number },
 ): Promise<Finding> {
   const isEvident = (change: FieldChange) =>
     decisiveFields.test(change.field) || mentions(run.output, change);
-  const weighed = { ...symptom, changes: weigh(symptom.changes, isEvident) };
+  const weighed = { ...symptom, changes: markCircumstantial(symptom.changes, isEvident) };
   const cause =
-    (await diagnoseServiceLink(given, run.output)) ??
-    (await diagnoseDependencies(given, run)) ??
-    (await diagnoseOldSettings(given, weighed.changes));
+    (await diagnoseServiceLink(context, run.output)) ??
+    (await diagnoseDependencies(context, run)) ??
+    (await diagnoseStaleConfig(context, weighed.changes));
   return cause === undefined ? weighed : probablyBecause(weighed, cause);
 }
 
@@ -51,14 +51,14 @@ async function diagnoseServiceLink(
     const creation = await blame(evidence, { ...ref, did: (before) => before === undefined });
     return {
       ...finding('broken', ref, `sets the environment variable ${variable}=${value} in new pods`, creation),
-      fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${argumentsOf(source)}'.`,
+      fix: `Set ${variable} explicitly, or set enableServiceLinks to false: 'kubectl edit ${kubectlArgsOf(source)}'.`,
     };
   }
   return undefined;
 }
 
 /** Finds a pod that still runs with the previous value of a changed Secret or ConfigMap. */
-async function diagnoseOldSettings(
+async function diagnoseStaleConfig(
   { evidence, pod, source }: ContainerCase,
   changes: readonly ObjectChange[],
 ): Promise<Finding | undefined> {
@@ -73,7 +73,7 @@ async function diagnoseOldSettings(
     if (other !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(source))) continue;
     const text = `started before ${nameOf(change)} changed, and still has the old value`;
     const action = /^(Deployment|StatefulSet|DaemonSet)$/.test(owner.kind)
-      ? `run 'kubectl rollout restart ${argumentsOf(owner)}'`
+      ? `run 'kubectl rollout restart ${kubectlArgsOf(owner)}'`
       : `recreate ${nameOf(refOf(other))}`;
     return {
       ...finding('broken', refOf(other), text, [{ ...change, isCircumstantial: undefined }]),

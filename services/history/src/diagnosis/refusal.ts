@@ -3,10 +3,10 @@ import { blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
 import { get } from './findings.js';
 import { referenceTo } from './missing.js';
-import { isNoScaleDown } from './placement.js';
+import { isNotScaleDown } from './placement.js';
 import { selects } from './workload-state.js';
 
-const rule = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
+const ruleSuspect = (kind: string, namespace: string, name: string | undefined, fields: RegExp): Suspect => ({
   kind,
   namespace,
   name,
@@ -14,18 +14,18 @@ const rule = (kind: string, namespace: string, name: string | undefined, fields:
   creation: 'counts',
   did: (_before, after) => after !== undefined,
 });
-const size = (source: Ref): Suspect => ({
+const sizeSuspect = (source: Ref): Suspect => ({
   ...source,
   fields: /\.resources\.|^spec.(replicas|parallelism)/,
-  only: isNoScaleDown,
+  only: isNotScaleDown,
 });
-const template = (source: Ref): Suspect => ({
+const templateSuspect = (source: Ref): Suspect => ({
   ...source,
   fields: /template\.(spec|metadata.labels)/,
   isInferred: true,
 });
 
-function hookIn(
+function findWebhook(
   configuration: Readonly<Record<string, unknown>> | undefined,
   name: string,
 ): ValidatingWebhook | undefined {
@@ -33,9 +33,9 @@ function hookIn(
   return hooks.find((hook) => hook.name === name);
 }
 
-function webhooks(hook: string): Suspect[] {
+function webhookSuspects(hook: string): Suspect[] {
   return ['Validating', 'Mutating'].map((type) => ({
-    ...rule(
+    ...ruleSuspect(
       `${type}WebhookConfiguration`,
       '',
       undefined,
@@ -43,38 +43,44 @@ function webhooks(hook: string): Suspect[] {
     ),
     only: ({ field, old }) =>
       field.includes(`[${hook}]`) && (old !== undefined || /url$|service$|Policy$/.test(field)),
-    did: (_before, after) => hookIn(after, hook) !== undefined,
+    did: (_before, after) => findWebhook(after, hook) !== undefined,
   }));
 }
 
-const missing = (kind: string, isNamespaced: boolean) => (source: Ref, name: string) => [
+const missingObjectSuspects = (kind: string, isNamespaced: boolean) => (source: Ref, name: string) => [
   deletionOf({ kind, namespace: isNamespaced ? source.namespace : '', name }),
   referenceTo(source, name),
 ];
 
 /** Patterns of admission errors. The first capture group names the object that caused the rejection. */
-const refusals: readonly (readonly [RegExp, (source: Ref, name: string) => Suspect[]])[] = [
-  [/admission webhook "([^"]+)"/, (source, name) => [...webhooks(name), template(source)]],
+const admissionErrors: readonly (readonly [RegExp, (source: Ref, name: string) => Suspect[]])[] = [
+  [/admission webhook "([^"]+)"/, (source, name) => [...webhookSuspects(name), templateSuspect(source)]],
   [
     /(?:exceeded|failed) quota: ([^,:]+)/,
-    (source, name) => [rule('ResourceQuota', source.namespace, name, /^spec/), size(source)],
+    (source, name) => [ruleSuspect('ResourceQuota', source.namespace, name, /^spec/), sizeSuspect(source)],
   ],
   [
     / per (?:Container|Pod) is /,
-    (source) => [rule('LimitRange', source.namespace, undefined, /\.(max|min)/), size(source)],
+    (source) => [ruleSuspect('LimitRange', source.namespace, undefined, /\.(max|min)/), sizeSuspect(source)],
   ],
   [
     /violates PodSecurity/,
-    (source) => [rule('Namespace', '', source.namespace, /pod-security.*enforce/), template(source)],
+    (source) => [
+      ruleSuspect('Namespace', '', source.namespace, /pod-security.*enforce/),
+      templateSuspect(source),
+    ],
   ],
   [
     /ValidatingAdmissionPolicy .* binding '([^']+)'/,
-    (source, name) => [rule('ValidatingAdmissionPolicyBinding', '', name, /^spec/), template(source)],
+    (source, name) => [
+      ruleSuspect('ValidatingAdmissionPolicyBinding', '', name, /^spec/),
+      templateSuspect(source),
+    ],
   ],
-  [/serviceaccount "([^"]+)" not found/, missing('ServiceAccount', true)],
-  [/no PriorityClass with name (\S+)/, missing('PriorityClass', false)],
-  [/RuntimeClass "([^"]+)" not found/, missing('RuntimeClass', false)],
-  [/ is invalid: /, (source) => [template(source)]],
+  [/serviceaccount "([^"]+)" not found/, missingObjectSuspects('ServiceAccount', true)],
+  [/no PriorityClass with name (\S+)/, missingObjectSuspects('PriorityClass', false)],
+  [/RuntimeClass "([^"]+)" not found/, missingObjectSuspects('RuntimeClass', false)],
+  [/ is invalid: /, (source) => [templateSuspect(source)]],
 ];
 
 /**
@@ -88,7 +94,7 @@ export async function blameRefusal(
 ): Promise<ObjectChange[] | undefined> {
   const [, hook] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
   if (hook !== undefined) return blameUnreachable(evidence, hook);
-  for (const [pattern, suspects] of refusals) {
+  for (const [pattern, suspects] of admissionErrors) {
     const match = pattern.exec(message);
     if (match !== null) return blame(evidence, ...suspects(source, match[1] ?? ''));
   }
@@ -97,9 +103,9 @@ export async function blameRefusal(
 
 /** Blames a later change that took a webhook's server away, or else its configuration. */
 async function blameUnreachable(evidence: Evidence, hook: string): Promise<ObjectChange[]> {
-  const configured = (await blame(evidence, ...webhooks(hook))).at(-1);
+  const configured = (await blame(evidence, ...webhookSuspects(hook))).at(-1);
   if (configured === undefined) return [];
-  const server = hookIn((await evidence.edits(configured)).at(-1)?.after, hook)?.clientConfig.service;
+  const server = findWebhook((await evidence.edits(configured)).at(-1)?.after, hook)?.clientConfig.service;
   if (server === undefined) return [configured];
   const service = await get(evidence, 'Service', server);
   const later = {

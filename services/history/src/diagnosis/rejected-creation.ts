@@ -1,5 +1,5 @@
 import type { KubeObject, Pod } from '@kubelab/api';
-import { isOver } from '@kubelab/network-policy';
+import { isFinished } from '@kubelab/network-policy';
 import type { Evidence, Finding } from './contract.js';
 import { conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
@@ -15,7 +15,7 @@ export async function diagnoseRejectedPods(
   for (const owner of owners) {
     const active = pods.filter(
       (pod) =>
-        controllerOf(pod)?.uid === owner.metadata.uid && !pod.metadata.deletionTimestamp && !isOver(pod),
+        controllerOf(pod)?.uid === owner.metadata.uid && !pod.metadata.deletionTimestamp && !isFinished(pod),
     );
     if (active.length >= wantedPods(owner)) continue;
     const warning = await warningOf(evidence, owner, /^FailedCreate$/);
@@ -28,7 +28,7 @@ export async function diagnoseRejectedPods(
       : pods.some(({ metadata }) => timeOf(metadata.creationTimestamp) >= timeOf(warning?.lastTimestamp)) &&
         !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
     if (isOutdated) continue;
-    const found = await rejection(evidence, owner, { what: 'pods', message });
+    const found = await rejectionFinding(evidence, owner, { what: 'pods', message });
     // A Job with fewer pods is only slower.
     const isSlowed = owner.kind === 'Job' && active.length > 0 && found.state === 'broken';
     return isSlowed ? { ...found, state: 'doubtful' } : found;
@@ -37,13 +37,13 @@ export async function diagnoseRejectedPods(
 }
 
 /** Explains why a Deployment cannot create the ReplicaSet for its template. */
-export async function diagnoseRejectedSet(
+export async function diagnoseRejectedReplicaSet(
   evidence: Evidence,
   workload: Workload,
 ): Promise<Finding | undefined> {
   const { reason, message = '' } = conditionOf(workload, 'Progressing') ?? {};
   if (reason !== 'ReplicaSetCreateError') return undefined;
-  return rejection(evidence, workload, {
+  return rejectionFinding(evidence, workload, {
     what: 'its ReplicaSet',
     message: message.replace(/^Failed to [^:]*: /, ''),
   });
@@ -59,10 +59,10 @@ export async function diagnoseRejectedClaim(
     (await warningOf(evidence, pod, /^FailedBinding$/, (event) =>
       `${event.message}`.includes(`"${claim}"`),
     )) ?? {};
-  return message === undefined ? undefined : rejection(evidence, pod, { what: 'its PVC', message });
+  return message === undefined ? undefined : rejectionFinding(evidence, pod, { what: 'its PVC', message });
 }
 
-async function rejection(
+async function rejectionFinding(
   evidence: Evidence,
   owner: KubeObject,
   { what, message }: { readonly what: string; readonly message: string },

@@ -2,8 +2,8 @@ import type { Ingress, IngressServiceBackend, Service, ServicePort } from '@kube
 
 /** Returns each Service port that an Ingress routes to, once. */
 export function backendsOf({ spec: { defaultBackend, rules = [] } = {} }: Ingress): IngressServiceBackend[] {
-  const ofRules = rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend) ?? []);
-  const backends = [...ofRules, defaultBackend].flatMap((backend) => backend?.service ?? []);
+  const ruleBackends = rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend) ?? []);
+  const backends = [...ruleBackends, defaultBackend].flatMap((backend) => backend?.service ?? []);
   return [...new Map(backends.map((backend) => [JSON.stringify(backend), backend])).values()];
 }
 

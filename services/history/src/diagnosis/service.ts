@@ -1,6 +1,6 @@
 import type { Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { isOver } from '@kubelab/network-policy';
+import { isFinished } from '@kubelab/network-policy';
 import { diagnoseAlias } from './alias.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
@@ -24,10 +24,12 @@ import { controllerOf, is, isReady, selects } from './workload-state.js';
 /** Returns a finding for each cause, and at least one. With `usedPort`, the other ports are ignored. */
 export async function diagnoseService(
   evidence: Evidence,
-  whole: Service,
+  fullService: Service,
   usedPort?: ServicePort,
 ): Promise<Finding[]> {
-  const service = usedPort ? { ...whole, spec: { ...whole.spec, ports: [usedPort] } } : whole;
+  const service = usedPort
+    ? { ...fullService, spec: { ...fullService.spec, ports: [usedPort] } }
+    : fullService;
   const ref = refOf(service);
   const { type, selector = {}, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return [await diagnoseAlias(evidence, service)];
@@ -42,28 +44,28 @@ export async function diagnoseService(
     return [withoutPod(finding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
-    (pod) => selects(service, pod) && !isOver(pod),
+    (pod) => selects(service, pod) && !isFinished(pod),
   );
-  const traffic = await ownTraffic(evidence, whole, usedPort);
-  const given = { evidence, service, pods: pods.filter(isReady), traffic: ready === 0 ? {} : traffic };
-  const ofPorts = await Promise.all(ports.map((port) => diagnoseTargetPort(given, port)));
+  const traffic = await relevantTraffic(evidence, fullService, usedPort);
+  const serviceCase = { evidence, service, pods: pods.filter(isReady), traffic: ready === 0 ? {} : traffic };
+  const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceCase, port)));
   const policy = await diagnosePolicies(evidence, service, pods, traffic);
   if (ready === 0) {
-    const wrongPort = ofPorts.find((found) => found?.state === 'broken');
+    const wrongPort = portFindings.find((found) => found?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
-    return [...causes.map(withoutPod), ...(policy ? [await unreachable(given, policy)] : [])];
+    return [...causes.map(withoutPod), ...(policy ? [await withConnectionSymptom(serviceCase, policy)] : [])];
   }
   const found: Finding[] = [];
   const closed = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
   for (const cause of [policy, closed]) {
-    if (cause !== undefined) found.push(await unreachable(given, cause));
+    if (cause !== undefined) found.push(await withConnectionSymptom(serviceCase, cause));
   }
-  const local = await diagnoseTrafficPolicy(given);
-  if (local !== undefined) return [...found, await unreachable(given, local)];
+  const local = await diagnoseTrafficPolicy(serviceCase);
+  if (local !== undefined) return [...found, await withConnectionSymptom(serviceCase, local)];
   for (const [at, { port, protocol = 'TCP' }] of ports.entries()) {
-    const cause = ofPorts[at];
+    const cause = portFindings[at];
     if (cause === undefined) continue;
-    if (whole.spec?.ports?.length === 1) found.push(await unreachable(given, cause));
+    if (fullService.spec?.ports?.length === 1) found.push(await withConnectionSymptom(serviceCase, cause));
     else
       found.push(
         because(ref, `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`, cause),
@@ -71,16 +73,16 @@ export async function diagnoseService(
   }
   if (found.length > 0) return found;
   const { count = 0, denied = 0, toMs = 0 } = traffic.failures ?? {};
-  if (given.pods.length === 0 && keepsFailing(traffic) && count > denied) {
+  if (serviceCase.pods.length === 0 && keepsFailing(traffic) && count > denied) {
     const isStale = evidence.nowMs - toMs > staleMs;
     const cause = finding(
       isStale ? 'doubtful' : 'broken',
       ref,
       'has ready endpoints that did not accept connections',
-      await blameEndpointPort(given),
+      await blameEndpointPort(serviceCase),
     );
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
-      return [await unreachable(given, { ...cause, symptom: 'unexplained' })];
+      return [await withConnectionSymptom(serviceCase, { ...cause, symptom: 'unexplained' })];
   }
   return [finding('works', ref, `has ${counted(ready, 'ready endpoint')}`)];
 }
@@ -111,7 +113,7 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
  * The ingress controller's counts name no port. Its failures are ignored if an Ingress routes to a port that
  * does not exist, or to a port other than `usedPort`.
  */
-async function ownTraffic(
+async function relevantTraffic(
   evidence: Evidence,
   service: Service,
   usedPort: ServicePort | undefined,
@@ -131,7 +133,7 @@ async function ownTraffic(
 }
 
 /** Observed traffic outranks deduction: a Service that serves any client is not called unreachable. */
-async function unreachable(
+async function withConnectionSymptom(
   { evidence, service, pods, traffic }: ServiceCase,
   cause: Finding,
 ): Promise<Finding> {

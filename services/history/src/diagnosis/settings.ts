@@ -3,7 +3,7 @@ import type { Suspect } from './blame.js';
 import type { Ref } from './contract.js';
 
 /** Suspects the updates of the ConfigMaps and Secrets that a container reads. */
-export function settingsEdits(pod: Pod, container: Container): (Suspect & Ref)[] {
+export function configEditSuspects(pod: Pod, container: Container): (Suspect & Ref)[] {
   const { env = [], envFrom = [], volumeMounts = [] } = container;
   const volumes = (pod.spec?.volumes ?? []).filter(({ name }) =>
     volumeMounts.some((mount) => mount.name === name),

@@ -8,7 +8,7 @@ export function nameOf({ kind, namespace, name }: Ref): string {
 }
 
 /** `service/web -n shop` */
-export function argumentsOf({ kind, namespace, name }: Ref): string {
+export function kubectlArgsOf({ kind, namespace, name }: Ref): string {
   return `${kind.toLowerCase()}/${name}${namespace === '' ? '' : ` -n ${namespace}`}`;
 }
 
@@ -42,7 +42,7 @@ export function remedyOf({ changes, remedy, fix }: Finding): string | undefined 
 function undoText(change: ObjectChange): string {
   const { kind, type, fields } = change;
   const [{ field, old } = { field: '', old: undefined }] = fields;
-  const object = argumentsOf(change);
+  const object = kubectlArgsOf(change);
   if (type === 'deleted' || field.endsWith('deletionTimestamp'))
     return `Create ${nameOf(change)} again; 'kubelab trace ${object}' shows its history.`;
   const isImmutable =

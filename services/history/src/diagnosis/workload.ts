@@ -1,12 +1,12 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { because, conditionOf, expected, finding, refOf, timeOf, warningOf } from './findings.js';
-import { diagnoseStrategy, withStuckPod } from './held-rollout.js';
+import { because, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isNew } from './on-time.js';
 import { diagnosePods } from './pod.js';
 import { blameRefusal } from './refusal.js';
-import { diagnoseRejectedPods, diagnoseRejectedSet } from './rejected-creation.js';
+import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,
   countsOf,
@@ -26,23 +26,23 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const ref = refOf(workload);
   const { wanted, ready } = countsOf(workload);
   const isJob = ref.kind === 'Job';
-  const off = async (text: string, fields: RegExp) =>
-    expected(finding('off', ref, text, await blame(evidence, { ...ref, fields })));
+  const offFinding = async (text: string, fields: RegExp) =>
+    markExpected(finding('off', ref, text, await blame(evidence, { ...ref, fields })));
   if (workload.metadata.deletionTimestamp)
     return finding('off', ref, 'is being deleted', await blame(evidence, deletionOf(ref)));
   if (conditionOf(workload, 'Complete')?.status === 'True') return finding('works', ref, 'has completed');
-  if (workload.spec?.suspend === true) return off('is suspended', /^spec.suspend/);
+  if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
-    return (await diagnoseAutoscaled(evidence, workload)) ?? off('is scaled to 0', /^spec.replicas/);
+    return (await diagnoseAutoscaled(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
   const awaitsController = (text: string, isOnTime = true): Finding => ({
-    ...expected(finding('waiting', ref, text), isOnTime),
+    ...markExpected(finding('waiting', ref, text), isOnTime),
     waitsFor: 'controller-manager',
   });
-  const ofReplicaSet = await diagnoseRejectedSet(evidence, workload);
-  if (ofReplicaSet !== undefined) return ofReplicaSet;
+  const replicaSetFinding = await diagnoseRejectedReplicaSet(evidence, workload);
+  if (replicaSetFinding !== undefined) return replicaSetFinding;
   if (!isObserved(workload))
     return awaitsController('has a change that the controller-manager has not observed yet');
-  if (wanted === 0) return off('matches no node', /nodeSelector|nodeAffinity|tolerations/);
+  if (wanted === 0) return offFinding('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const count = `has ${ready} of ${wanted} pods ready`;
   if (isComplete(workload) && !isJob) return finding('works', ref, count);
   const sets =
@@ -57,32 +57,34 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     return rejection
       ? because(ref, 'is running fewer pods than its parallelism allows', rejection)
       : finding('works', ref, 'is running');
-  const ofPods = await diagnosePods(evidence, pods);
+  const podFinding = await diagnosePods(evidence, pods);
   const current =
-    rejection?.state === 'doubtful' && ofPods?.state === 'broken' ? ofPods : (rejection ?? ofPods);
+    rejection?.state === 'doubtful' && podFinding?.state === 'broken'
+      ? podFinding
+      : (rejection ?? podFinding);
   const cause =
     current?.state === 'broken' || ready >= wanted
       ? current
       : ((await diagnoseEvictions(evidence, owned)) ?? current);
-  if (cause === undefined && workload.spec?.paused === true) return off('is paused', /^spec.paused/);
-  const held = cause === undefined ? diagnoseStrategy(workload) : undefined;
-  if (held !== undefined) return held;
+  if (cause === undefined && workload.spec?.paused === true) return offFinding('is paused', /^spec.paused/);
+  const strategyFinding = cause === undefined ? diagnoseStrategy(workload) : undefined;
+  if (strategyFinding !== undefined) return strategyFinding;
   const failed = conditionOf(workload, 'Failed');
-  const ofJob = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not completed';
-  const text = isJob ? ofJob : isRollingOut(workload) ? `${count}, and its rollout is incomplete` : count;
+  const jobText = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not completed';
+  const text = isJob ? jobText : isRollingOut(workload) ? `${count}, and its rollout is incomplete` : count;
   const found =
     cause === undefined
       ? awaitsController(
           text,
           ready >= wanted || [workload, ...pods].some((candidate) => isNew(candidate, evidence.nowMs)),
         )
-      : withStuckPod(because(ref, text, cause), workload, pods);
+      : withStuckPodAdvice(because(ref, text, cause), workload, pods);
   if (
     failed?.status === 'True' ||
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
   )
     return { ...found, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };
-  return isMakingRoom(found, pods, evidence.nowMs) ? expected({ ...found, state: 'waiting' }) : found;
+  return isMakingRoom(found, pods, evidence.nowMs) ? markExpected({ ...found, state: 'waiting' }) : found;
 }
 
 async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
@@ -100,7 +102,9 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
   const cause: Finding =
     status === 'False'
       ? finding('broken', refOf(autoscaler), `cannot scale up the workload: ${message}`)
-      : expected(finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'));
+      : markExpected(
+          finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'),
+        );
   return because(ref, 'is scaled to 0', cause);
 }
 
@@ -130,7 +134,7 @@ function isMakingRoom({ links }: Finding, pods: readonly Pod[], nowMs: number): 
 export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Promise<Finding> {
   const ref = refOf(cronJob);
   if (cronJob.spec?.suspend === true)
-    return expected(
+    return markExpected(
       finding('off', ref, 'is suspended', await blame(evidence, { ...ref, fields: /^spec.suspend/ })),
     );
   const jobs = (await evidence.list('Job', ref.namespace))

@@ -153,12 +153,12 @@ export class Archive implements Part {
     const openCount = byAge.filter(({ summary }) => isOpen(summary)).length;
     const previousMs = this.#evictedMs;
     for (const entry of byAge) {
-      const isTooMuch = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
-      if (!isTooMuch && entry.summary.lastMs >= oldestMs) break;
+      const isOverLimit = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
+      if (!isOverLimit && entry.summary.lastMs >= oldestMs) break;
       // The next update would store an open incident again, under a new ID.
       if (isOpen(entry.summary) && openCount <= incidentsMax / 2) continue;
       bytes -= entry.bytes;
-      if (isTooMuch && entry.summary.state === 'resolved')
+      if (isOverLimit && entry.summary.state === 'resolved')
         this.#evictedMs = Math.max(this.#evictedMs, entry.summary.lastMs);
       await this.#remove(entry.summary.id);
     }

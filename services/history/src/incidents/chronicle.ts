@@ -2,7 +2,7 @@ import type { Availability } from '@kubelab/history/availability';
 import { brokenInvariants } from '@kubelab/history/invariants';
 import type { Logger, StepKind, StepRecord } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import type { Cursor } from '../storage/block.js';
 import type { DataFolder } from '../storage/data-folder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
@@ -10,7 +10,7 @@ import { type Archive, isOpen } from './archive.js';
 import { availabilityIn } from './explain.js';
 import { canOpenIncident } from './model/events.js';
 import { forever } from './model/spans.js';
-import { datingMs, detectionMs, settlingMaxMs } from './model/tolerances.js';
+import { detectionMs, settlingMaxMs, timingErrorMs } from './model/tolerances.js';
 import { applyUpdate } from './updates/identities.js';
 import { StepStore } from './updates/step-store.js';
 import { type EvidenceSource, effectiveFromMs, IncidentTracker, isLate } from './updates/tracker.js';
@@ -20,7 +20,7 @@ const saveEveryMs = 10_000;
 /** A query waits at most this long for an update, and then gets the previous reports with their age. */
 const waitMaxMs = 750;
 /** After an update, queries start no new one for as long as it took, up to this limit. */
-const restMaxMs = 500;
+const cooldownMaxMs = 500;
 
 /** These steps begin no incident, but one may be concluded from them. */
 const hints: ReadonlySet<StepKind> = new Set([
@@ -48,13 +48,13 @@ export class Chronicle {
   /** Reports can change without a new failure until an update has run after this time. */
   #activeUntilMs = 0;
   #asOfMs: number;
-  #fullSinceMs: number | undefined;
-  #restUntilMs = 0;
+  #diskFullSinceMs: number | undefined;
+  #cooldownUntilMs = 0;
   #timer: Timer | undefined;
   #isClosed = false;
   /** The update that has not started yet. All callers share it. */
   #queued: Promise<void> | undefined;
-  readonly #inTurn = takingTurns();
+  readonly #serialize = createSerialQueue();
 
   constructor(dependencies: Dependencies) {
     const { world, steps, folder, archive, surroundings } = dependencies;
@@ -95,7 +95,7 @@ export class Chronicle {
   async refresh(): Promise<number> {
     const { clock, timers } = this.#dependencies.world;
     if (!this.#isActive()) return clock.nowMs();
-    if (clock.monotonicMs() < this.#restUntilMs) return this.#asOfMs;
+    if (clock.monotonicMs() < this.#cooldownUntilMs) return this.#asOfMs;
     let timer: Timer | undefined;
     const deadline = new Promise<void>((resolve) => {
       timer = timers.setTimeout(resolve, waitMaxMs);
@@ -140,7 +140,7 @@ export class Chronicle {
   #schedule(): void {
     if (this.#isClosed) return;
     this.#timer ??= this.#dependencies.world.timers.setTimeout(async () => {
-      await Promise.all([this.#enqueue(), this.#inTurn(() => this.#save())]);
+      await Promise.all([this.#enqueue(), this.#serialize(() => this.#save())]);
       this.#timer = undefined;
       if (this.#isActive()) this.#schedule();
       else this.#store.clearCache();
@@ -148,7 +148,7 @@ export class Chronicle {
   }
 
   #enqueue(): Promise<void> {
-    this.#queued ??= this.#inTurn(() => {
+    this.#queued ??= this.#serialize(() => {
       this.#queued = undefined;
       return this.#update();
     });
@@ -162,9 +162,9 @@ export class Chronicle {
     const startedMs = world.clock.monotonicMs();
     // Once the disk accepts records again, the incidents since it filled up lose their warning.
     const fullSinceMs = folder.notStoringSinceMs();
-    if (this.#fullSinceMs !== undefined && this.#fullSinceMs !== fullSinceMs)
-      this.#activate(this.#fullSinceMs);
-    this.#fullSinceMs = fullSinceMs;
+    if (this.#diskFullSinceMs !== undefined && this.#diskFullSinceMs !== fullSinceMs)
+      this.#activate(this.#diskFullSinceMs);
+    this.#diskFullSinceMs = fullSinceMs;
     const changedMs = Math.min(this.#changedMs, nowMs);
     this.#changedMs = forever;
     const oldestMs = steps.status().oldestMs ?? 0;
@@ -187,7 +187,7 @@ export class Chronicle {
     log.debug({ records: update.recordCount, tookMs }, 'updated the incidents');
     // An ID that a client has seen must mean the same incident after a crash.
     if (hasNewId) await this.#save();
-    this.#restUntilMs = world.clock.monotonicMs() + Math.min(restMaxMs, tookMs);
+    this.#cooldownUntilMs = world.clock.monotonicMs() + Math.min(cooldownMaxMs, tookMs);
   }
 
   /** Syncs the steps first, so that after a power cut the archive is not newer than its steps. */
@@ -204,6 +204,6 @@ export class Chronicle {
     for (const { summary } of this.#dependencies.archive.entries().reverse()) {
       if (isOpen(summary) || summary.lastMs >= fromMs) fromMs = Math.min(fromMs, summary.startMs);
     }
-    return fromMs - datingMs;
+    return fromMs - timingErrorMs;
   }
 }

@@ -11,37 +11,37 @@ export type RecordStep = (instance: string, step: Step) => Promise<void>;
 /** Determines what stopped while history-0 was down: only itself, other components too, or everything. */
 export class Downtime {
   readonly #context: RecorderContext;
-  readonly #last: LastRun;
+  readonly #lastRun: LastRun;
   readonly #record: RecordStep;
   /**
    * The exits of components that have restarted. They are not recorded after `kubelab down` and `kubelab up`.
    */
-  readonly #ends = new Map<string, Step>();
+  readonly #exits = new Map<string, Step>();
   #hasClusterStopped = false;
   /** Whether the cluster kept running while history-0 was down. */
   hasClusterRunOn = false;
 
   constructor(context: RecorderContext, last: LastRun, record: RecordStep) {
     this.#context = context;
-    this.#last = last;
+    this.#lastRun = last;
     this.#record = record;
   }
 
-  async recordOwnEnd(): Promise<void> {
-    if (this.#last.isOrderly) return;
+  async recordOwnExit(): Promise<void> {
+    if (this.#lastRun.isOrderly) return;
     const { instance } = this.#context.telemetry;
     const text = 'goes down; the components buffer their records until it is back';
-    await this.#record(instance, { ...this.unseenEnd(instance), text, timeMs: this.#endMs() });
+    await this.#record(instance, { ...this.unobservedExit(instance), text, timeMs: this.#exitMs() });
   }
 
   /** Returns the step for a component that was gone at `foundMs`. */
-  unseenEnd(name: string, foundMs = this.#context.telemetry.journal.run): ExitStep {
+  unobservedExit(name: string, foundMs = this.#context.telemetry.journal.run): ExitStep {
     return {
       kind: 'component.ended',
       subject: `component/${name}`,
       text: 'goes down at this time or earlier, while history-0 is down',
       causes: signalsTo(name),
-      earliestMs: this.#last.aliveMs,
+      earliestMs: this.#lastRun.aliveMs,
       timeMs: foundMs - 1,
       latestMs: foundMs - 1,
       inferred: true,
@@ -51,39 +51,39 @@ export class Downtime {
   /** Call it for the first journal of each component. `run` is the time at which its process began. */
   found(name: string, run: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;
-    const { aliveMs, isWithoutDown } = this.#last;
+    const { aliveMs, isWithoutDown } = this.#lastRun;
     if (run === earlierRun || run < (aliveMs ?? 0)) {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
       if (!this.hasClusterRunOn) void this.#record(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterRunOn = true;
     } else if (earlierRun !== undefined && aliveMs !== undefined && componentKindOf(name) !== undefined)
-      this.#ends.set(name, this.unseenEnd(name, Math.min(run, telemetry.journal.run)));
+      this.#exits.set(name, this.unobservedExit(name, Math.min(run, telemetry.journal.run)));
     if (!this.hasClusterRunOn && !this.#hasClusterStopped) {
-      if (!isWithoutDown || this.#ends.size <= sources.list().length / 2) return;
-      this.#recordClusterEnd();
+      if (!isWithoutDown || this.#exits.size <= sources.list().length / 2) return;
+      this.#recordClusterCrash();
     }
-    for (const [instance, end] of this.#ends) void this.#record(instance, end);
-    this.#ends.clear();
+    for (const [instance, end] of this.#exits) void this.#record(instance, end);
+    this.#exits.clear();
   }
 
-  #recordClusterEnd(): void {
+  #recordClusterCrash(): void {
     this.#hasClusterStopped = true;
-    const { isOrderly } = this.#last;
+    const { isOrderly } = this.#lastRun;
     void this.#record('the cluster', {
       kind: 'cluster.ended',
       subject: 'cluster/all',
       text: isOrderly
         ? "is stopped without 'down': by a restart of Docker or of the computer, or by 'docker compose stop'"
         : "goes down all at once, without 'down': everything was killed, or the computer lost power",
-      earliestMs: this.#endMs() - (isOrderly ? detectionMs : 2 * aliveEveryMs),
-      timeMs: this.#endMs(),
+      earliestMs: this.#exitMs() - (isOrderly ? detectionMs : 2 * aliveEveryMs),
+      timeMs: this.#exitMs(),
       untilMs: this.#context.telemetry.journal.run,
       inferred: true,
     });
   }
 
-  #endMs(): number {
-    const { aliveMs = Number.POSITIVE_INFINITY, isOrderly } = this.#last;
+  #exitMs(): number {
+    const { aliveMs = Number.POSITIVE_INFINITY, isOrderly } = this.#lastRun;
     return Math.min(aliveMs + (isOrderly ? 0 : aliveEveryMs / 2), this.#context.telemetry.journal.run - 1);
   }
 }

@@ -8,14 +8,14 @@ import { groupIntoIncidents } from './inference/grouping.js';
 import { buildModel, type ClusterModel } from './model/cluster-model.js';
 import { canOpenIncident } from './model/events.js';
 import type { Evidence } from './model/evidence.js';
-import { clipped, forever, intervalOf, joined, overlap, type Span } from './model/spans.js';
-import { settlingMaxMs, timeoutsMs } from './model/tolerances.js';
+import { clipped, forever, intervalOf, mergeSpans, overlap, type Span } from './model/spans.js';
+import { longestTimeoutMs, settlingMaxMs } from './model/tolerances.js';
 import { type Report, reportOf } from './report/incident.js';
 
 const marksMax = 20;
 const statesMax = 500;
 
-export interface Explained {
+export interface ExplainedIncident {
   readonly incident: Report;
   /** Identify the incident by its first failures. Late events may add earlier ones, so one is not enough. */
   readonly marks: readonly string[];
@@ -28,11 +28,11 @@ export interface Analysis extends Pick<Incidents, 'ownerOf'> {
   readonly model: ClusterModel;
   readonly measurements: Measurements;
   /** Sorted by start time. */
-  readonly incidents: readonly (Explained & { readonly assessment: Assessment })[];
+  readonly incidents: readonly (ExplainedIncident & { readonly assessment: Assessment })[];
 }
 
 /** Returns the incidents in the order of their beginnings. Pure. */
-export function explain(evidence: Evidence): readonly Explained[] {
+export function explain(evidence: Evidence): readonly ExplainedIncident[] {
   return analyze(evidence, (measured) => measured).incidents;
 }
 
@@ -80,7 +80,7 @@ function finalMsOf({ graph, state, api, services }: Assessment): number {
   return Math.max(
     closingMs(graph),
     isConfirmed ? 0 : graph.lastMs + settlingMaxMs,
-    ...outages.map(({ toMs }) => toMs + timeoutsMs),
+    ...outages.map(({ toMs }) => toMs + longestTimeoutMs),
   );
 }
 
@@ -93,7 +93,7 @@ export function availabilityIn(
   const model = buildModel(evidence);
   const { api, gateways, services } = measure(model);
   const within = (spans: readonly Span[]) =>
-    joined(spans.filter((span) => overlap(span, period))).map(intervalOf);
+    mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
   const known = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
   const unknown = { state: 'not-observed', evidence: [] } as const;
   const expired = { ...unknown, fromMs: 0, toMs: known.fromMs };

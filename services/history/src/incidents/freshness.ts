@@ -2,7 +2,7 @@ import type { Freshness } from '@kubelab/history/incidents';
 import type { RecorderContext } from '../recorder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import type { Archive } from './archive.js';
-import { datingMs, timeoutsMs } from './model/tolerances.js';
+import { longestTimeoutMs, timingErrorMs } from './model/tolerances.js';
 
 /** Finds out what a response may lack because of delayed or lost records. */
 export class FreshnessMeter {
@@ -38,7 +38,7 @@ export class FreshnessMeter {
   read(updatedMs: number): Freshness {
     const { world, folder, sources, progress } = this.#context;
     const nowMs = world.clock.nowMs();
-    const isStarting = nowMs < this.#startedMs + datingMs;
+    const isStarting = nowMs < this.#startedMs + timingErrorMs;
     const isResuming = sources
       .list()
       .some(({ name, client }) => this.#awaited.has(name) && (isStarting || client.connected));
@@ -53,7 +53,8 @@ export class FreshnessMeter {
     if (fullMs !== undefined) incomplete.push({ reason: 'disk-full', timeMs: fullMs });
     const { createdMs = 0, limits } = folder;
     // In a new cluster, other components may start a little earlier than history-0.
-    const isClusterOlder = this.#oldestRunMs < createdMs - timeoutsMs && nowMs - createdMs < limits.ageMaxMs;
+    const isClusterOlder =
+      this.#oldestRunMs < createdMs - longestTimeoutMs && nowMs - createdMs < limits.ageMaxMs;
     if (isClusterOlder || this.#archive.entries().some(({ summary }) => summary.isPartial)) {
       incomplete.push({ reason: 'data-lost', timeMs: createdMs });
     }

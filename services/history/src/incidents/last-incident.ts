@@ -1,6 +1,6 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { isOpen } from './archive.js';
-import { recurrenceMs, timeoutsMs } from './model/tolerances.js';
+import { longestTimeoutMs, recurrenceMs } from './model/tolerances.js';
 
 /**
  * Returns the incident that the incident ID `last` refers to. That is the newest one, unless it is an
@@ -10,5 +10,7 @@ export function lastIncident(all: readonly IncidentSummary[]): IncidentSummary |
   const newest = all.at(-1);
   const failure = all.findLast(({ origin = 'failure' }) => origin === 'failure');
   if (newest === undefined || failure === undefined) return newest;
-  return newest.startMs - failure.lastMs < (isOpen(failure) ? recurrenceMs : timeoutsMs) ? failure : newest;
+  return newest.startMs - failure.lastMs < (isOpen(failure) ? recurrenceMs : longestTimeoutMs)
+    ? failure
+    : newest;
 }

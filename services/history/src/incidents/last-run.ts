@@ -34,7 +34,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
     file = await disk.open(running);
   });
   let writing: Promise<unknown> | undefined;
-  const note = () => {
+  const writeHeartbeat = () => {
     // An overwrite needs no space, so its success must not count as the end of a full disk.
     if (folder.problem !== undefined) return;
     writing ??= folder
@@ -43,7 +43,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
         writing = undefined;
       });
   };
-  const timer = timers.setInterval(note, aliveEveryMs);
+  const timer = timers.setInterval(writeHeartbeat, aliveEveryMs);
   return {
     lastRun: {
       isOrderly,

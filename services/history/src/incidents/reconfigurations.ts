@@ -1,19 +1,19 @@
 import type { Step } from '@kubelab/telemetry';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import type { RecorderContext } from '../recorder.js';
 import type { RecordStep } from './downtime.js';
 import { guess } from './model/guesses.js';
-import { timeoutsMs } from './model/tolerances.js';
+import { longestTimeoutMs } from './model/tolerances.js';
 
 /**
  * Records the components that were added or removed while history-0 was down, which it finds with the file
- * `components`. Returns a function that takes each later change. `awaited` are the subjects of open
+ * `components`. Returns a function that takes each later change. `openSubjects` are the subjects of open
  * incidents, which stand in for the file in folders of earlier versions.
  */
 export async function recordReconfigurations(
   { world: { disk }, folder, sources }: RecorderContext,
   record: RecordStep,
-  awaited: readonly string[],
+  openSubjects: readonly string[],
 ): Promise<(name: string, change: 'added' | 'removed') => Promise<void>> {
   const path = `${folder.path}/components`;
   const names = new Set(sources.list().map(({ name }) => name));
@@ -23,13 +23,13 @@ export async function recordReconfigurations(
         .split('\n')
         .filter(Boolean)
     : [...names];
-  const failed = awaited.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
+  const failed = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
   for (const name of new Set([...earlier, ...failed]))
     if (!names.has(name)) await record(name, removal(name));
   for (const name of names)
     if (!earlier.includes(name)) await record(name, { ...addition(name), inferred: true });
-  const inTurn = takingTurns();
-  const save = () => inTurn(() => folder.attempt(() => disk.writeFileAtomic(path, [...names].join('\n'))));
+  const serialize = createSerialQueue();
+  const save = () => serialize(() => folder.attempt(() => disk.writeFileAtomic(path, [...names].join('\n'))));
   await save();
   return async (name, change) => {
     if (names.has(name) === (change === 'added')) return;
@@ -46,6 +46,6 @@ function addition(name: string): Step {
 
 function removal(name: string): Step {
   const subject = `component/${name}` as const;
-  const causes = [guess('command.given', subject, timeoutsMs)];
+  const causes = [guess('command.given', subject, longestTimeoutMs)];
   return { kind: 'component.removed', subject, text: 'is no longer part of the cluster', causes };
 }

@@ -3,7 +3,7 @@ import type { Incident, IncidentList, IncidentSummary } from '@kubelab/history/i
 import type { StepRecord } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { Query, Recorder, RecorderContext } from '../recorder.js';
-import { numberIn, periodIn } from '../request-fields.js';
+import { readNumber, readPeriod } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import { Archive, isOpen } from './archive.js';
@@ -39,7 +39,7 @@ export async function recordIncidents(
     steps,
     archive,
     log: context.telemetry.log,
-    surroundings: surroundingsFrom(context, steps, others),
+    surroundings: clusterEvidenceFrom(context, steps, others),
   });
   const meter = new FreshnessMeter(context, steps, archive);
   context.progress.onStored((lane, fromMs) => {
@@ -51,13 +51,13 @@ export async function recordIncidents(
     store: (record) => chronicle.record(record),
     earlierRun: (source) => earlierRuns.get(source),
     // An expired incident keeps its problems permanently, even if the component has run again.
-    isEndKnown: (source) =>
+    isExitKnown: (source) =>
       summaries.some(
         (summary) => isDownIn(summary, source) && Number(earlierRuns.get(source)) <= summary.lastMs,
       ),
     awaited: summaries.filter(isOpen).flatMap(({ subjects }) => subjects),
   });
-  const current = async ({ reader }: Query) => {
+  const currentIncidents = async ({ reader }: Query) => {
     reader.requireOperator('incidents');
     const freshness = meter.read(await chronicle.refresh());
     return { all: archive.entries().map(({ summary }) => summary), freshness };
@@ -76,20 +76,20 @@ export async function recordIncidents(
     methods: {
       availability: async ({ reader, fields }) => {
         reader.requireOperator('the availability');
-        const { untilMs = world.clock.nowMs(), sinceMs = untilMs - periodDefaultMs } = periodIn(fields);
+        const { untilMs = world.clock.nowMs(), sinceMs = untilMs - periodDefaultMs } = readPeriod(fields);
         return chronicle.availability({ sinceMs, untilMs });
       },
       incidents: async (query): Promise<IncidentList> => {
-        const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = periodIn(query.fields);
-        const { all, freshness } = await current(query);
+        const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(query.fields);
+        const { all, freshness } = await currentIncidents(query);
         return {
           incidents: all.filter(({ startMs, lastMs }) => lastMs >= sinceMs && startMs <= untilMs),
           freshness,
         };
       },
       incident: async (query): Promise<Incident> => {
-        const { all, freshness } = await current(query);
-        const id = query.fields.id === 'last' ? lastIncident(all)?.id : numberIn(query.fields, 'id');
+        const { all, freshness } = await currentIncidents(query);
+        const id = query.fields.id === 'last' ? lastIncident(all)?.id : readNumber(query.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(archive.resolve(id));
         if (incident === undefined)
           throw new WireError('notFound', [missingText(id, all), ...freshnessWarnings(freshness)].join('. '));
@@ -115,7 +115,7 @@ export async function recordIncidents(
   };
 }
 
-function surroundingsFrom(
+function clusterEvidenceFrom(
   context: RecorderContext,
   steps: SegmentLog,
   others: readonly Recorder[],

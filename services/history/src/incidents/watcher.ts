@@ -28,7 +28,7 @@ interface WatcherDependencies {
   /** The subjects of the incidents that are open at the start. */
   readonly awaited: readonly string[];
   /** Whether an incident already records the end of the component's earlier run. */
-  readonly isEndKnown: (source: string) => boolean;
+  readonly isExitKnown: (source: string) => boolean;
 }
 
 interface Watcher {
@@ -44,7 +44,7 @@ interface Watcher {
  */
 export async function watchSources(
   context: RecorderContext,
-  { store, earlierRun, awaited, isEndKnown }: WatcherDependencies,
+  { store, earlierRun, awaited, isExitKnown }: WatcherDependencies,
 ): Promise<Watcher> {
   const { world, telemetry, sources } = context;
   const { instance: self, tracer } = telemetry;
@@ -53,7 +53,7 @@ export async function watchSources(
   const subject = `component/${self}` as const;
   const run = await takeOverRun(context);
   const downtime = new Downtime(context, run.lastRun, record);
-  await downtime.recordOwnEnd();
+  await downtime.recordOwnExit();
   const reconfigured = await recordReconfigurations(context, record, awaited);
   const isolation = new SelfIsolation(self, record);
   const watches = new Set<SourceWatch>();
@@ -68,13 +68,14 @@ export async function watchSources(
     if (!context.stopping.aborted) await reconfigured(source.name, 'removed');
     await adding;
   });
-  const first = [...watches].filter(({ name }) => !isEndKnown(name));
-  const looks = Object.values(missingMs).map((afterMs) =>
+  const initialWatches = [...watches].filter(({ name }) => !isExitKnown(name));
+  const missingChecks = Object.values(missingMs).map((afterMs) =>
     world.timers.setTimeout(() => {
       if (!downtime.hasClusterRunOn && afterMs < missingMs.starting) return;
-      for (const watch of first) {
+      for (const watch of initialWatches) {
         if (!watches.has(watch) || earlierRun(watch.name) === undefined || !watch.isMissing) continue;
-        if (watch.isRefusing && downtime.hasClusterRunOn) watch.exitedUnseen(downtime.unseenEnd(watch.name));
+        if (watch.isRefusing && downtime.hasClusterRunOn)
+          watch.recordUnobservedExit(downtime.unobservedExit(watch.name));
         else if (afterMs > missingMs.refusing) watch.recordMissing();
       }
     }, afterMs),
@@ -82,14 +83,14 @@ export async function watchSources(
   const runs = new Map<string, number>();
   return {
     opened: (name, number) => {
-      const isNoNews = downtime.hasClusterRunOn && isEndKnown(name);
-      if (!runs.has(name) && name !== self && !isNoNews) downtime.found(name, number, earlierRun(name));
+      const isAlreadyKnown = downtime.hasClusterRunOn && isExitKnown(name);
+      if (!runs.has(name) && name !== self && !isAlreadyKnown) downtime.found(name, number, earlierRun(name));
       if (runs.has(name) && runs.get(name) !== number)
         for (const watch of watches) if (watch.name === name) watch.restarted(number);
       runs.set(name, number);
     },
     stop: async () => {
-      for (const look of looks) look.cancel();
+      for (const timer of missingChecks) timer.cancel();
       await watching;
       await record(self, { kind: 'history.stopped', subject, text: 'stops as part of a cluster shutdown' });
       await run.stop();
@@ -105,13 +106,13 @@ class SourceWatch {
   readonly #subject: Subject<'component'>;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
   #lostMs = 0;
-  #isEndRecorded = true;
+  #isExitRecorded = true;
   /** An exit was recorded for the process whose journal was read last. */
   #hasExited = false;
   #deadMachine: string | undefined;
   isRefusing = false;
   #isUnresponsiveRecorded = false;
-  #confirming: Timer | undefined;
+  #confirmTimer: Timer | undefined;
   readonly stop: () => void;
 
   constructor(
@@ -124,15 +125,15 @@ class SourceWatch {
     this.#source = source;
     this.#subject = `component/${source.name}`;
     this.#record = (step) => void record(source.name, { ...step, subject: this.#subject });
-    if (source.client.connected) this.#opened();
+    if (source.client.connected) this.#onOpened();
     const unfollow = source.follow((event, machine) => {
-      if (event === 'opened') this.#opened();
-      else if (event === 'refused') this.#refused(machine);
-      else this.#lost(event);
+      if (event === 'opened') this.#onOpened();
+      else if (event === 'refused') this.#onRefused(machine);
+      else this.#onLost(event);
     });
     this.stop = () => {
       unfollow();
-      this.#confirming?.cancel();
+      this.#confirmTimer?.cancel();
     };
   }
 
@@ -144,7 +145,7 @@ class SourceWatch {
     return this.#state === 'unknown' && !this.#isUnresponsiveRecorded;
   }
 
-  exitedUnseen(step: ExitStep): void {
+  recordUnobservedExit(step: ExitStep): void {
     this.#state = 'ended';
     this.#record({ ...step, machine: this.#deadMachine });
   }
@@ -153,8 +154,8 @@ class SourceWatch {
   restarted(startedMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
     const wasStarting = this.#hasExited && this.#lostMs > startedMs;
-    if (!this.#isEndRecorded && !wasStarting)
-      this.#recordEnd('goes down: its connection is lost, and it has restarted', this.#lostMs);
+    if (!this.#isExitRecorded && !wasStarting)
+      this.#recordExit('goes down: its connection is lost, and it has restarted', this.#lostMs);
     this.#hasExited = false;
   }
 
@@ -166,8 +167,8 @@ class SourceWatch {
     this.#record({ kind: 'component.silent', text, causes, timeMs, inferred: true });
   }
 
-  #opened(): void {
-    this.#confirming?.cancel();
+  #onOpened(): void {
+    this.#confirmTimer?.cancel();
     this.#isolation.end();
     // An earlier run of history-0 may have recorded the component as unresponsive.
     if (this.#state === 'unknown')
@@ -183,14 +184,15 @@ class SourceWatch {
     this.#state = 'connected';
   }
 
-  #lost(how: 'cut' | 'leaving' | 'silent'): void {
+  #onLost(how: 'cut' | 'leaving' | 'silent'): void {
     const { world, telemetry } = this.#context;
     this.#state = how;
     // The unresponsive period begins with the ping that gets no response.
     this.#lostMs = telemetry.tracer.nowMs() - (how === 'silent' ? limits.silenceMaxMs : 0);
-    this.#isEndRecorded = false;
+    this.#isExitRecorded = false;
     this.#deadMachine = undefined;
-    if (how === 'silent') this.#confirming = world.timers.setTimeout(() => this.#onUnresponsive(), confirmMs);
+    if (how === 'silent')
+      this.#confirmTimer = world.timers.setTimeout(() => this.#onUnresponsive(), confirmMs);
   }
 
   #onUnresponsive(): void {
@@ -213,31 +215,31 @@ class SourceWatch {
     });
   }
 
-  #refused(machine: string | undefined): void {
+  #onRefused(machine: string | undefined): void {
     const state = this.#state;
     this.isRefusing = true;
     this.#deadMachine = machine;
     if (state === 'unknown' || state === 'connected' || state === 'ended') return;
-    this.#confirming?.cancel();
+    this.#confirmTimer?.cancel();
     this.#state = 'ended';
-    if (state === 'leaving') this.#recordEnd('has stopped serving', undefined);
+    if (state === 'leaving') this.#recordExit('has stopped serving', undefined);
     else if (state === 'cut')
-      this.#recordEnd('goes down: its connections close, and new ones are refused', this.#lostMs);
+      this.#recordExit('goes down: its connections close, and new ones are refused', this.#lostMs);
     else
-      this.#recordEnd(
+      this.#recordExit(
         'is down: new connections are refused',
         this.#isUnresponsiveRecorded ? undefined : this.#lostMs,
       );
     this.#isUnresponsiveRecorded = false;
   }
 
-  #recordEnd(text: string, timeMs: number | undefined): void {
-    this.#isEndRecorded = true;
+  #recordExit(text: string, timeMs: number | undefined): void {
+    this.#isExitRecorded = true;
     this.#hasExited = true;
-    const own = (['component.failed', 'component.stopping'] as const).map(
+    const selfReported = (['component.failed', 'component.stopping'] as const).map(
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),
     );
-    const causes = [...own, ...signalsTo(this.name)];
+    const causes = [...selfReported, ...signalsTo(this.name)];
     this.#record({ kind: 'component.ended', text, causes, timeMs, machine: this.#deadMachine });
   }
 }

@@ -10,7 +10,7 @@ const unknown = 0;
 const matches = -1;
 const endsWithoutMatch = -2;
 /** The state at the beginning of a line. */
-const first = 1;
+const startState = 1;
 
 /** Constants of re2js: the rune after the text, the flags at its beginning, and a search at any position. */
 const endOfText = -1;
@@ -46,7 +46,7 @@ export class Automaton {
 
   /** Implements Matcher (matcher.ts). */
   async search(body: Buffer, from: number, pace: Pace): Promise<number[]> {
-    const scan: Scan = { body, starts: [], lineStart: from, at: from + linePrefixBytes, state: first };
+    const scan: Scan = { body, starts: [], lineStart: from, at: from + linePrefixBytes, state: startState };
     for (;;) {
       run(this.#table, scan);
       if (scan.at >= body.length) return scan.starts;
@@ -91,7 +91,7 @@ export class Automaton {
   }
 
   #numberOf(state: State): number {
-    const number = this.#numbers.get(state) ?? first + this.#states.size;
+    const number = this.#numbers.get(state) ?? startState + this.#states.size;
     this.#numbers.set(state, number);
     this.#states.set(number, state);
     return number;
@@ -125,7 +125,7 @@ function endLine(scan: Scan, isMatch: boolean): void {
   if (isMatch) scan.starts.push(scan.lineStart);
   scan.lineStart = body[at] === newline ? at + 1 : body.indexOf(newline, at) + 1 || body.length;
   scan.at = scan.lineStart + linePrefixBytes;
-  scan.state = first;
+  scan.state = startState;
 }
 
 /** Decodes a character of several bytes. An invalid byte becomes U+FFFD. */

@@ -3,17 +3,17 @@ import type { Block } from '../storage/block.js';
 import { type LinesHead, lineAt, type Origin } from './lines.js';
 import { jsonBytes, type PageLimits } from './newest.js';
 import type { Scanner } from './scanner.js';
-import type { LogPart, LogStore, Place } from './store.js';
+import type { LogOffset, LogPart, LogStore } from './store.js';
 
-export interface Followed {
+export interface FollowResult {
   /** In the order of their arrival. */
   readonly lines: readonly { readonly origin: Origin; readonly line: LogLine }[];
   /** The place in each part after these lines. */
-  readonly places: readonly Place[];
+  readonly places: readonly LogOffset[];
 }
 
 interface PlacedBlock {
-  readonly place: Place;
+  readonly place: LogOffset;
   readonly block: Block<LinesHead>;
 }
 
@@ -21,14 +21,14 @@ interface PlacedBlock {
 export async function follow(
   store: LogStore,
   scanner: Scanner,
-  after: readonly Place[],
+  after: readonly LogOffset[],
   { linesMax, bytesMax }: PageLimits,
-): Promise<Followed> {
+): Promise<FollowResult> {
   const ends = store.ends();
   const readers = store.parts.map((part, index) => blocksOf(part, scanner, after[index], ends[index]));
   const heads: (PlacedBlock | undefined)[] = [];
   for (const reader of readers) heads.push((await reader.next()).value);
-  const lines: Followed['lines'][number][] = [];
+  const lines: FollowResult['lines'][number][] = [];
   const places = () => ends.map((end, index) => heads[index]?.place ?? end);
   let bytes = 0;
   for (;;) {
@@ -52,8 +52,8 @@ export async function follow(
 async function* blocksOf(
   { of, log }: LogPart,
   { selection }: Scanner,
-  after: Place | undefined,
-  end: Place | undefined,
+  after: LogOffset | undefined,
+  end: LogOffset | undefined,
 ): AsyncGenerator<PlacedBlock, undefined> {
   if (after === undefined || end === undefined || (selection.of ?? of) !== of) return;
   // The numbers of segments begin again after a part has been emptied.
@@ -69,13 +69,13 @@ async function* blocksOf(
   }
 }
 
-export function positionOf(places: readonly Place[]): string {
+export function formatPosition(places: readonly LogOffset[]): string {
   return places.flatMap(({ segment, block, line }) => [segment, block, line]).join('-');
 }
 
 /** Returns undefined if the text is not a position in this store. */
-export function placesOf({ parts }: LogStore, position: string): Place[] | undefined {
-  const numbers = numbersOf(position, 3 * parts.length);
+export function parsePosition({ parts }: LogStore, position: string): LogOffset[] | undefined {
+  const numbers = parseNumbers(position, 3 * parts.length);
   if (numbers === undefined) return undefined;
   return parts.map((_, index) => {
     const [segment = 0, block = 0, line = 0] = numbers.slice(3 * index);
@@ -84,7 +84,7 @@ export function placesOf({ parts }: LogStore, position: string): Place[] | undef
 }
 
 /** Parses `count` whole numbers with hyphens between them. */
-export function numbersOf(text: string, count: number): number[] | undefined {
+export function parseNumbers(text: string, count: number): number[] | undefined {
   const words = text.split('-');
   return words.length === count && words.every((word) => /^\d{1,16}$/.test(word))
     ? words.map(Number)

@@ -43,7 +43,7 @@ export function textAt(body: Buffer, start: number): string {
 export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
   const timeMs = timeAt(body, start);
   const text = textAt(body, start);
-  const traceId = traceIdIn(text);
+  const traceId = findTraceId(text);
   if ('component' in origin) return { timeMs, text, component: origin.component, traceId };
   const { namespace, pod, container, node } = origin;
   const letter = String.fromCharCode(body[start + timeDigits] ?? 0);
@@ -57,7 +57,7 @@ const traceField =
   /trace[_.-]?id["']? ?[=:] ?["']?([0-9a-f]{32})\b|\b00-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}\b/i;
 
 /** Returns the first trace that a line names. An id of zeros means that there is none. */
-export function traceIdIn(text: string): string | undefined {
+export function findTraceId(text: string): string | undefined {
   const found = traceField.exec(text);
   const id = found?.[1] ?? found?.[2];
   return id === undefined || /^0+$/.test(id) ? undefined : id.toLowerCase();

@@ -33,7 +33,7 @@ export class Scanner {
     const firstLine = body.indexOf(newline) + 1;
     const json = body.toString('utf8', 0, firstLine);
     // Hidden lines are not searched at all. Otherwise the duration of a search would reveal their content.
-    const origin = this.#verdicts.has(json) ? this.#verdicts.get(json) : await this.#judge(json);
+    const origin = this.#verdicts.has(json) ? this.#verdicts.get(json) : await this.#checkOrigin(json);
     if (!origin) return undefined;
     let starts = await matcher(body, Math.max(from, firstLine), this.#pace);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
@@ -41,7 +41,7 @@ export class Scanner {
     return starts.length === 0 ? undefined : { origin, starts };
   }
 
-  async #judge(json: string): Promise<Origin | null> {
+  async #checkOrigin(json: string): Promise<Origin | null> {
     const origin: Origin = JSON.parse(json);
     const verdict = this.selection.selects(origin) && (await this.selection.mayRead(origin)) ? origin : null;
     if (this.#verdictsLength > verdictsLengthMax) {

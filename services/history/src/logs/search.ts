@@ -2,15 +2,15 @@ import type { LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { WireError } from '@kubelab/wire';
 import type { Query, RecorderContext } from '../recorder.js';
-import { numberIn, textIn } from '../request-fields.js';
+import { readNumber, readString } from '../request-fields.js';
 import type { Gaps } from '../storage/gaps.js';
-import { follow, numbersOf, placesOf, positionOf } from './follow.js';
+import { follow, formatPosition, parseNumbers, parsePosition } from './follow.js';
 import { type Origin, type PodOrigin, timeAt } from './lines.js';
 import { type LineKey, NewestLines } from './newest.js';
 import { Pace } from './pace.js';
 import { Scanner } from './scanner.js';
 import { type Selection, selectionOf } from './selection.js';
-import type { LogStore, Place } from './store.js';
+import type { LogOffset, LogStore } from './store.js';
 
 const linesDefault = 1_000;
 const linesMax = 10_000;
@@ -33,9 +33,12 @@ export async function search(
   query: Query,
 ): Promise<LogResponse> {
   const { fields, signal } = query;
-  const limits = { linesMax: countIn(fields, 'limit', linesMax) ?? linesDefault, bytesMax: responseBytesMax };
-  const { after, before } = pageIn(fields, store);
-  const histogram = histogramIn(fields, world.clock.nowMs());
+  const limits = {
+    linesMax: readCount(fields, 'limit', linesMax) ?? linesDefault,
+    bytesMax: responseBytesMax,
+  };
+  const { after, before } = readPaging(fields, store);
+  const histogram = requestedHistogram(fields, world.clock.nowMs());
   const selection = await selectionOf(query);
   const scanner = new Scanner(selection, new Pace(world, signal));
   const ends = store.ends();
@@ -44,18 +47,18 @@ export async function search(
   const rest = { histogram, gaps: await gapsOf(gaps, selection) };
   if (newest !== undefined) {
     const { lines, older } = newest.result();
-    return { lines, older: older?.join('-'), position: positionOf(ends), ...rest };
+    return { lines, older: older?.join('-'), position: formatPosition(ends), ...rest };
   }
   const followed = await follow(store, scanner, after ?? ends, limits);
   const lines = followed.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
-  return { lines, position: positionOf(followed.places), ...rest };
+  return { lines, position: formatPosition(followed.places), ...rest };
 }
 
 /** Reads the segments up to `ends`, the latest first. Without a histogram it skips those that are too old. */
 async function scan(
   { parts }: LogStore,
   scanner: Scanner,
-  ends: readonly Place[],
+  ends: readonly LogOffset[],
   {
     newest,
     histogram,
@@ -76,13 +79,17 @@ async function scan(
       const hits = isWanted || histogram !== undefined ? await scanner.hits(block) : undefined;
       if (hits === undefined) continue;
       if (isWanted) newest?.offer(block, hits);
-      if (histogram !== undefined) count(histogram, block.body, hits.starts);
+      if (histogram !== undefined) addToHistogram(histogram, block.body, hits.starts);
     }
   }
 }
 
 /** The last bucket includes its end, and the lines of a node whose clock is ahead. */
-function count({ fromMs, bucketMs, counts }: Histogram, body: Buffer, starts: readonly number[]): void {
+function addToHistogram(
+  { fromMs, bucketMs, counts }: Histogram,
+  body: Buffer,
+  starts: readonly number[],
+): void {
   for (const start of starts) {
     const index = Math.min(counts.length - 1, Math.floor((timeAt(body, start) - fromMs) / bucketMs));
     counts[index] = (counts[index] ?? 0) + 1;
@@ -100,32 +107,32 @@ async function gapsOf(gaps: Gaps, selection: Selection): Promise<Gap[]> {
   return readable;
 }
 
-function countIn(fields: Query['fields'], name: string, max: number): number | undefined {
-  const value = numberIn(fields, name, max);
+function readCount(fields: Query['fields'], name: string, max: number): number | undefined {
+  const value = readNumber(fields, name, max);
   if (value === undefined || Number.isInteger(value)) return value;
   throw new WireError('invalidArgument', `'${name}' must be a whole number`);
 }
 
-function pageIn(fields: Query['fields'], store: LogStore): { after?: Place[]; before?: LineKey } {
-  const [position, older] = [textIn(fields, 'after'), textIn(fields, 'before')];
+function readPaging(fields: Query['fields'], store: LogStore): { after?: LogOffset[]; before?: LineKey } {
+  const [position, older] = [readString(fields, 'after'), readString(fields, 'before')];
   if (position !== undefined && older !== undefined)
     throw new WireError('invalidArgument', `'after' and 'before' exclude each other`);
   if (position !== undefined) {
-    const after = placesOf(store, position);
+    const after = parsePosition(store, position);
     if (after !== undefined) return { after };
     throw new WireError('invalidArgument', `'after' must be the 'position' value of an earlier response`);
   }
   if (older === undefined) return {};
-  const [timeMs, order = 0, start = 0] = numbersOf(older, 3) ?? [];
+  const [timeMs, order = 0, start = 0] = parseNumbers(older, 3) ?? [];
   if (timeMs !== undefined) return { before: [timeMs, order, start] };
   throw new WireError('invalidArgument', `'before' must be the 'older' value of an earlier response`);
 }
 
-function histogramIn(fields: Query['fields'], nowMs: number): Histogram | undefined {
-  const buckets = countIn(fields, 'buckets', bucketsMax) ?? 0;
+function requestedHistogram(fields: Query['fields'], nowMs: number): Histogram | undefined {
+  const buckets = readCount(fields, 'buckets', bucketsMax) ?? 0;
   if (buckets === 0) return undefined;
-  const fromMs = numberIn(fields, 'sinceMs');
+  const fromMs = readNumber(fields, 'sinceMs');
   if (fromMs === undefined) throw new WireError('invalidArgument', `'buckets' needs 'sinceMs'`);
-  const bucketMs = Math.max(1, Math.ceil(((numberIn(fields, 'untilMs') ?? nowMs) - fromMs) / buckets));
+  const bucketMs = Math.max(1, Math.ceil(((readNumber(fields, 'untilMs') ?? nowMs) - fromMs) / buckets));
   return { fromMs, bucketMs, counts: new Array(buckets).fill(0) };
 }

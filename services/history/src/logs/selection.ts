@@ -2,9 +2,9 @@ import { ApiError, matchesAll, parseLabelSelector, type Requirement } from '@kub
 import { WireError } from '@kubelab/wire';
 import type { Permission, Reader } from '../reader.js';
 import type { Query } from '../recorder.js';
-import { periodIn, textIn } from '../request-fields.js';
+import { readPeriod, readString } from '../request-fields.js';
 import type { BlockFilter } from '../storage/block.js';
-import { kindOf, newline, type Origin, textAt, traceIdIn } from './lines.js';
+import { findTraceId, kindOf, newline, type Origin, textAt } from './lines.js';
 import { everyLine, type Matcher, matcherOf } from './matcher.js';
 import type { LogPart } from './store.js';
 
@@ -24,7 +24,7 @@ export interface Selection {
   mayRead(origin: Origin): Promise<boolean>;
 }
 
-export const everything: Selection = {
+export const selectAll: Selection = {
   of: undefined,
   sinceMs: 0,
   untilMs: Number.POSITIVE_INFINITY,
@@ -35,12 +35,12 @@ export const everything: Selection = {
 
 /** Throws WireError if the filter is invalid, or names something that the reader may not see. */
 export async function selectionOf({ fields, reader }: Query): Promise<Selection> {
-  const text = (name: string) => textIn(fields, name) || undefined;
+  const text = (name: string) => readString(fields, name) || undefined;
   const [namespace, pod, container, node, owner, selector] = podFields.map(text);
   const component = text('component');
-  const requirements = requirementsIn(selector ?? '');
+  const requirements = parseSelector(selector ?? '');
   const matcher = textMatcher(text('grep'), text('traceId'));
-  const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = periodIn(fields);
+  const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
   const of = subjectOf(text('of'), {
     pods: podFields.some((name) => text(name) !== undefined),
     components: component !== undefined,
@@ -48,22 +48,24 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
   if (of === 'components') reader.requireOperator('the logs of components');
   if (namespace !== undefined) await reader.require(permissionOf({ namespace, name: pod }));
   const instance = component !== undefined && kindOf(component) !== component ? component : undefined;
-  const is = (wanted: string | undefined, value: string) => wanted === undefined || wanted === value;
+  const matches = (wanted: string | undefined, value: string) => wanted === undefined || wanted === value;
   return {
     of: reader.isOperator ? of : 'pods',
     sinceMs,
     untilMs,
     matcher,
-    maySelect: originsWith(pod ?? owner ?? node ?? instance ?? container ?? namespace),
+    maySelect: originFilter(pod ?? owner ?? node ?? instance ?? container ?? namespace),
     selects: (origin) => {
       if ('component' in origin)
-        return of !== 'pods' && (is(component, origin.component) || component === kindOf(origin.component));
+        return (
+          of !== 'pods' && (matches(component, origin.component) || component === kindOf(origin.component))
+        );
       return (
         of !== 'components' &&
-        is(namespace, origin.namespace) &&
-        is(pod, origin.pod) &&
-        is(container, origin.container) &&
-        is(node, origin.node) &&
+        matches(namespace, origin.namespace) &&
+        matches(pod, origin.pod) &&
+        matches(container, origin.container) &&
+        matches(node, origin.node) &&
         (owner === undefined || origin.owners.includes(owner)) &&
         matchesAll(requirements, origin.labels)
       );
@@ -72,7 +74,7 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
   };
 }
 
-function originsWith(name: string | undefined): BlockFilter | undefined {
+function originFilter(name: string | undefined): BlockFilter | undefined {
   if (name === undefined) return undefined;
   const json = JSON.stringify(name);
   return (data, bodyAt) => data.toString('utf8', bodyAt, data.indexOf(newline, bodyAt)).includes(json);
@@ -87,7 +89,7 @@ function subjectOf(of: string | undefined, named: Record<LogPart['of'], boolean>
   return subjects[0];
 }
 
-function requirementsIn(selector: string): Requirement[] {
+function parseSelector(selector: string): Requirement[] {
   try {
     return parseLabelSelector(selector);
   } catch (error) {
@@ -105,7 +107,7 @@ function textMatcher(grep = '', traceId: string | undefined): Matcher {
   const mentions = matcherOf(`(?i)${id}`);
   return async (body, from, pace) => {
     const starts = (await mentions(body, from, pace)).filter(
-      (start) => traceIdIn(textAt(body, start)) === id,
+      (start) => findTraceId(textAt(body, start)) === id,
     );
     if (starts.length === 0) return starts;
     const matching = new Set(await matcher(body, from, pace));

@@ -28,7 +28,7 @@ export interface LogPart {
 }
 
 /** A place in a part: `block` is a block's byte offset in the segment, `line` a byte offset in its body. */
-export interface Place {
+export interface LogOffset {
   readonly segment: number;
   readonly block: number;
   readonly line: number;
@@ -40,14 +40,14 @@ export class LogStore {
   /** Takes the lane `logs` of the components' journals. */
   readonly components: LaneSink;
   readonly #clock: Clock;
-  readonly #pods: readonly SegmentLog<LinesHead>[];
+  readonly #podLogs: readonly SegmentLog<LinesHead>[];
   readonly #budgets: Budgets;
   #order = 0;
-  #appended: () => void = () => {};
+  #appendListener: () => void = () => {};
 
   private constructor(clock: Clock, components: SegmentLog<LinesHead>, pods: SegmentLog<LinesHead>[]) {
     this.#clock = clock;
-    this.#pods = pods;
+    this.#podLogs = pods;
     this.parts = [
       { of: 'components', log: components },
       ...pods.map((log) => ({ of: 'pods', log }) as const),
@@ -74,11 +74,11 @@ export class LogStore {
 
   /** Calls `listener` after each block. Supports one listener. */
   onAppend(listener: () => void): void {
-    this.#appended = listener;
+    this.#appendListener = listener;
   }
 
   /** Returns the place after the last block of each part. */
-  ends(): Place[] {
+  ends(): LogOffset[] {
     return this.parts.map(({ log }) => {
       const last = log.segments().at(-1);
       return { segment: last?.number ?? 0, block: last?.bytes ?? 0, line: 0 };
@@ -87,7 +87,7 @@ export class LogStore {
 
   /** Returns how far a container's log has been stored. */
   cursor(id: string): LogCursor | undefined {
-    const cursors = this.#pods.flatMap((log) => log.cursor(id) ?? []);
+    const cursors = this.#podLogs.flatMap((log) => log.cursor(id) ?? []);
     const [latest] = cursors.sort((a, b) => b.last - a.last);
     return latest === undefined ? undefined : { position: String(latest.run), number: latest.last };
   }
@@ -95,7 +95,7 @@ export class LogStore {
   async addContainer(node: string, message: LinesMessage, lines: Uint8Array): Promise<void> {
     const { id, origin, fromMs, toMs } = message;
     const body = bodyOf({ node, ...origin }, lines);
-    const log = this.#pods[this.#budgets.charge(`${node}/${origin.uid}`, headBytes + body.length, toMs)];
+    const log = this.#podLogs[this.#budgets.charge(`${node}/${origin.uid}`, headBytes + body.length, toMs)];
     if (log === undefined) throw new Error('the last part has no allowance');
     const cursor = { source: id, run: message.cursor.position, last: message.cursor.number };
     await this.#append(log, { fromMs, toMs, cursor }, body);
@@ -121,7 +121,7 @@ export class LogStore {
     // The number is based on the clock, so that it keeps increasing across restarts.
     this.#order = Math.max(this.#order + 1, Math.floor(this.#clock.nowMs()) * 1000);
     await log.append({ order: this.#order, ...head }, body);
-    this.#appended();
+    this.#appendListener();
   }
 }
 

@@ -2,7 +2,7 @@ import type { StoredMessages } from '@kubelab/history/messages';
 import { isNamed, isOfKind, type MessageRecord } from '@kubelab/telemetry';
 import { linesOf, splitLines, type TaggedHead, TaggedLog } from '../changes/tagged-log.js';
 import type { LaneSink, Query, Recorder, RecorderContext } from '../recorder.js';
-import { textIn } from '../request-fields.js';
+import { readString } from '../request-fields.js';
 
 /** With the default history size, this holds more elections than the 1,000 incidents that are retained. */
 const electionsShare = 0.004;
@@ -30,8 +30,8 @@ export async function recordMessages({ world, folder }: RecorderContext): Promis
       messages: async (query): Promise<StoredMessages> => {
         query.reader.requireOperator('messages');
         const found = [
-          await latest(elections, query, electionsBytesMax),
-          await latest(lastMessages, query, lastMessagesBytesMax),
+          await latestMessages(elections, query, electionsBytesMax),
+          await latestMessages(lastMessages, query, lastMessagesBytesMax),
         ];
         return {
           records: found.flatMap(({ records }) => records),
@@ -52,12 +52,12 @@ function sinkOf(log: TaggedLog<MessagesHead>): LaneSink {
   };
 }
 
-async function latest(
+async function latestMessages(
   log: TaggedLog<MessagesHead>,
   { fields, signal }: Query,
   bytesMax: number,
 ): Promise<StoredMessages> {
-  const [from, to, kind = ''] = ['from', 'to', 'kind'].map((name) => textIn(fields, name));
+  const [from, to, kind = ''] = ['from', 'to', 'kind'].map((name) => readString(fields, name));
   const newestFirst: MessageRecord[] = [];
   let bytes = 0;
   for await (const block of log.search({ signal })) {

@@ -24,10 +24,10 @@ interface Entry {
 /** The pods and nodes behind each Service over time. */
 export class BackendSeries {
   readonly #entries = new Map<string, Entry>();
-  readonly #changed: (record: BackendRecord) => void;
+  readonly #onChange: (record: BackendRecord) => void;
 
-  constructor(changed: (record: BackendRecord) => void) {
-    this.#changed = changed;
+  constructor(onChange: (record: BackendRecord) => void) {
+    this.#onChange = onChange;
   }
 
   /** Adds a record without reporting it. */
@@ -56,7 +56,7 @@ export class BackendSeries {
     if (`${last.pods} ${last.nodes}` === `${pods} ${nodes}`) return;
     const record = { service, timeMs: Math.max(timeMs, last.timeMs), pods, nodes };
     this.load(record);
-    this.#changed(record);
+    this.#onChange(record);
   }
 
   /** Returns the changes in a period, and the last one before it. */

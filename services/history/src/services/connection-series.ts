@@ -16,14 +16,14 @@ export interface ConnectionRecord extends ConnectionCount {
 /** Stores the counts of kube-proxies and of the load balancer. */
 export class ConnectionSeries implements LaneSink {
   readonly #log: SegmentLog;
-  readonly #arrived: (record: ConnectionRecord) => void;
+  readonly #onRecord: (record: ConnectionRecord) => void;
   readonly #recent: ConnectionRecord[] = [];
   /** `#recent` has all counts that end after this time. */
   #recentAfterMs: number;
 
-  constructor(log: SegmentLog, arrived: (record: ConnectionRecord) => void) {
+  constructor(log: SegmentLog, onRecord: (record: ConnectionRecord) => void) {
     this.#log = log;
-    this.#arrived = arrived;
+    this.#onRecord = onRecord;
     this.#recentAfterMs = Math.max(Number.NEGATIVE_INFINITY, ...log.segments().map(({ toMs }) => toMs));
   }
 
@@ -38,7 +38,7 @@ export class ConnectionSeries implements LaneSink {
     if (this.#recent.length > recentMax)
       for (const { toMs } of this.#recent.splice(0, recentMax / 2))
         this.#recentAfterMs = Math.max(this.#recentAfterMs, toMs);
-    for (const record of records) this.#arrived(record);
+    for (const record of records) this.#onRecord(record);
   }
 
   /** Returns the counts of a period, sorted by `fromMs`. */

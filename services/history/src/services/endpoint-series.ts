@@ -1,6 +1,6 @@
 import type { EndpointSlice } from '@kubelab/api';
 import type { ServiceAvailability } from '@kubelab/history/availability';
-import { readyIn, serviceOf } from '../diagnosis/endpoints.js';
+import { readyEndpointNames, serviceOf } from '../diagnosis/endpoints.js';
 
 /**
  * Limits on the number of Services and of changes per Service. The least recently changed Services are
@@ -26,10 +26,10 @@ interface Entry {
 /** The number of ready endpoints of each Service over time. */
 export class EndpointSeries {
   readonly #entries = new Map<string, Entry>();
-  readonly #changed: (record: EndpointRecord) => void;
+  readonly #onChange: (record: EndpointRecord) => void;
 
-  constructor(changed: (record: EndpointRecord) => void) {
-    this.#changed = changed;
+  constructor(onChange: (record: EndpointRecord) => void) {
+    this.#onChange = onChange;
   }
 
   /** Adds a record without reporting it. */
@@ -48,7 +48,7 @@ export class EndpointSeries {
     const service = serviceOf(slice);
     const entry = this.#entry(service);
     if (isDeleted) entry.slices.delete(slice.metadata.name);
-    else entry.slices.set(slice.metadata.name, readyIn(slice));
+    else entry.slices.set(slice.metadata.name, readyEndpointNames(slice));
     if (!entry.isDeleted)
       this.#add(service, { timeMs, ready: new Set([...entry.slices.values()].flat()).size });
   }
@@ -81,7 +81,7 @@ export class EndpointSeries {
     if (last?.ready === point.ready && last.isDeleted === point.isDeleted) return;
     const record = { service, ...point, timeMs: Math.max(point.timeMs, last?.timeMs ?? 0) };
     this.load(record);
-    this.#changed(record);
+    this.#onChange(record);
   }
 
   #entry(service: string): Entry {

@@ -9,12 +9,12 @@ import { backendsOf } from '../diagnosis/routes.js';
 import { is, isWorkload, workloadKinds } from '../diagnosis/workload-state.js';
 import type { ConnectionRecord } from './connection-series.js';
 import type { EndpointRecord, EndpointSeries } from './endpoint-series.js';
-import type { Sighting } from './object-feed.js';
+import type { ObjectUpdate } from './object-feed.js';
 import type { OutageWatch } from './outage-watch.js';
 import type { RecentTraffic } from './traffic.js';
 
 /** The Services of the cluster's own components, whose failures are incidents already. */
-const ofComponents = /^(default\/kubernetes|kube-system\/(kube-dns|kubelab-ingress))$/;
+const systemServicePattern = /^(default\/kubernetes|kube-system\/(kube-dns|kubelab-ingress))$/;
 
 export const followedKinds = [
   'Service',
@@ -33,24 +33,29 @@ export interface Measurements {
 }
 
 /** Schedules a check of the Service. A sign of health matters only if the Service is already suspected. */
-function report(watch: OutageWatch, service: string, timeMs: number, mayBeBad: boolean): void {
+function requestCheck(
+  watch: OutageWatch,
+  service: string,
+  timeMs: number,
+  mayIndicateFailure: boolean,
+): void {
   const [namespace = '', name = ''] = service.split('/');
   const target: Target = { kind: 'Service', namespace, name };
-  if (name !== '' && !ofComponents.test(service) && (mayBeBad || watch.isDoubted(target)))
+  if (name !== '' && !systemServicePattern.test(service) && (mayIndicateFailure || watch.isSuspected(target)))
     watch.doubt(target, timeMs);
 }
 
-export function noteObject({ endpoints, traffic, watch }: Measurements, sighting: Sighting): void {
+export function noteObject({ endpoints, traffic, watch }: Measurements, sighting: ObjectUpdate): void {
   const { object, timeMs, isDeleted, isListed } = sighting;
   const hadPods = (service: string) => endpoints.of(service).some(({ ready }) => ready > 0);
   const kind = workloadKinds.find((known) => known === object.kind);
   if (object.kind === 'Service') {
     const service = keyOf(object);
-    if (!isListed) watch.doubtIngresses(timeMs, service);
+    if (!isListed) watch.checkIngressesSoon(timeMs, service);
     endpoints.noteService(service, timeMs, isDeleted);
     if (isDeleted) traffic.forget(service);
     else if (!isListed) traffic.reset(service, timeMs);
-    report(
+    requestCheck(
       watch,
       service,
       timeMs,
@@ -59,14 +64,19 @@ export function noteObject({ endpoints, traffic, watch }: Measurements, sighting
   } else if (object.kind === 'NetworkPolicy' && !isListed) {
     for (const service of endpoints.services()) {
       if (traffic.of(service).failures?.denied) traffic.reset(service, timeMs);
-      report(watch, service, timeMs, service.startsWith(`${object.metadata.namespace}/`) && hadPods(service));
+      requestCheck(
+        watch,
+        service,
+        timeMs,
+        service.startsWith(`${object.metadata.namespace}/`) && hadPods(service),
+      );
     }
   } else if (is('Ingress', object)) {
     const backends = isDeleted
       ? []
       : backendsOf(object).map(({ name }) => `${object.metadata.namespace}/${name}`);
     watch.noteIngress({ ...refOf(object), kind: 'Ingress' }, backends, timeMs);
-  } else if (object.kind === 'IngressClass') watch.doubtIngresses(timeMs);
+  } else if (object.kind === 'IngressClass') watch.checkIngressesSoon(timeMs);
   else if (is('EndpointSlice', object)) endpoints.noteSlice(object, timeMs, isDeleted);
   else if (kind !== undefined && isWorkload(object)) watch.noteWorkload(object, kind, timeMs, isDeleted);
 }
@@ -77,7 +87,7 @@ export function noteEndpoints(
 ): void {
   const before = endpoints.of(service).at(-2)?.ready ?? 0;
   if (ready > 0) traffic.reset(service, timeMs);
-  report(watch, service, timeMs, ready === 0 && before > 0);
+  requestCheck(watch, service, timeMs, ready === 0 && before > 0);
 }
 
 export function noteDeniedQueries(
@@ -96,6 +106,6 @@ export function noteConnections({ traffic, watch }: Measurements, record: Connec
   traffic.add(record);
   if (record.succeeded > 0) watch.noteSuccess(record.service, record.toMs);
   if (keepsFailing(traffic.of(record.service)) === wasFailing) return;
-  report(watch, record.service, record.toMs, !wasFailing);
-  watch.doubtIngresses(record.toMs, record.service);
+  requestCheck(watch, record.service, record.toMs, !wasFailing);
+  watch.checkIngressesSoon(record.toMs, record.service);
 }

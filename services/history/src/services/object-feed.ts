@@ -9,7 +9,7 @@ const listDelayMs = 5_000;
 /** Limit of objects whose revisions are remembered. The others are still reported. */
 const objectsMax = 50_000;
 
-export interface Sighting {
+export interface ObjectUpdate {
   /** Only the metadata, if a list shows that the object is gone. */
   readonly object: KubeObject;
   readonly timeMs: number;
@@ -18,7 +18,7 @@ export interface Sighting {
   readonly isListed: boolean;
 }
 
-interface Known {
+interface KnownObject {
   readonly revision: number;
   readonly timeMs: number;
   readonly stub: KubeObject;
@@ -31,15 +31,15 @@ interface Known {
 export class ObjectFeed {
   readonly #context: RecorderContext;
   readonly #client: Client;
-  readonly #known: ReadonlyMap<KindInfo, Map<string, Known>>;
-  readonly #report: (sighting: Sighting) => void;
+  readonly #known: ReadonlyMap<KindInfo, Map<string, KnownObject>>;
+  readonly #report: (update: ObjectUpdate) => void;
   #timer: Timer | undefined;
 
   constructor(
     context: RecorderContext,
     client: Client,
     kinds: readonly KindInfo[],
-    report: (sighting: Sighting) => void,
+    report: (update: ObjectUpdate) => void,
   ) {
     this.#context = context;
     this.#client = client;
@@ -72,13 +72,13 @@ export class ObjectFeed {
     }
   }
 
-  #note(known: Map<string, Known>, revision: number, sighting: Sighting): void {
-    const { object, timeMs, isDeleted } = sighting;
+  #note(known: Map<string, KnownObject>, revision: number, update: ObjectUpdate): void {
+    const { object, timeMs, isDeleted } = update;
     const { name, namespace = '', labels = {} } = object.metadata;
     const stub = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name, namespace, labels } };
     known.delete(keyOf(object));
     if (!isDeleted && known.size < objectsMax) known.set(keyOf(object), { revision, timeMs, stub });
-    this.#report(sighting);
+    this.#report(update);
   }
 
   #listSoon(): void {

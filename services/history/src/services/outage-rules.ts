@@ -13,7 +13,7 @@ const establishedMs = 10_000;
 const restartMs = 30_000;
 
 /** The measurements that decide whether a finding is an incident. */
-export interface Circumstances {
+export interface OutageContext {
   readonly target: Ref;
   readonly nowMs: number;
   /** When history-0 first suspected that the target is failing. */
@@ -31,26 +31,27 @@ export interface Circumstances {
 }
 
 /** Returns undefined if the finding is not an incident, or not yet. Pure. */
-export function outageOf(finding: Finding, given: Circumstances): Outage | undefined {
+export function outageOf(finding: Finding, context: OutageContext): Outage | undefined {
   if (finding.isFault || finding.state === 'works') return undefined;
-  const { target } = given;
-  const rule = { Service: ofService, Ingress: ofIngress, Pod: ofPod }[target.kind] ?? ofWorkload;
-  const [text, sinceMs] = rule(finding, given) ?? [];
+  const { target } = context;
+  const rule =
+    { Service: serviceSymptom, Ingress: ingressSymptom, Pod: podSymptom }[target.kind] ?? workloadSymptom;
+  const [text, sinceMs] = rule(finding, context) ?? [];
   if (sinceMs === undefined) return undefined;
   const title = `${nameOf(target)} ${text}`;
-  const outage = { target, title, sinceMs, finding: withoutOldSuspects(finding, given) };
-  return mayBeRestarting(outage, given) ? undefined : outage;
+  const outage = { target, title, sinceMs, finding: withoutOldSuspects(finding, context) };
+  return mayBeRestarting(outage, context) ? undefined : outage;
 }
 
 /** Such an outage is reported only if it lasts, and then with its true beginning. */
-function mayBeRestarting({ sinceMs, finding }: Outage, given: Circumstances): boolean {
-  const { nowMs, predatesStart, trafficSinceMs = 0 } = given;
+function mayBeRestarting({ sinceMs, finding }: Outage, context: OutageContext): boolean {
+  const { nowMs, predatesStart, trafficSinceMs = 0 } = context;
   if (!predatesStart || finding.symptom === 'noPod' || finding.changes.length > 0) return false;
   return sinceMs < trafficSinceMs + restartMs && nowMs < sinceMs + restartMs;
 }
 
 /** A change is suspected if no connection has succeeded since. For an older change, that is unknown. */
-function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: Circumstances): Finding {
+function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: OutageContext): Finding {
   if (finding.symptom === 'noPod' || traffic.failures === undefined) return finding;
   const changes = finding.changes.filter(({ isInferred, timeMs }) => !isInferred || timeMs >= trafficSinceMs);
   return { ...finding, changes };
@@ -60,7 +61,7 @@ function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: C
  * Whether the record already confirms an outage, so that a second examination is unnecessary: the Service
  * has had no endpoint for a while, and evidence points to an edit before that.
  */
-export function isEstablished({ finding }: Outage, { nowMs, lostMs }: Circumstances): boolean {
+export function isEstablished({ finding }: Outage, { nowMs, lostMs }: OutageContext): boolean {
   if (finding.state !== 'broken' || lostMs === undefined || nowMs - lostMs < establishedMs) return false;
   return finding.changes.some(
     ({ type, timeMs, isCircumstantial }) => type === 'updated' && !isCircumstantial && timeMs <= lostMs,
@@ -69,9 +70,9 @@ export function isEstablished({ finding }: Outage, { nowMs, lostMs }: Circumstan
 
 type Symptom = readonly [text: string, sinceMs: number | undefined] | undefined;
 
-function ofService(finding: Finding, given: Circumstances): Symptom {
+function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   const { state, symptom, links, changes } = finding;
-  const { nowMs, doubtedMs, lostMs, traffic } = given;
+  const { nowMs, doubtedMs, lostMs, traffic } = context;
   const text = links[0]?.text ?? '';
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   const last = changes.at(-1);
@@ -86,7 +87,7 @@ function ofService(finding: Finding, given: Circumstances): Symptom {
   if (state === 'doubtful') return [text, lostMs === undefined ? failingMs : undefined];
   if (state === 'waiting') {
     const isOverdue = nowMs - Math.max(doubtedMs, lostMs ?? 0) > waitTimeoutMs;
-    return isOverdue || failsClients(finding, given) ? [text, lostMs] : undefined;
+    return isOverdue || failsClients(finding, context) ? [text, lostMs] : undefined;
   }
   // Scaling to zero is an outage only for clients. Refused connections cannot always be counted.
   const hadClients = failingMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
@@ -97,7 +98,7 @@ function ofService(finding: Finding, given: Circumstances): Symptom {
 /** Whether a Service that was serving fails its clients while it waits for pods. */
 function failsClients(
   { isExpected }: Finding,
-  { nowMs, lostMs, traffic, followsFault }: Circumstances,
+  { nowMs, lostMs, traffic, followsFault }: OutageContext,
 ): boolean {
   const { succeededMs, failures } = traffic;
   if (followsFault || lostMs === undefined || succeededMs === undefined) return false;
@@ -108,9 +109,9 @@ function failsClients(
 }
 
 /** Only a change that breaks a route counts. A failing backend is the incident of its Service. */
-function ofIngress(
+function ingressSymptom(
   { state, symptom, links, changes }: Finding,
-  { doubtedMs, traffic }: Circumstances,
+  { doubtedMs, traffic }: OutageContext,
 ): Symptom {
   const last = changes.at(-1);
   if (state !== 'broken' || symptom !== 'noRoute' || last === undefined) return undefined;
@@ -122,13 +123,13 @@ function ofIngress(
 }
 
 /** The other failures of a pod are the incident of its workload or Service. */
-function ofPod({ symptom, links, changes }: Finding): Symptom {
+function podSymptom({ symptom, links, changes }: Finding): Symptom {
   return symptom === 'deniedDns' ? [links[0]?.text ?? '', changes.at(-1)?.timeMs] : undefined;
 }
 
-function ofWorkload(
+function workloadSymptom(
   { state, symptom, changes }: Finding,
-  { target, nowMs, doubtedMs, isRollingOut }: Circumstances,
+  { target, nowMs, doubtedMs, isRollingOut }: OutageContext,
 ): Symptom {
   const isOverdue =
     state === 'waiting' && nowMs - doubtedMs > waitTimeoutMs && changes.some(({ isInferred }) => !isInferred);

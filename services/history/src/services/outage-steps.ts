@@ -1,6 +1,6 @@
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
 import type { Finding, Link, ObjectChange, Ref } from '../diagnosis/contract.js';
-import { actionText, argumentsOf, fieldTexts, nameOf, remedyOf } from '../diagnosis/words.js';
+import { actionText, fieldTexts, kubectlArgsOf, nameOf, remedyOf } from '../diagnosis/words.js';
 
 export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
@@ -42,7 +42,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     return [
       {
         ...symptom,
-        remedy: `An exercise is open, so the cause is hidden. To reveal it, run 'kubelab why ${argumentsOf(target)}'.`,
+        remedy: `An exercise is open, so the cause is hidden. To reveal it, run 'kubelab why ${kubectlArgsOf(target)}'.`,
       },
     ];
   // A step can name only one change of each object. The first is used, because the failure began with it.
@@ -69,7 +69,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     {
       ...symptom,
       causes,
-      remedy: remedyOf(finding) ?? `For the current diagnosis, run 'kubelab why ${argumentsOf(target)}'.`,
+      remedy: remedyOf(finding) ?? `For the current diagnosis, run 'kubelab why ${kubectlArgsOf(target)}'.`,
     },
   ];
 }

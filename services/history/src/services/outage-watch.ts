@@ -27,21 +27,21 @@ const trafficMs = 5_000;
 /** The pause between two examinations is a fifth of the time since the target last changed, up to this. */
 const pauseMsMax = 60_000;
 /** Limits on suspected objects: in total, and per round. Further ones are dropped. */
-const doubtsMax = 2_000;
+const suspectsMax = 2_000;
 const roundMax = 50;
 /**
- * The next round waits for this multiple of the shorter of the last two, up to `restMsMax`. A single slow
+ * The next round waits for this multiple of the shorter of the last two, up to `backoffMsMax`. A single slow
  * round has probably waited for a failover, and a backoff after it could miss a whole outage.
  */
-const restFactor = 3;
-const restMsMax = 10_000;
+const backoffFactor = 3;
+const backoffMsMax = 10_000;
 /** If an examination is this late, the next one may come only after the outage has ended. */
 const lateMs = 5_000;
 /** chaos-0 gives the namespaces of an exercise this label. */
 const exerciseLabel = 'kubelab.dev/exercise';
 
 /** An outage that has been reported. */
-interface Told {
+interface ReportedOutage {
   /** When it began, or got its latest cause. */
   readonly changedMs: number;
   /** Identify the causes, so that each is reported once. */
@@ -57,17 +57,17 @@ export interface OutageRecord {
   readonly timeMs: number;
   readonly target: Target;
   /** The outage that has been reported and is still open. */
-  readonly told?: Told | undefined;
+  readonly told?: ReportedOutage | undefined;
 }
 
-interface Doubt {
+interface SuspectedTarget {
   readonly target: Target;
   /** When the target was first suspected. */
   readonly doubtedMs: number;
   /** When the target last changed. */
   newsMs: number;
   dueMs: number;
-  told?: Told | undefined;
+  told?: ReportedOutage | undefined;
   /** The incident already says that its recovery is not confirmed. */
   isUnconfirmed?: boolean;
   /** When a finding was last a failure of the cluster. */
@@ -88,11 +88,11 @@ interface Dependencies extends Pick<RecorderContext, 'world' | 'telemetry' | 'st
 export class OutageWatch {
   readonly #dependencies: Dependencies;
   readonly #startedMs: number;
-  readonly #doubts = new Map<string, Doubt>();
+  readonly #suspects = new Map<string, SuspectedTarget>();
   /** The Services of each Ingress, by its subject. */
   readonly #ingresses = new Map<string, { readonly target: Target; readonly backends: readonly string[] }>();
   /** The outages that end with the next successful connection. */
-  readonly #awaitingSuccess = new Set<Doubt>();
+  readonly #awaitingSuccess = new Set<SuspectedTarget>();
   #timer: Timer | undefined;
   /** The duration of the last round that examined an object. */
   #lastRoundMs = 0;
@@ -104,45 +104,50 @@ export class OutageWatch {
   }
 
   load({ target, told }: OutageRecord): void {
-    if (told === undefined) this.#doubts.delete(subjectOf(target));
+    if (told === undefined) this.#suspects.delete(subjectOf(target));
     else this.doubt(target, this.#nowMs()).told = told;
   }
 
   /** Schedules an examination of the target, because of something that happened at `timeMs`. */
-  doubt(target: Target, timeMs: number): Doubt {
+  doubt(target: Target, timeMs: number): SuspectedTarget {
     const dueMs = this.#nowMs() + tickMs;
-    const doubt = this.#doubts.get(subjectOf(target)) ?? { target, doubtedMs: timeMs, newsMs: timeMs, dueMs };
-    doubt.newsMs = Math.max(doubt.newsMs, timeMs);
-    doubt.dueMs = Math.min(doubt.dueMs, dueMs);
-    if (this.#doubts.size < doubtsMax) this.#doubts.set(subjectOf(target), doubt);
+    const suspect = this.#suspects.get(subjectOf(target)) ?? {
+      target,
+      doubtedMs: timeMs,
+      newsMs: timeMs,
+      dueMs,
+    };
+    suspect.newsMs = Math.max(suspect.newsMs, timeMs);
+    suspect.dueMs = Math.min(suspect.dueMs, dueMs);
+    if (this.#suspects.size < suspectsMax) this.#suspects.set(subjectOf(target), suspect);
     this.#schedule(tickMs);
-    return doubt;
+    return suspect;
   }
 
-  isDoubted(target: Target): boolean {
-    return this.#doubts.has(subjectOf(target));
+  isSuspected(target: Target): boolean {
+    return this.#suspects.has(subjectOf(target));
   }
 
   /** `backends` are `NAMESPACE/NAME` of its Services. A deleted Ingress has none. */
   noteIngress(target: Target, backends: readonly string[], timeMs: number): void {
     this.#ingresses.delete(subjectOf(target));
-    if (backends.length > 0 && this.#ingresses.size < doubtsMax)
+    if (backends.length > 0 && this.#ingresses.size < suspectsMax)
       this.#ingresses.set(subjectOf(target), { target, backends });
     this.doubt(target, timeMs);
   }
 
   /** Schedules an examination of a Service's Ingresses, or of all Ingresses. */
-  doubtIngresses(timeMs: number, service?: string): void {
+  checkIngressesSoon(timeMs: number, service?: string): void {
     for (const { target, backends } of this.#ingresses.values()) {
       if (service === undefined || backends.includes(service)) this.doubt(target, timeMs);
     }
   }
 
   noteSuccess(service: string, timeMs: number): void {
-    for (const doubt of this.#awaitingSuccess) {
-      if (!this.#servicesOf(doubt.target).includes(service)) continue;
-      this.#awaitingSuccess.delete(doubt);
-      this.doubt(doubt.target, timeMs);
+    for (const suspect of this.#awaitingSuccess) {
+      if (!this.#servicesOf(suspect.target).includes(service)) continue;
+      this.#awaitingSuccess.delete(suspect);
+      this.doubt(suspect.target, timeMs);
     }
   }
 
@@ -162,16 +167,16 @@ export class OutageWatch {
    * A lack of traffic does not prove recovery. Returns whether the outage must stay open until a connection
    * succeeds.
    */
-  #awaitsSuccess(doubt: Doubt, { state }: Finding, nowMs: number): boolean {
-    const { target, told } = doubt;
+  #awaitsSuccess(suspect: SuspectedTarget, { state }: Finding, nowMs: number): boolean {
+    const { target, told } = suspect;
     const { succeededMs = 0, failedMs = 0 } = this.#trafficOf(target);
     const lastFailureMs = Math.max(failedMs, told?.changedMs ?? 0);
-    this.#awaitingSuccess.delete(doubt);
+    this.#awaitingSuccess.delete(suspect);
     const hasSucceeded = succeededMs > Math.max(failedMs, (told?.changedMs ?? 0) + tickMs);
     if (!told?.needsSuccess || state === 'off' || hasSucceeded) return false;
-    this.#awaitingSuccess.add(doubt);
-    if (!doubt.isUnconfirmed && state !== 'broken' && nowMs - lastFailureMs > staleMs) {
-      doubt.isUnconfirmed = true;
+    this.#awaitingSuccess.add(suspect);
+    if (!suspect.isUnconfirmed && state !== 'broken' && nowMs - lastFailureMs > staleMs) {
+      suspect.isUnconfirmed = true;
       this.#dependencies.telemetry.tracer.step(unconfirmedStep(target, nowMs));
     }
     return true;
@@ -182,23 +187,23 @@ export class OutageWatch {
     const target = { ...refOf(workload), kind };
     const { ready, updated } = countsOf(workload);
     const { generation = 0 } = workload.metadata;
-    const known = this.#doubts.get(subjectOf(target));
+    const known = this.#suspects.get(subjectOf(target));
     const isNew = known?.rollout?.generation !== generation;
     // The Services of the workload may have another cause from here on.
     if (isNew || isDeleted)
-      for (const other of this.#doubts.values())
+      for (const other of this.#suspects.values())
         if (other.target.kind === 'Service' && other.target.namespace === target.namespace)
           this.doubt(other.target, timeMs);
     const isFinished = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
     const isFine = isDeleted || isFinished || isComplete(workload);
-    if (known?.told === undefined && (isFine || isNew)) this.#doubts.delete(subjectOf(target));
+    if (known?.told === undefined && (isFine || isNew)) this.#suspects.delete(subjectOf(target));
     if (known?.told === undefined && isFine) return;
-    const doubt = this.doubt(target, timeMs);
-    const best = isNew ? -1 : (doubt.rollout?.progress ?? -1);
-    doubt.rollout = { generation, progress: Math.max(best, ready + updated), isOn: isRollingOut(workload) };
+    const suspect = this.doubt(target, timeMs);
+    const best = isNew ? -1 : (suspect.rollout?.progress ?? -1);
+    suspect.rollout = { generation, progress: Math.max(best, ready + updated), isOn: isRollingOut(workload) };
     if (ready + updated <= best || isFine) return;
-    doubt.dueMs = this.#nowMs() + stalledMs;
-    doubt.verdict = undefined;
+    suspect.dueMs = this.#nowMs() + stalledMs;
+    suspect.verdict = undefined;
   }
 
   #nowMs(): number {
@@ -207,15 +212,15 @@ export class OutageWatch {
 
   #schedule(delayMs: number): void {
     const { world, stopping } = this.#dependencies;
-    if (stopping.aborted || this.#doubts.size === 0) return;
+    if (stopping.aborted || this.#suspects.size === 0) return;
     this.#timer ??= world.timers.setTimeout(async () => {
       const startMs = this.#nowMs();
       const hasExamined = await this.#round(startMs);
       const tookMs = this.#nowMs() - startMs;
-      const restMs = restFactor * Math.min(tookMs, this.#lastRoundMs);
+      const backoffMs = backoffFactor * Math.min(tookMs, this.#lastRoundMs);
       if (hasExamined) this.#lastRoundMs = tookMs;
       this.#timer = undefined;
-      this.#schedule(Math.min(restMsMax, Math.max(tickMs, restMs)));
+      this.#schedule(Math.min(backoffMsMax, Math.max(tickMs, backoffMs)));
     }, delayMs);
   }
 
@@ -226,22 +231,22 @@ export class OutageWatch {
       stopping,
       telemetry: { log },
     } = this.#dependencies;
-    const due = [...this.#doubts.values()]
+    const due = [...this.#suspects.values()]
       .filter(({ dueMs }) => dueMs <= nowMs)
       .sort((a, b) => a.dueMs - b.dueMs);
     const evidence = gather();
     let hasExamined = false;
-    for (const doubt of due.slice(0, roundMax)) {
-      const isLate = nowMs - doubt.dueMs > lateMs;
-      doubt.dueMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - doubt.newsMs) / 5));
+    for (const suspect of due.slice(0, roundMax)) {
+      const isLate = nowMs - suspect.dueMs > lateMs;
+      suspect.dueMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.newsMs) / 5));
       try {
-        await this.#examine(doubt, evidence, isLate);
+        await this.#examine(suspect, evidence, isLate);
         hasExamined = true;
       } catch (error) {
         if (stopping.aborted) break;
         // An unexpected object must not crash history-0. It is examined again after its pause.
         log[error instanceof ApiError ? 'debug' : 'warn'](
-          { object: subjectOf(doubt.target), reason: String(error) },
+          { object: subjectOf(suspect.target), reason: String(error) },
           'an object cannot be examined',
         );
       }
@@ -249,20 +254,20 @@ export class OutageWatch {
     return hasExamined;
   }
 
-  async #examine(doubt: Doubt, evidence: Evidence, isLate: boolean): Promise<void> {
-    const { target, doubtedMs, told } = doubt;
+  async #examine(suspect: SuspectedTarget, evidence: Evidence, isLate: boolean): Promise<void> {
+    const { target, doubtedMs, told } = suspect;
     const { nowMs } = evidence;
     const isService = target.kind === 'Service';
     const service = isService ? `${target.namespace}/${target.name}` : '';
     const findings = await diagnose(evidence, target);
     const namespace = await get(evidence, 'Namespace', { namespace: '', name: target.namespace });
     const [first] = findings;
-    if (first === undefined || this.#doubts.get(subjectOf(target)) !== doubt) return;
+    if (first === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
     const points = this.#dependencies.endpoints.of(service);
     const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
-    if (first.isFault) doubt.faultMs = nowMs;
-    const given = {
+    if (first.isFault) suspect.faultMs = nowMs;
+    const context = {
       target,
       nowMs,
       doubtedMs,
@@ -270,12 +275,12 @@ export class OutageWatch {
       traffic,
       trafficSinceMs: this.#startedMs,
       predatesStart: (points[0]?.timeMs ?? nowMs) < this.#startedMs,
-      isRollingOut: doubt.rollout?.isOn === true,
-      followsFault: (doubt.faultMs ?? 0) >= (lostMs ?? nowMs),
+      isRollingOut: suspect.rollout?.isOn === true,
+      followsFault: (suspect.faultMs ?? 0) >= (lostMs ?? nowMs),
     };
     const outages = namespace?.metadata.deletionTimestamp
       ? []
-      : findings.flatMap((finding) => outageOf(finding, given) ?? []);
+      : findings.flatMap((finding) => outageOf(finding, context) ?? []);
     const isFine =
       first.state === 'works' ||
       first.state === 'off' ||
@@ -284,57 +289,63 @@ export class OutageWatch {
       (first.state === 'doubtful' &&
         lostMs === undefined &&
         traffic.failures === undefined &&
-        !told?.causes.includes(causeOf({ finding: first })));
-    const verdict = outages.length > 0 ? outages.map(causeOf).join() : isFine ? 'fine' : 'undecided';
-    if (doubt.verdict?.text !== verdict) doubt.verdict = { text: verdict, sinceMs: nowMs };
+        !told?.causes.includes(causeKeyOf({ finding: first })));
+    const verdict = outages.length > 0 ? outages.map(causeKeyOf).join() : isFine ? 'fine' : 'undecided';
+    if (suspect.verdict?.text !== verdict) suspect.verdict = { text: verdict, sinceMs: nowMs };
     const confirmedMs =
-      doubt.verdict.sinceMs + confirmMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
-    const cannotWait = isLate && outages.some((outage) => isEstablished(outage, given));
+      suspect.verdict.sinceMs +
+      confirmMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
+    const cannotWait = isLate && outages.some((outage) => isEstablished(outage, context));
     if (nowMs < confirmedMs && !cannotWait) {
-      doubt.dueMs = Math.min(doubt.dueMs, confirmedMs);
+      suspect.dueMs = Math.min(suspect.dueMs, confirmedMs);
       return;
     }
-    for (const outage of outages) await this.#tell(doubt, outage, evidence);
+    for (const outage of outages) await this.#reportOutage(suspect, outage, evidence);
     const isServing =
       first.state === 'works' &&
       traffic.failures !== undefined &&
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
-    if ((!isServing && this.#awaitsSuccess(doubt, first, nowMs)) || verdict !== 'fine') return;
-    if (told !== undefined) await this.#end(doubt, told, first, evidence);
-    if (nowMs > doubt.newsMs + trafficMs) this.#doubts.delete(subjectOf(target));
+    if ((!isServing && this.#awaitsSuccess(suspect, first, nowMs)) || verdict !== 'fine') return;
+    if (told !== undefined) await this.#reportRecovery(suspect, told, first, evidence);
+    if (nowMs > suspect.newsMs + trafficMs) this.#suspects.delete(subjectOf(target));
   }
 
-  async #tell(doubt: Doubt, outage: Outage, evidence: Evidence): Promise<void> {
+  async #reportOutage(suspect: SuspectedTarget, outage: Outage, evidence: Evidence): Promise<void> {
     const { changes, links } = outage.finding;
-    const { causes = [], objects = [] } = doubt.told ?? {};
-    if (doubt.told !== undefined && (changes.length === 0 || causes.includes(causeOf(outage)))) return;
+    const { causes = [], objects = [] } = suspect.told ?? {};
+    if (suspect.told !== undefined && (changes.length === 0 || causes.includes(causeKeyOf(outage)))) return;
     const isExercise = (await evidence.list('Namespace')).some(
       ({ metadata }) => metadata.labels?.[exerciseLabel],
     );
     // Symptoms of one change share a report, which needs the causal chain only once.
     const isKnown =
       changes.length > 0 &&
-      [...this.#doubts.values()].some(({ told }) => told?.causes.includes(causeOf(outage)));
+      [...this.#suspects.values()].some(({ told }) => told?.causes.includes(causeKeyOf(outage)));
     const finding = isKnown ? { ...outage.finding, links: [] } : outage.finding;
     for (const step of failingSteps({ ...outage, finding }, isExercise))
       this.#dependencies.telemetry.tracer.step(step);
     const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(
       ({ kind, namespace, name }) => ({ kind, namespace, name }),
     );
-    const { failures, succeededMs } = this.#trafficOf(doubt.target);
+    const { failures, succeededMs } = this.#trafficOf(suspect.target);
     const hasClients =
-      failures !== undefined || (doubt.target.kind === 'Ingress' && succeededMs !== undefined);
-    doubt.told = {
-      needsSuccess: doubt.told?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
-      causes: [...causes, causeOf(outage)].slice(-roundMax),
+      failures !== undefined || (suspect.target.kind === 'Ingress' && succeededMs !== undefined);
+    suspect.told = {
+      needsSuccess: suspect.told?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
+      causes: [...causes, causeKeyOf(outage)].slice(-roundMax),
       objects: [...objects, ...edited].slice(-roundMax),
       changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
     };
-    this.#dependencies.store({ timeMs: evidence.nowMs, target: doubt.target, told: doubt.told });
+    this.#dependencies.store({ timeMs: evidence.nowMs, target: suspect.target, told: suspect.told });
   }
 
-  async #end(doubt: Doubt, told: Told, finding: Finding, evidence: Evidence): Promise<void> {
-    const { target } = doubt;
+  async #reportRecovery(
+    suspect: SuspectedTarget,
+    told: ReportedOutage,
+    finding: Finding,
+    evidence: Evidence,
+  ): Promise<void> {
+    const { target } = suspect;
     const { endpoints, traffic, telemetry, store } = this.#dependencies;
     const service = `${target.namespace}/${target.name}`;
     const backMs = endpoints.of(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
@@ -344,21 +355,21 @@ export class OutageWatch {
         : 0;
     const timeMs = Math.max(
       told.changedMs + 2,
-      servedMs > told.changedMs && !doubt.isUnconfirmed ? servedMs : doubt.newsMs,
+      servedMs > told.changedMs && !suspect.isUnconfirmed ? servedMs : suspect.newsMs,
     );
     const change = await lastChange(evidence, told.objects);
     const repair =
-      change && change.timeMs > told.changedMs && change.timeMs <= (doubt.verdict?.sinceMs ?? 0)
+      change && change.timeMs > told.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
         ? change
         : undefined;
     for (const step of recoveredSteps(target, finding, timeMs, repair)) telemetry.tracer.step(step);
-    doubt.told = undefined;
-    doubt.isUnconfirmed = false;
-    this.#awaitingSuccess.delete(doubt);
+    suspect.told = undefined;
+    suspect.isUnconfirmed = false;
+    this.#awaitingSuccess.delete(suspect);
     store({ timeMs: evidence.nowMs, target });
   }
 }
 
-function causeOf({ finding }: Pick<Outage, 'finding'>): string {
+function causeKeyOf({ finding }: Pick<Outage, 'finding'>): string {
   return `cause ${finding.changes.at(-1)?.timeMs}`;
 }

@@ -4,10 +4,10 @@ import { systemServices } from '@kubelab/telemetry/connections';
 import type { ChangeLog } from '../changes/change-log.js';
 import { findEdits } from '../changes/edits.js';
 import type { Traffic } from '../diagnosis/contract.js';
-import { gatherEvidence, type Past } from '../diagnosis/evidence.js';
+import { gatherEvidence, type RecordedEvidence } from '../diagnosis/evidence.js';
 import { is } from '../diagnosis/workload-state.js';
 import type { Recorder, RecorderContext } from '../recorder.js';
-import { textIn } from '../request-fields.js';
+import { readString } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import { type BackendRecord, BackendSeries } from './backend-series.js';
 import { ConnectionSeries } from './connection-series.js';
@@ -59,7 +59,7 @@ export async function recordServices(
   });
   const failed = new FailedConnections(context);
   const reachability = followReachability(context);
-  const past: Past = {
+  const past: RecordedEvidence = {
     edits: (place) => findEdits(changes, place, stopping, tracer.nowMs()),
     traffic: async (service) => traffic.of(service),
     sockets: async (namespace) =>
@@ -102,7 +102,7 @@ export async function recordServices(
       },
       dependencies: ({ fields, reader }) => {
         reader.requireOperator('the connections of pods');
-        return failed.dependencies(textIn(fields, 'namespace') ?? '');
+        return failed.dependencies(readString(fields, 'namespace') ?? '');
       },
       reachability: async ({ reader }) => {
         reader.requireOperator('the states of components');
@@ -110,7 +110,7 @@ export async function recordServices(
       },
       traffic: async ({ fields, reader }): Promise<Traffic> => {
         reader.requireOperator('the connections of Services');
-        return traffic.of(textIn(fields, 'service') ?? '');
+        return traffic.of(readString(fields, 'service') ?? '');
       },
     },
     services: async (period) => measurementsIn(period, { endpoints, backends, connections }),

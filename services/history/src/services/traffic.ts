@@ -2,9 +2,9 @@ import type { Traffic } from '../diagnosis/contract.js';
 import type { ConnectionRecord } from './connection-series.js';
 
 /** A run of failures is over if a connection succeeds this long after the last one. */
-const overMs = 3_000;
+const recoveryMs = 3_000;
 /** kube-proxies need a moment to follow a change. Failures until then say nothing about the new state. */
-const followMs = 500;
+const proxySyncMs = 500;
 /** Limit of Services. The one that was used least recently is forgotten. */
 const servicesMax = 10_000;
 
@@ -15,19 +15,19 @@ interface Entry extends Traffic {
   readonly changedMs?: number;
 }
 
-function sum(traffic: Traffic, record: ConnectionRecord, changedMs: number): Traffic {
+function addRecord(traffic: Traffic, record: ConnectionRecord, changedMs: number): Traffic {
   const { toMs, succeeded, failed, denied = 0, failedFromMs = 0, failedToMs = 0 } = record;
   let { failures, succeededMs } = traffic;
   // If the period ends with a failure, its successes came earlier.
   if (succeeded > 0) succeededMs = Math.max(succeededMs ?? 0, failedToMs === toMs ? toMs - 1 : toMs);
-  if (failedToMs > changedMs + followMs) {
+  if (failedToMs > changedMs + proxySyncMs) {
     failures = {
       count: failed + (failures?.count ?? 0),
       denied: denied + (failures?.denied ?? 0),
       fromMs: failures?.fromMs ?? failedFromMs,
       toMs: Math.max(failedToMs, failures?.toMs ?? 0),
     };
-  } else if (succeeded > 0 && toMs > (failures?.toMs ?? 0) + overMs) failures = undefined;
+  } else if (succeeded > 0 && toMs > (failures?.toMs ?? 0) + recoveryMs) failures = undefined;
   return { failures, succeededMs, failedMs: Math.max(failedToMs, traffic.failedMs ?? 0) };
 }
 
@@ -45,11 +45,15 @@ export class RecentTraffic {
     const { changedMs = 0, ports = [] } = entry;
     const port = {
       name,
-      ...sum(ports.find((candidate) => candidate.name === name) ?? {}, record, changedMs),
+      ...addRecord(ports.find((candidate) => candidate.name === name) ?? {}, record, changedMs),
     };
     const others = ports.filter((candidate) => candidate.name !== name).slice(1 - portsMax);
     this.#entries.delete(service);
-    this.#entries.set(service, { changedMs, ports: [...others, port], ...sum(entry, record, changedMs) });
+    this.#entries.set(service, {
+      changedMs,
+      ports: [...others, port],
+      ...addRecord(entry, record, changedMs),
+    });
     const [oldest = ''] = this.#entries.keys();
     if (this.#entries.size > servicesMax) this.#entries.delete(oldest);
   }

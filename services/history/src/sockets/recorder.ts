@@ -1,6 +1,6 @@
 import type { SocketSample, SocketsResponse } from '@kubelab/history/sockets';
 import type { Recorder, RecorderContext } from '../recorder.js';
-import { textIn } from '../request-fields.js';
+import { readString } from '../request-fields.js';
 import { type Cursor, parseLines } from '../storage/block.js';
 
 /** Limit of pods, listeners and flows in a response. Further pods are left out. */
@@ -22,8 +22,8 @@ export async function recordSockets({ sockets }: RecorderContext): Promise<Recor
     methods: {
       sockets: async ({ fields, reader }): Promise<SocketsResponse> => {
         reader.requireOperator('the sockets of pods');
-        const namespace = textIn(fields, 'namespace');
-        const pod = textIn(fields, 'pod');
+        const namespace = readString(fields, 'namespace');
+        const pod = readString(fields, 'pod');
         const found = sockets.list(
           (key) => (!namespace || key.startsWith(`${namespace}/`)) && (!pod || `/${key}`.endsWith(`/${pod}`)),
         );

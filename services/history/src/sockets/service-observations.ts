@@ -2,7 +2,7 @@ import type { SocketSample } from '@kubelab/history/sockets';
 import { type Observation, systemServices } from '@kubelab/telemetry/connections';
 import type { ServiceDirectory } from './service-directory.js';
 
-const ofComponents: readonly string[] = Object.values(systemServices);
+const systemServiceNames: readonly string[] = Object.values(systemServices);
 
 /** Returns what the clients in a sample prove about each Service port. Idle connections prove nothing. */
 export function observationsOf(
@@ -17,7 +17,7 @@ export function observationsOf(
       // An old connection can outlive the endpoints, or still hang after they were replaced.
       const hasSucceeded = flow.receivedBytes > 0 && stalled < flow.connections && readySinceMs !== undefined;
       const hasFailed = stalled > 0 && stalledSinceMs >= (readySinceMs ?? 0);
-      if (ofComponents.includes(service) || !(hasSucceeded || hasFailed)) continue;
+      if (systemServiceNames.includes(service) || !(hasSucceeded || hasFailed)) continue;
       const key = `${service}:${port}`;
       const { succeeded = 0, failed = 0, toMs = fromMs, failedFromMs } = byPort.get(key) ?? {};
       byPort.set(key, {

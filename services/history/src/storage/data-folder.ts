@@ -38,7 +38,7 @@ export class DataFolder {
   /** Why writes fail. Undefined once a write has succeeded. */
   problem: string | undefined;
   /** The first and the last write of the latest series of failures. */
-  #refusals: { readonly fromMs: number; readonly toMs: number } | undefined;
+  #failedWrites: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly #world: World;
   readonly #log: Logger;
   readonly #parts = new Map<string, Part>();
@@ -102,8 +102,8 @@ export class DataFolder {
 
   /** Returns since when records are missing because of the disk, until their sources have sent them again. */
   notStoringSinceMs(): number | undefined {
-    const isRecent = this.#world.clock.nowMs() < (this.#refusals?.toMs ?? 0) + catchUpMs;
-    return this.problem !== undefined || isRecent ? this.#refusals?.fromMs : undefined;
+    const isRecent = this.#world.clock.nowMs() < (this.#failedWrites?.toMs ?? 0) + catchUpMs;
+    return this.problem !== undefined || isRecent ? this.#failedWrites?.fromMs : undefined;
   }
 
   status(): PartStatus[] {
@@ -122,7 +122,7 @@ export class DataFolder {
     if (!(error instanceof DiskError)) throw error;
     if (this.problem === undefined) this.#log.error({ error }, 'the history cannot be written');
     const nowMs = this.#world.clock.nowMs();
-    this.#refusals = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
+    this.#failedWrites = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
     this.problem ??= error.message;
   }
 }

@@ -1,6 +1,6 @@
 import type { PartStatus } from '@kubelab/history/status';
 import { DiskError, type DiskFile, type World } from '@kubelab/world';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import {
   type Block,
   type BlockFilter,
@@ -59,7 +59,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   #nextNumber = 1;
   #openedMs = 0;
   /** Serializes changes of the folder. */
-  readonly #inTurn = takingTurns();
+  readonly #serialize = createSerialQueue();
 
   private constructor(world: Pick<World, 'disk' | 'clock'>, directory: string, limits: LogLimits) {
     this.#world = world;
@@ -85,11 +85,11 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
 
   /** The block survives the end of the process once this resolves. Rejects with DiskError. */
   append(head: Head, body: Uint8Array): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const { bytesMax } = this.#limits;
       const isFull = (this.#segments.at(-1)?.bytes ?? 0) >= Math.min(segmentBytesMax, bytesMax / segmentsMin);
       if (isFull) await this.#seal();
-      const file = this.#file ?? (await this.#begin());
+      const file = this.#file ?? (await this.#openSegment());
       const segment = this.#segments.at(-1);
       if (segment === undefined) throw new Error('an open file has a segment');
       const parts = encodeBlock(head, body);
@@ -107,7 +107,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
 
   /** Returns the blocks of a segment from the position `start` on, or none if it has been removed. */
   read(segment: Readonly<Segment>, start = 0, isWanted?: BlockFilter): Promise<Block<Head>[]> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       if (!this.#segments.includes(segment) || start >= segment.bytes) return [];
       const file = await this.#world.disk.open(this.#pathOf(segment));
       const data = await file.read(start, segment.bytes - start).finally(() => file.close());
@@ -137,7 +137,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
 
   /** Applies the limit of age, and makes the blocks so far survive a power cut. Call it periodically. */
   tidy(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const ageMs = this.#world.clock.nowMs() - this.#openedMs;
       if (ageMs > segmentAgeMaxMs) await this.#seal();
       await this.#file?.sync();
@@ -146,7 +146,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   }
 
   close(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const file = this.#file;
       await file?.sync().finally(() => file.close());
     });
@@ -195,7 +195,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     if (this.#cursors.size > cursorsMax && oldest !== undefined) this.#cursors.delete(oldest);
   }
 
-  async #begin(): Promise<DiskFile> {
+  async #openSegment(): Promise<DiskFile> {
     const { disk, clock } = this.#world;
     if ((await disk.freeBytes(this.#directory)) < reserveBytes) {
       const message =
@@ -203,7 +203,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       throw new DiskError('noSpace', this.#directory, message);
     }
     const segment = emptySegment(this.#nextNumber);
-    this.#file = await disk.open(`${this.#directory}/${digits(segment)}.open`, { create: true });
+    this.#file = await disk.open(`${this.#directory}/${paddedNumber(segment)}.open`, { create: true });
     this.#segments.push(segment);
     this.#nextNumber += 1;
     this.#openedMs = clock.nowMs();
@@ -248,11 +248,13 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   }
 
   #pathOf(segment: Segment): string {
-    return this.#isOpen(segment) ? `${this.#directory}/${digits(segment)}.open` : this.#sealedPathOf(segment);
+    return this.#isOpen(segment)
+      ? `${this.#directory}/${paddedNumber(segment)}.open`
+      : this.#sealedPathOf(segment);
   }
 
   #sealedPathOf(segment: Segment): string {
-    return `${this.#directory}/${digits(segment)}-${segment.fromMs}-${segment.toMs}.segment`;
+    return `${this.#directory}/${paddedNumber(segment)}-${segment.fromMs}-${segment.toMs}.segment`;
   }
 }
 
@@ -260,6 +262,6 @@ function emptySegment(number: number): Segment {
   return { number, fromMs: Number.POSITIVE_INFINITY, toMs: 0, bytes: 0 };
 }
 
-function digits({ number }: Segment): string {
+function paddedNumber({ number }: Segment): string {
   return String(number).padStart(10, '0');
 }

@@ -8,8 +8,8 @@ import {
   type UsageSeries,
   usageMetrics,
 } from '@kubelab/history/usage';
-import type { Reading } from './store.js';
-import { Merged } from './summary.js';
+import type { UsageWindow } from './store.js';
+import { MergedSamples } from './summary.js';
 import { type Entry, entriesOf } from './tables.js';
 
 /** Beyond this many candidates for the top series, the smaller half is forgotten. */
@@ -28,7 +28,7 @@ type Visit = (key: string, point: number, entry: Entry) => void;
  * pass finds the largest ones, and a second pass reads these.
  */
 export async function curvesOf(
-  reading: Reading,
+  reading: UsageWindow,
   selection: Selection,
   signal: AbortSignal,
 ): Promise<UsageResponse> {
@@ -43,11 +43,11 @@ export async function curvesOf(
         if (matches(selection, entry)) visit(keyOf(by, entry), point, entry);
     }
   };
-  let series = new Map<string, Merged[]>();
-  const draw: Visit = (key, point, entry) => {
+  let series = new Map<string, MergedSamples[]>();
+  const addPoint: Visit = (key, point, entry) => {
     const steps = series.get(key);
     if (steps === undefined) return;
-    steps[point] ??= new Merged();
+    steps[point] ??= new MergedSamples();
     steps[point].add(entry);
   };
   let totals = new Map<string, number>();
@@ -56,12 +56,12 @@ export async function curvesOf(
     if (totals.size > candidatesMax) totals = new Map(largest(totals, candidatesMax / 2));
     if (totals.size > limit) return;
     if (!series.has(key)) series.set(key, []);
-    draw(key, point, entry);
+    addPoint(key, point, entry);
   });
   const isLimited = totals.size > limit;
   if (isLimited) {
     series = new Map(largest(totals, limit).map(([key]) => [key, []]));
-    await scan(draw);
+    await scan(addPoint);
   }
   const sorted = [...series].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
   const of = by === 'pod' ? 'single' : 'group';
@@ -108,7 +108,7 @@ function largest(totals: ReadonlyMap<string, number>, count: number): [string, n
 
 function seriesOf(
   key: string,
-  steps: readonly (Merged | undefined)[],
+  steps: readonly (MergedSamples | undefined)[],
   { points, of }: { readonly points: number; readonly of: 'single' | 'group' },
 ): UsageSeries {
   const curves = metricNames.flatMap((metric) => {
@@ -118,6 +118,10 @@ function seriesOf(
     });
     return curve.some((value) => value !== null) ? [[metric, curve] as const] : [];
   });
-  const blank = key.indexOf(' ');
-  return { name: key.slice(blank + 1), namespace: key.slice(0, blank), curves: Object.fromEntries(curves) };
+  const spaceIndex = key.indexOf(' ');
+  return {
+    name: key.slice(spaceIndex + 1),
+    namespace: key.slice(0, spaceIndex),
+    curves: Object.fromEntries(curves),
+  };
 }

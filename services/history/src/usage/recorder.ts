@@ -8,7 +8,7 @@ import {
 import { WireError } from '@kubelab/wire';
 import type { Reader } from '../reader.js';
 import type { Query, Recorder, RecorderContext } from '../recorder.js';
-import { numberIn, periodIn, textIn } from '../request-fields.js';
+import { readNumber, readPeriod, readString } from '../request-fields.js';
 import { curvesOf, type Selection } from './curves.js';
 import { UsageStore } from './store.js';
 
@@ -21,8 +21,8 @@ export async function recordUsage({
 }: Pick<RecorderContext, 'world' | 'folder'>): Promise<Recorder> {
   const store = await UsageStore.open(clock, folder);
   const usage = async ({ fields, reader, signal }: Query): Promise<UsageResponse> => {
-    const selection = selectionIn(fields);
-    const { untilMs = clock.nowMs(), sinceMs = Math.max(0, untilMs - periodDefaultMs) } = periodIn(fields);
+    const selection = readSelection(fields);
+    const { untilMs = clock.nowMs(), sinceMs = Math.max(0, untilMs - periodDefaultMs) } = readPeriod(fields);
     if (sinceMs > untilMs) throw new WireError('invalidArgument', 'the period ends before it begins');
     await authorize(reader, selection);
     return curvesOf(store.read(Math.floor(sinceMs), untilMs), selection, signal);
@@ -30,31 +30,31 @@ export async function recordUsage({
   return { lanes: { usage: store }, methods: { usage } };
 }
 
-function selectionIn(fields: Query['fields']): Selection {
-  const scope = choiceIn(fields, 'scope', usageScopes);
+function readSelection(fields: Query['fields']): Selection {
+  const scope = readChoice(fields, 'scope', usageScopes);
   if (scope === undefined)
     throw new WireError('invalidArgument', `'scope' must be one of ${usageScopes.join(', ')}`);
-  const limit = numberIn(fields, 'limit', seriesMax) ?? limitDefault;
+  const limit = readNumber(fields, 'limit', seriesMax) ?? limitDefault;
   if (limit < 1 || !Number.isInteger(limit))
     throw new WireError('invalidArgument', `'limit' must be a whole number from 1 to ${seriesMax}`);
-  const filter = (name: string) => textIn(fields, name) || undefined;
-  const shared = { scope, limit, name: filter('name'), top: choiceIn(fields, 'top', metricNames) ?? 'cpu' };
+  const filter = (name: string) => readString(fields, name) || undefined;
+  const shared = { scope, limit, name: filter('name'), top: readChoice(fields, 'top', metricNames) ?? 'cpu' };
   if (scope !== 'pods') return { ...shared, by: 'pod' };
   return {
     ...shared,
     namespace: filter('namespace'),
     workload: filter('workload'),
     node: filter('node'),
-    by: choiceIn(fields, 'by', podGroupings) ?? 'pod',
+    by: readChoice(fields, 'by', podGroupings) ?? 'pod',
   };
 }
 
-function choiceIn<T extends string>(
+function readChoice<T extends string>(
   fields: Query['fields'],
   name: string,
   choices: readonly T[],
 ): T | undefined {
-  const text = textIn(fields, name);
+  const text = readString(fields, name);
   const choice = choices.find((known) => known === text);
   if (text === undefined || choice !== undefined) return choice;
   throw new WireError('invalidArgument', `'${name}' must be one of ${choices.join(', ')}`);

@@ -17,7 +17,7 @@ const layout = [
  * The source name in the cursors of summaries. There, `run` is a segment of the finer tier, and `last` an
  * offset in it.
  */
-const finer = 'finer';
+const finerTierSource = 'finer';
 
 interface Tier {
   readonly stepMs: number;
@@ -34,7 +34,7 @@ interface Range {
   readonly end: number;
 }
 
-export interface Reading {
+export interface UsageWindow {
   readonly startMs: number;
   readonly stepMs: number;
   readonly points: number;
@@ -79,7 +79,7 @@ export class UsageStore implements LaneSink {
   }
 
   /** Reads from the finest tier that reaches back to `sinceMs` and has few enough points in the period. */
-  read(sinceMs: number, untilMs: number): Reading {
+  read(sinceMs: number, untilMs: number): UsageWindow {
     const stepsOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
     const oldestOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
     const oldestMs = Math.min(...this.#tiers.map(oldestOf));
@@ -97,7 +97,7 @@ export class UsageStore implements LaneSink {
     // The latest samples are not summarized yet, so the ends of the finer tiers belong to the result too.
     const used = this.#tiers.slice(0, this.#tiers.indexOf(tier) + 1);
     const ranges = used
-      .flatMap(({ log }, at) => rangesAfter(log, used[at + 1]?.log.cursor(finer)))
+      .flatMap(({ log }, at) => rangesAfter(log, used[at + 1]?.log.cursor(finerTierSource)))
       .filter(({ segment }) => overlaps(segment));
     async function* tables(scope: UsageScope) {
       for (const range of ranges)
@@ -124,12 +124,12 @@ export class UsageStore implements LaneSink {
     for (const [source, tier] of this.#pairs()) {
       const step = Math.floor(nowMs / tier.stepMs);
       if (tier.updatedIn === step) continue;
-      for (const range of rangesAfter(source.log, tier.log.cursor(finer))) {
+      for (const range of rangesAfter(source.log, tier.log.cursor(finerTierSource))) {
         const summary = new Summary(tier.stepMs);
         for (const block of await blocksOf(range))
           for (const scope of usageScopes) for (const table of decodeTables(block, scope)) summary.add(table);
         const { head, body } = encodeTables(summary.tables(), nowMs);
-        const cursor = { source: finer, run: range.segment.number, last: range.end };
+        const cursor = { source: finerTierSource, run: range.segment.number, last: range.end };
         await tier.log.append({ ...head, cursor }, body);
       }
       tier.updatedIn = step;
@@ -143,10 +143,10 @@ export class UsageStore implements LaneSink {
   async #rewind(): Promise<void> {
     for (const [source, { log }] of this.#pairs()) {
       const { number: run = 0, bytes: last = 0 } = source.log.segments().at(-1) ?? {};
-      const cursor = log.cursor(finer);
+      const cursor = log.cursor(finerTierSource);
       if (cursor === undefined || (Number(cursor.run) - run || cursor.last - last) <= 0) continue;
       const { head, body } = encodeTables([], this.#clock.nowMs());
-      await log.append({ ...head, cursor: { source: finer, run, last } }, body);
+      await log.append({ ...head, cursor: { source: finerTierSource, run, last } }, body);
     }
   }
 

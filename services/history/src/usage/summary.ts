@@ -1,5 +1,5 @@
 import {
-  type Measured,
+  type Measurement,
   type MetricName,
   metricNames,
   sampleOf,
@@ -11,7 +11,7 @@ import {
 import { type Entry, entriesOf, type Span, type Table } from './tables.js';
 
 /** The samples of one step of time, merged as each metric demands. */
-export class Merged {
+export class MergedSamples {
   firstMs = Number.POSITIVE_INFINITY;
   lastMs = 0;
   samples = 0;
@@ -52,7 +52,7 @@ interface Step {
   readonly scope: UsageScope;
   readonly timeMs: number;
   readonly node: string;
-  readonly rows: Map<string, { readonly names: Omit<Measured, 'values'>; readonly merged: Merged }>;
+  readonly rows: Map<string, { readonly names: Omit<Measurement, 'values'>; readonly merged: MergedSamples }>;
 }
 
 /** Reduces tables to one row for each subject and step of time. Summaries can be reduced again. */
@@ -72,7 +72,7 @@ export class Summary {
     for (const entry of entriesOf(table)) {
       const [name, namespace, workload] = entry.row;
       const key = `${namespace} ${name} ${workload}`;
-      const row = step.rows.get(key) ?? { names: { name, namespace, workload }, merged: new Merged() };
+      const row = step.rows.get(key) ?? { names: { name, namespace, workload }, merged: new MergedSamples() };
       row.merged.add(entry);
       step.rows.set(key, row);
       this.#steps.set(stepKey, step);
@@ -92,7 +92,7 @@ export class Summary {
   }
 }
 
-function valuesOf(merged: Merged): UsageValues {
+function valuesOf(merged: MergedSamples): UsageValues {
   const values: UsageValues = {};
   for (const metric of metricNames) {
     const value = merged.value(metric, 'single');

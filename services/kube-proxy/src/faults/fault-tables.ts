@@ -79,11 +79,13 @@ export function faultTable(input: FaultTableInput): NftTable {
       chainOf(active),
       families.flatMap((family) => filterRules(active, family, input.podCidrs)),
     );
-  const itself = families.map(({ ip, version }) => `${ip} saddr . ${ip} daddr @itself${version} accept`);
-  addHook('forward', [...itself, ...filters.map((active) => `jump ${chainOf(active)}`)]);
+  const hairpinRules = families.map(
+    ({ ip, version }) => `${ip} saddr . ${ip} daddr @itself${version} accept`,
+  );
+  addHook('forward', [...hairpinRules, ...filters.map((active) => `jump ${chainOf(active)}`)]);
   if (ports === undefined) return { sets, chains, hooks };
   chains.set('delay', markRules());
-  addHook('prerouting', [...itself, ...delays.flatMap(delayRules)]);
+  addHook('prerouting', [...hairpinRules, ...delays.flatMap(delayRules)]);
   addHook('input', relayGuard(ports));
   return { sets, chains, hooks };
 }
@@ -99,14 +101,14 @@ function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly 
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
   if (active.segment.blocks !== 'connections') return linkRules(active, family, podCidr);
-  const [forth, back] = directions(active, family);
+  const [forward, reverse] = directions(active, family);
   const blocked = active.segment.oneWay
     ? [
-        `${forth} meta l4proto != tcp`,
-        `${forth} meta l4proto tcp ct direction original`,
-        `${back} meta l4proto tcp ct direction reply`,
+        `${forward} meta l4proto != tcp`,
+        `${forward} meta l4proto tcp ct direction original`,
+        `${reverse} meta l4proto tcp ct direction reply`,
       ]
-    : [forth, back];
+    : [forward, reverse];
   // A pod whose address is not in the API yet may belong to either side.
   const unknown = ['from', 'to'].map(
     (side) =>
@@ -127,9 +129,9 @@ function linkRules(active: ActivePodFault, family: Family, podCidr: string): str
     ...(lost > 0 ? [`${sample}counter drop`] : []),
     ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
   ];
-  const [forth, back] = directions(active, family);
+  const [forward, reverse] = directions(active, family);
   // A packet between two pods that are on both sides matches in both directions, hence the return.
-  return (active.segment.oneWay ? [forth] : [forth, back]).flatMap((match) =>
+  return (active.segment.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
     [...verdicts, 'return'].map((verdict) => `${family.ip} saddr ${podCidr} ${match} ${verdict}`),
   );
 }

@@ -1,7 +1,7 @@
 import type { World } from '@kubelab/world';
 import { isLocalClient, type ProxiedConnection } from '../policy/permits.js';
 import type { SocketOwners } from '../policy/socket-owners.adapter.js';
-import type { Link, Way } from '../proxy/link.js';
+import type { Link, TrafficDirection } from '../proxy/link.js';
 import type { LateDatagrams } from './late-datagrams.js';
 import type { ActivePodFault } from './selected-pods.js';
 import type { Path, Transfer } from './shaper.js';
@@ -45,23 +45,23 @@ export class FaultyLink implements Link {
     return this.#dependencies.world.clock.monotonicMs();
   }
 
-  delayMs(way: Way): number {
-    this.#unknownMs = this.#unknownForMs();
-    const faults = this.#faultsOf(way);
+  delayMs(direction: TrafficDirection): number {
+    this.#unknownMs = this.#unknownClientWaitMs();
+    const faults = this.#faultsOf(direction);
     if (this.#unknownMs > 0 || faults.some(({ isBlocking }) => isBlocking)) return Number.POSITIVE_INFINITY;
     return faults.reduce((sum, { segment }) => sum + segment.delayMs, 0);
   }
 
-  isClear(way: Way): boolean {
-    return this.delayMs(way) === 0 && this.#faultsOf(way).length === 0;
+  isClear(direction: TrafficDirection): boolean {
+    return this.delayMs(direction) === 0 && this.#faultsOf(direction).length === 0;
   }
 
-  hold(way: Way, bytes: number): () => number {
-    const holds = this.#faultsOf(way)
+  hold(direction: TrafficDirection, bytes: number): () => number {
+    const holds = this.#faultsOf(direction)
       .filter(({ isBlocking }) => !isBlocking)
       .map((active) => ({
         active,
-        ...active.shaper.chunkTimes(this.#dependencies.world, this.#transfer(way, bytes)),
+        ...active.shaper.chunkTimes(this.#dependencies.world, this.#transfer(direction, bytes)),
       }));
     return () => {
       const current = holds.filter(({ active }) => !active.isHealed);
@@ -71,23 +71,23 @@ export class FaultyLink implements Link {
     };
   }
 
-  resets(way: Way): boolean {
-    const faults = this.#faultsOf(way);
+  resets(direction: TrafficDirection): boolean {
+    const faults = this.#faultsOf(direction);
     return faults.some(({ segment }) => segment.reset) && !faults.some(({ isBlocking }) => isBlocking);
   }
 
-  passDatagram(way: Way, bytes: number, send: () => void): boolean {
+  passDatagram(direction: TrafficDirection, bytes: number, send: () => void): boolean {
     const { world, datagrams } = this.#dependencies;
-    const faults = this.#faultsOf(way);
+    const faults = this.#faultsOf(direction);
     if (faults.some(({ isBlocking }) => isBlocking)) return false;
     if (faults.some(({ segment: { lossRate } }) => lossRate > 0 && world.random.next() < lossRate))
       return true;
     if (faults.length === 0) send();
-    else datagrams.add(faults, this.#transfer(way, bytes), send);
+    else datagrams.add(faults, this.#transfer(direction, bytes), send);
     return true;
   }
 
-  wait(waitMs: number, then: () => void): { cancel(): void } {
+  wait(waitMs: number, callback: () => void): { cancel(): void } {
     const { world, waiters } = this.#dependencies;
     const cancel = () => {
       timer?.cancel();
@@ -96,7 +96,7 @@ export class FaultyLink implements Link {
     const wake = () => {
       if (!waiters.has(wake)) return;
       cancel();
-      then();
+      callback();
     };
     // Waiters are woken only when faults change, so the wait for an unknown client needs a timer.
     const limitMs = this.#unknownMs > 0 ? Math.min(waitMs, this.#unknownMs) : waitMs;
@@ -106,8 +106,8 @@ export class FaultyLink implements Link {
   }
 
   /** Returns the faults in this direction, and counts their hits. */
-  #faultsOf(way: Way): ActivePodFault[] {
-    const found = this.#dependencies.faults().filter((active) => this.#isAffected(active, way));
+  #faultsOf(direction: TrafficDirection): ActivePodFault[] {
+    const found = this.#dependencies.faults().filter((active) => this.#isAffected(active, direction));
     for (const active of found.filter((candidate) => !this.#hitBy.has(candidate))) {
       this.#hitBy.add(active);
       this.#dependencies.hit(active, this.#connection);
@@ -115,24 +115,24 @@ export class FaultyLink implements Link {
     return found;
   }
 
-  #isAffected(active: ActivePodFault, way: Way): boolean {
+  #isAffected(active: ActivePodFault, direction: TrafficDirection): boolean {
     const { backend, protocol } = this.#connection;
     if (!active.from.has(backend.host) && !active.to.has(backend.host)) return false;
-    if (protocol !== 'TCP' || !active.isBlocking) return active.affects(this.#ends(way));
+    if (protocol !== 'TCP' || !active.isBlocking) return active.affects(this.#pathOf(direction));
     // A blocked TCP connection stops in both directions.
-    if (active.affects(this.#ends('toBackend'))) return true;
-    return active.segment.blocks === 'packets' && active.affects(this.#ends('toClient'));
+    if (active.affects(this.#pathOf('toBackend'))) return true;
+    return active.segment.blocks === 'packets' && active.affects(this.#pathOf('toClient'));
   }
 
-  #ends(way: Way): Path {
+  #pathOf(direction: TrafficDirection): Path {
     const { host } = this.#connection.backend;
-    return way === 'toBackend'
+    return direction === 'toBackend'
       ? { source: this.#client, target: host }
       : { source: host, target: this.#client };
   }
 
-  #transfer(way: Way, bytes: number): Transfer {
-    return { bytes, ...this.#ends(way) };
+  #transfer(direction: TrafficDirection, bytes: number): Transfer {
+    return { bytes, ...this.#pathOf(direction) };
   }
 
   /** The address of the client's pod. The search for a local client's process is slow, and is done once. */
@@ -145,7 +145,7 @@ export class FaultyLink implements Link {
   }
 
   /** Returns the time for which the connection still waits for its client to become known. */
-  #unknownForMs(): number {
+  #unknownClientWaitMs(): number {
     const leftMs = this.#openedMs + unknownClientMs - this.monotonicMs();
     const { host } = this.#connection.backend;
     const mayBeSelected = ({ from, to }: ActivePodFault) =>

@@ -6,7 +6,7 @@ import type { Transfer } from './shaper.js';
 const waitingMax = 20_000;
 const waitingBytesMax = 32 * 2 ** 20;
 
-interface Waiting {
+interface DelayedPacket {
   readonly fault: ActivePodFault;
   readonly bytes: number;
   readonly send: () => void;
@@ -16,7 +16,7 @@ interface Waiting {
 /** The packets and datagrams of a node that wait for the end of their delay. */
 export class LateDatagrams {
   readonly #world: World;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<DelayedPacket>();
   #bytes = 0;
 
   constructor(world: World) {
@@ -35,21 +35,21 @@ export class LateDatagrams {
     if (this.#waiting.size >= waitingMax || this.#bytes + bytes > waitingBytesMax) return;
     const extraMs = fault.shaper.packetMs(this.#world, transfer);
     if (extraMs === undefined) return;
-    const timer = this.#world.timers.setTimeout(() => this.#send(waiting), fault.segment.delayMs + extraMs);
-    const waiting: Waiting = { fault, bytes, send, timer };
-    this.#waiting.add(waiting);
+    const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);
+    const packet: DelayedPacket = { fault, bytes, send, timer };
+    this.#waiting.add(packet);
     this.#bytes += bytes;
   }
 
   /** Passes the packets that a healed fault delays on to their remaining faults. */
   release(fault: ActivePodFault): void {
-    for (const waiting of this.#waiting) if (waiting.fault === fault) this.#send(waiting);
+    for (const packet of this.#waiting) if (packet.fault === fault) this.#send(packet);
   }
 
-  #send(waiting: Waiting): void {
-    waiting.timer.cancel();
-    this.#waiting.delete(waiting);
-    this.#bytes -= waiting.bytes;
-    waiting.send();
+  #send(packet: DelayedPacket): void {
+    packet.timer.cancel();
+    this.#waiting.delete(packet);
+    this.#bytes -= packet.bytes;
+    packet.send();
   }
 }

@@ -1,14 +1,14 @@
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { networkCommand } from '../nftables/command.js';
-import { type LossNotice, TableWriter } from '../nftables/table-writer.js';
+import { type RemovalWatcher, TableWriter } from '../nftables/table-writer.js';
 import { DelayDevice } from './delay-device.js';
 import { chainOf, deliveryTable, faultTable, slotMask } from './fault-tables.js';
 import type { LateDatagrams } from './late-datagrams.js';
 import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
 import type { ActivePodFault } from './selected-pods.js';
 
-export interface PacketFaultsOptions extends LossNotice {
+export interface PacketFaultsOptions extends RemovalWatcher {
   readonly world: World;
   readonly log: Logger;
   readonly podCidrs: readonly string[];

@@ -2,7 +2,7 @@ import type { Node, Pod } from '@kubelab/api';
 import { type DesiredFault, type FaultActivity, type PodNetworkFault, podFaultMethods } from '@kubelab/chaos';
 import type { Informer } from '@kubelab/client';
 import { type FaultList, faultService, type TableWatch } from '@kubelab/component';
-import { addressesOf, hasOwnNetwork, isOver } from '@kubelab/network-policy';
+import { addressesOf, hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
@@ -61,13 +61,13 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   /** Undefined unless the node's pods have networks of their own. */
   #packets: PacketFaults | undefined;
   #packetError: unknown;
-  #pending: Timer | undefined;
+  #syncTimer: Timer | undefined;
   #resync: Timer | undefined;
   #work: Promise<void> = Promise.resolve();
   #isQueued = false;
   #isStopped = false;
   /** Resolves when the latest change of the faults is in effect. */
-  #changed: Promise<void> = Promise.resolve();
+  #changeApplied: Promise<void> = Promise.resolve();
 
   constructor(options: PodFaultsOptions) {
     const { world, nodes } = options;
@@ -124,13 +124,13 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   async stop(): Promise<void> {
     const healed = this.#change({ added: [], healed: this.#faults });
     this.#isStopped = true;
-    this.#pending?.cancel();
+    this.#syncTimer?.cancel();
     this.#resync?.cancel();
     await Promise.all([healed, this.#work]);
   }
 
   #change({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
-    if (this.#isStopped || added.length + healed.length === 0) return this.#changed;
+    if (this.#isStopped || added.length + healed.length === 0) return this.#changeApplied;
     for (const active of healed) {
       active.isHealed = true;
       this.#links.datagrams.release(active);
@@ -142,15 +142,16 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       this.#pods = undefined;
     }
     const needsPods = added.some(({ from }) => from.ranges === undefined);
-    this.#changed = needsPods ? this.#whenPodsKnown().then(() => this.#sync()) : this.#sync();
-    return this.#changed;
+    this.#changeApplied = needsPods ? this.#whenPodsKnown().then(() => this.#sync()) : this.#sync();
+    return this.#changeApplied;
   }
 
   #whenPodsKnown(): Promise<void> {
     if (this.#pods === undefined) {
       this.#pods = this.#options.followPods();
       this.#pods.handle({
-        changed: (pod, old) => void (factsOf(pod) !== (old && factsOf(old)) && this.#scheduleSync()),
+        changed: (pod, old) =>
+          void (relevantFields(pod) !== (old && relevantFields(old)) && this.#scheduleSync()),
         deleted: () => this.#scheduleSync(),
       });
       this.#pods.start();
@@ -164,8 +165,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
 
   #scheduleSync(): void {
     if (this.#isStopped) return;
-    this.#pending ??= this.#options.world.timers.setTimeout(() => {
-      this.#pending = undefined;
+    this.#syncTimer ??= this.#options.world.timers.setTimeout(() => {
+      this.#syncTimer = undefined;
       void this.#sync();
     }, syncDelayMs);
   }
@@ -175,7 +176,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
    * this resolves.
    */
   #sync(): Promise<void> {
-    const pods = this.#pods?.list().filter((pod) => !isOver(pod)) ?? [];
+    const pods = this.#pods?.list().filter((pod) => !isFinished(pod)) ?? [];
     const withOwnNetwork = pods.filter(hasOwnNetwork);
     this.#addresses = new Set(withOwnNetwork.flatMap(addressesOf));
     this.#localAddresses = withOwnNetwork
@@ -278,6 +279,6 @@ function podCidrsOf(node: Node | undefined): string[] {
 }
 
 /** The parts of a pod that faults depend on. */
-function factsOf(pod: Pod): string {
-  return JSON.stringify([pod.metadata.labels, pod.spec?.nodeName, addressesOf(pod), isOver(pod)]);
+function relevantFields(pod: Pod): string {
+  return JSON.stringify([pod.metadata.labels, pod.spec?.nodeName, addressesOf(pod), isFinished(pod)]);
 }

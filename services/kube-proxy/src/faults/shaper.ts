@@ -8,7 +8,7 @@ const segmentBytes = 1_448;
 const retransmitMs = 200;
 const retransmitsMax = 6;
 
-type Chance = Pick<World, 'clock' | 'random'>;
+type ClockAndRandom = Pick<World, 'clock' | 'random'>;
 
 /** The addresses of the sending and the receiving pod. */
 export interface Path {
@@ -33,13 +33,16 @@ export class Shaper {
   }
 
   /** Returns undefined if the queue is full. */
-  packetMs(world: Chance, transfer: Transfer): number | undefined {
+  packetMs(world: ClockAndRandom, transfer: Transfer): number | undefined {
     const queuedMs = (this.#freeAtMs.get(keyOf(transfer)) ?? 0) - world.clock.monotonicMs();
     return queuedMs > queueMsMax ? undefined : this.#queueMs(world, transfer) + this.#jitterMs(world);
   }
 
   /** A proxied TCP stream loses no data. A loss costs it a retransmission timeout instead. */
-  chunkTimes(world: Chance, transfer: Transfer): { readonly queueMs: number; readonly randomMs: number } {
+  chunkTimes(
+    world: ClockAndRandom,
+    transfer: Transfer,
+  ): { readonly queueMs: number; readonly randomMs: number } {
     const { lossRate } = this.#segment;
     let randomMs = this.#jitterMs(world);
     let risk = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / segmentBytes);
@@ -50,12 +53,12 @@ export class Shaper {
     return { queueMs: this.#queueMs(world, transfer), randomMs };
   }
 
-  #jitterMs({ random }: Chance): number {
+  #jitterMs({ random }: ClockAndRandom): number {
     const { jitterMs } = this.#segment;
     return jitterMs === 0 ? 0 : random.next() * jitterMs;
   }
 
-  #queueMs({ clock }: Chance, transfer: Transfer): number {
+  #queueMs({ clock }: ClockAndRandom, transfer: Transfer): number {
     const { bandwidthBytesPerSecond } = this.#segment;
     if (!Number.isFinite(bandwidthBytesPerSecond)) return 0;
     const nowMs = clock.monotonicMs();

@@ -9,7 +9,7 @@ export interface HealthPorts {
   readonly proxy: number;
 }
 
-const proxyOf = (node: string) => `kube-proxy of ${node}`;
+const proxyCheckName = (node: string) => `kube-proxy of ${node}`;
 
 /**
  * A node needs its kube-proxy to get connections. It is only preferred while its kubelet responds too,
@@ -30,7 +30,7 @@ export class NodeHealth implements BackendHealth {
     this.#checks.follow(
       nodes.flatMap(({ name, host }) => [
         { name, address: { host, port: this.#ports.kubelet } },
-        { name: proxyOf(name), address: { host, port: this.#ports.proxy } },
+        { name: proxyCheckName(name), address: { host, port: this.#ports.proxy } },
       ]),
     );
   }
@@ -41,17 +41,17 @@ export class NodeHealth implements BackendHealth {
 
   usable(listener: DesiredListener): DesiredListener {
     const checks = this.#checks;
-    const proxyIs = (health: Health) => (node: TargetNode) => checks.of(proxyOf(node.name)) === health;
+    const proxyIs = (health: Health) => (node: TargetNode) => checks.of(proxyCheckName(node.name)) === health;
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so
     // keep all backends.
     if (this.#nodes.every(proxyIs('down'))) return listener;
-    const well = listener.backends.filter(proxyIs('well'));
+    const healthy = listener.backends.filter(proxyIs('well'));
     const preferred = (listener.preferred?.backends ?? [])
       .filter(proxyIs('well'))
       .filter(({ name }) => checks.of(name) === 'well');
     return {
       ...listener,
-      backends: well.length > 0 ? well : listener.backends.filter(proxyIs('slow')),
+      backends: healthy.length > 0 ? healthy : listener.backends.filter(proxyIs('slow')),
       preferred: { backends: preferred },
     };
   }

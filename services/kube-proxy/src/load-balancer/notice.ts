@@ -24,7 +24,8 @@ export function noticeOf({ spec }: Service, published: PublishedPorts): Notice {
     warnings: ports
       .filter((port) => addressOf(port) === undefined)
       .map(
-        (port) => `Port ${labelOf(port)} cannot be reached at 127.0.0.1: ${whyNot(port, published.range)}`,
+        (port) =>
+          `Port ${labelOf(port)} cannot be reached at 127.0.0.1: ${unpublishedReason(port, published.range)}`,
       ),
   };
 }
@@ -36,7 +37,7 @@ export function publishedAddress({ metadata }: Service, port: ServicePort): stri
   return /=([\d.]+:\d+)$/.exec(entry ?? '')?.[1];
 }
 
-function whyNot({ protocol = 'TCP', nodePort }: ServicePort, range: string): string {
+function unpublishedReason({ protocol = 'TCP', nodePort }: ServicePort, range: string): string {
   if (protocol !== 'TCP') return 'only TCP is published. Connect from a pod.';
   return (
     `its NodePort ${nodePort} is not published. Set a free nodePort in ${range}, use 'kubectl port-forward', ` +

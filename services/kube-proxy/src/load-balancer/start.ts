@@ -23,7 +23,7 @@ import { noticeController } from './notice-controller.js';
 import type { PublishedPorts } from './published-ports.js';
 
 /** Changes within this time are applied together. */
-const settleMs = 20;
+const syncDelayMs = 20;
 
 export interface LoadBalancerConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
@@ -61,9 +61,9 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   });
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let isReady = false;
-  const listeners = listenerController(config.nodeNames, (known) => {
-    health.follow(known.nodes);
-    proxy.apply(balancerListeners({ published, host, ...known }));
+  const listeners = listenerController(config.nodeNames, (objects) => {
+    health.follow(objects.nodes);
+    proxy.apply(balancerListeners({ published, host, ...objects }));
     isReady = true;
   });
   const stopping = new AbortController();
@@ -87,20 +87,21 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
 /** Calls `apply` with the objects that determine the listeners, whenever they change. */
 function listenerController(
   nodeNames: MayChange<readonly string[]>,
-  apply: (known: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,
+  apply: (objects: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,
 ): ControllerOf<ControllerBase & ControllerRun> {
   return {
     name: 'listeners',
     workers: 1,
     start: ({ world, log, client, informer, stopping }, queue) => {
-      const soon = () => queue.addAfter('all', settleMs);
+      const scheduleSync = () => queue.addAfter('all', syncDelayMs);
       const services = informer<Service>(serviceKind);
       const slices = informer<EndpointSlice>(endpointSliceKind);
-      for (const source of [services, slices]) source.handle({ changed: soon, deleted: soon });
-      const allNodes = new ClusterNodes({ world, log, client, changed: soon });
+      for (const source of [services, slices])
+        source.handle({ changed: scheduleSync, deleted: scheduleSync });
+      const allNodes = new ClusterNodes({ world, log, client, changed: scheduleSync });
       stopping.addEventListener('abort', () => allNodes.stop(), { once: true });
-      stopping.addEventListener('abort', onChange(nodeNames, soon), { once: true });
-      soon();
+      stopping.addEventListener('abort', onChange(nodeNames, scheduleSync), { once: true });
+      scheduleSync();
       return async () => {
         const nodes = allNodes.list();
         if (nodes === undefined) return undefined;

@@ -32,8 +32,8 @@ export class KernelServices {
   /** The latest input. */
   #latest: ServiceTableInput | undefined;
   /** The latest input, or undefined once the kernel has it. */
-  #wanted: ServiceTableInput | undefined;
-  #work: Promise<void> | undefined;
+  #pending: ServiceTableInput | undefined;
+  #writing: Promise<void> | undefined;
   #retry: Timer | undefined;
   #stopped = false;
   #lastError = '';
@@ -55,49 +55,49 @@ export class KernelServices {
   /** Resolves when the kernel has these rules or later ones, or when they have failed for the first time. */
   apply(input: ServiceTableInput): Promise<void> {
     this.#latest = { ...input, listeners: input.listeners.filter(isInKernel) };
-    this.#wanted = this.#latest;
-    this.#work ??= this.#writeAll().finally(() => {
-      this.#work = undefined;
+    this.#pending = this.#latest;
+    this.#writing ??= this.#writeAll().finally(() => {
+      this.#writing = undefined;
     });
-    return this.#work;
+    return this.#writing;
   }
 
   /** Waits for a change that is in progress. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#retry?.cancel();
-    await this.#work;
+    await this.#writing;
   }
 
   async #writeAll(): Promise<void> {
-    for (let next = this.#wanted; next !== undefined && !this.#stopped; next = this.#wanted) {
+    for (let next = this.#pending; next !== undefined && !this.#stopped; next = this.#pending) {
       try {
         await this.#table.write(serviceTable(next));
         this.#lastError = '';
       } catch (error) {
-        this.#failed(error);
+        this.#logAndRetry(error);
         return;
       }
-      if (this.#wanted === next) this.#wanted = undefined;
-      this.#report(next);
+      if (this.#pending === next) this.#pending = undefined;
+      this.#reportChanges(next);
       await this.#clearFlows(next);
     }
   }
 
-  #report({ listeners }: ServiceTableInput): void {
+  #reportChanges({ listeners }: ServiceTableInput): void {
     const endpoints = new Map<string, string>();
     for (const listener of listeners) {
       const { service, protocol, backends } = listener;
       const key = `${service}/${protocol}`;
       if (endpoints.has(key)) continue;
-      const now = backends.map(({ host, port }) => `${host}:${port}`).join();
-      endpoints.set(key, now);
-      if (this.#endpoints.get(key) !== now) this.#options.changed(listener);
+      const addresses = backends.map(({ host, port }) => `${host}:${port}`).join();
+      endpoints.set(key, addresses);
+      if (this.#endpoints.get(key) !== addresses) this.#options.changed(listener);
     }
     this.#endpoints = endpoints;
   }
 
-  #failed(error: unknown): void {
+  #logAndRetry(error: unknown): void {
     const { world, log } = this.#options;
     const text = String(error);
     if (text !== this.#lastError)
@@ -108,7 +108,7 @@ export class KernelServices {
     this.#lastError = text;
     this.#retry?.cancel();
     this.#retry = world.timers.setTimeout(() => {
-      if (this.#wanted !== undefined) void this.apply(this.#wanted);
+      if (this.#pending !== undefined) void this.apply(this.#pending);
     }, retryMs);
   }
 

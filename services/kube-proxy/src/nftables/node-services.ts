@@ -4,7 +4,7 @@ import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { hostCidrs } from '../node-hosts.js';
-import { placeOf } from '../rules/places.js';
+import { topologyOf } from '../rules/places.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from '../rules/rules.js';
 import { KernelServices } from './kernel-services.js';
 import { isInKernel } from './service-table.js';
@@ -33,13 +33,13 @@ export type KnownServices = Pick<RulesInput, 'services' | 'slices' | 'servesExte
 export class NodeServices {
   readonly #options: NodeServicesOptions;
   /** Each IP family has its own table. */
-  readonly #kernels: ReadonlyMap<string, KernelServices>;
+  readonly #tablesByNodeIp: ReadonlyMap<string, KernelServices>;
   #warned = false;
 
   constructor(options: NodeServicesOptions) {
     this.#options = options;
     const { world, telemetry, watch } = options;
-    this.#kernels = new Map(
+    this.#tablesByNodeIp = new Map(
       addressesOf(options).map((address) => {
         const table = tableOf(options, address);
         const changed = (listener: DesiredListener) => this.#record(listener);
@@ -50,7 +50,7 @@ export class NodeServices {
 
   /** Returns the listeners that the kernel cannot serve, and that are left to the userspace proxy. */
   remaining(listeners: readonly DesiredListener[]): DesiredListener[] {
-    const versions = [...this.#kernels.keys()].map(isIP);
+    const versions = [...this.#tablesByNodeIp.keys()].map(isIP);
     return listeners.filter((listener) => !isInKernel(listener) || !versions.includes(isIP(listener.host)));
   }
 
@@ -60,34 +60,32 @@ export class NodeServices {
     { node, hostPorts }: { readonly node: Node | undefined; readonly hostPorts: readonly DesiredListener[] },
   ): Promise<void> {
     const { nodeName, network, nodes } = this.#options;
-    const kernelFamilies = [...this.#kernels.keys()];
-    const all = network === 'loopback' ? nodes() : [];
-    if (all === undefined) return;
+    const nodeIps = [...this.#tablesByNodeIp.keys()];
+    const allNodes = network === 'loopback' ? nodes() : [];
+    if (allNodes === undefined) return;
     const listeners = desiredListeners({
       ...known,
       nodeName,
-      zone: node === undefined ? undefined : placeOf(node).zone,
+      zone: node === undefined ? undefined : topologyOf(node).zone,
       nodePortHosts:
-        network === 'loopback'
-          ? kernelFamilies
-          : kernelFamilies.map((ip) => (isIP(ip) === 6 ? '::' : '0.0.0.0')),
+        network === 'loopback' ? nodeIps : nodeIps.map((ip) => (isIP(ip) === 6 ? '::' : '0.0.0.0')),
       insideSources: [
-        ...hostCidrs(kernelFamilies),
+        ...hostCidrs(nodeIps),
         ...(node === undefined ? [] : cidrsOf(node)).flatMap((text) => parseCidr(text) ?? []),
       ],
     });
     if (node !== undefined) this.#warnIfUnfiltered(node);
-    const others = all.filter(({ metadata }) => metadata.name !== nodeName);
-    for (const [nodeIp, kernel] of this.#kernels) {
+    const others = allNodes.filter(({ metadata }) => metadata.name !== nodeName);
+    for (const [nodeIp, kernel] of this.#tablesByNodeIp) {
       const isOfFamily = (address: string) => isIP(address.replace(/\/.*/, '')) === isIP(nodeIp);
-      const podsOf = (of: Node) => cidrsOf(of).filter(isOfFamily);
+      const podCidrsOf = (of: Node) => cidrsOf(of).filter(isOfFamily);
       await kernel.apply({
         nodeName,
         nodeIp,
         pinsHandshakes: this.#options.world.isStrict,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
-        ownPods: node === undefined ? [] : podsOf(node),
-        neighbours: new Map(others.map((other) => [other.metadata.name, podsOf(other)])),
+        ownPods: node === undefined ? [] : podCidrsOf(node),
+        neighbours: new Map(others.map((other) => [other.metadata.name, podCidrsOf(other)])),
       });
     }
   }
@@ -125,7 +123,7 @@ export class NodeServices {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#kernels.values()].map((kernel) => kernel.stop()));
+    await Promise.all([...this.#tablesByNodeIp.values()].map((kernel) => kernel.stop()));
   }
 }
 

@@ -122,7 +122,7 @@ const isRoutable = (host: string) => {
  */
 export function serviceTable(input: ServiceTableInput): NftTable {
   const family = familyOf(input.nodeIp);
-  const parts: Parts = { input, family, chains: new Map(baseChains(input.nodeIp)), sets: new Map() };
+  const parts: TableParts = { input, family, chains: new Map(baseChains(input.nodeIp)), sets: new Map() };
   const maps = {
     services: new Map<string, string>(),
     nodePorts: new Map<string, string>(),
@@ -130,19 +130,19 @@ export function serviceTable(input: ServiceTableInput): NftTable {
     emptyNodePorts: new Map<string, string>(),
     firewall: new Map<string, string>(),
   };
-  const known = new Set<string>();
+  const seenKeys = new Set<string>();
   for (const listener of input.listeners) {
-    if (known.has(listener.key)) continue;
-    known.add(listener.key);
-    const isEverywhere = isAnyAddress(listener.host);
+    if (seenKeys.has(listener.key)) continue;
+    seenKeys.add(listener.key);
+    const isWildcard = isAnyAddress(listener.host);
     const port = `${protocolOf(listener)} . ${listener.port}`;
-    const key = isEverywhere ? port : `${listener.host} . ${port}`;
+    const key = isWildcard ? port : `${listener.host} . ${port}`;
     const chain = serviceChain(parts, listener);
-    if (chain !== undefined) (isEverywhere ? maps.nodePorts : maps.services).set(key, `goto ${chain}`);
+    if (chain !== undefined) (isWildcard ? maps.nodePorts : maps.services).set(key, `goto ${chain}`);
     const { backends, serving = backends } = listener;
     if (backends.length === 0) {
       const verdict = serving.length > 0 ? 'drop' : 'goto reject-chain';
-      (isEverywhere ? maps.emptyNodePorts : maps.emptyServices).set(key, verdict);
+      (isWildcard ? maps.emptyNodePorts : maps.emptyServices).set(key, verdict);
     }
     const firewall = firewallChain(parts, listener);
     if (firewall !== undefined) maps.firewall.set(key, `goto ${firewall}`);
@@ -199,7 +199,7 @@ function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
 /** Whether `host` is a wildcard address. */
 export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::';
 
-interface Parts {
+interface TableParts {
   readonly input: ServiceTableInput;
   readonly family: Family;
   readonly chains: Map<string, readonly string[]>;
@@ -207,9 +207,9 @@ interface Parts {
 }
 
 /** Returns the chain that chooses an endpoint. Undefined if there is no endpoint for any client. */
-function serviceChain(parts: Parts, listener: DesiredListener): string | undefined {
+function serviceChain(parts: TableParts, listener: DesiredListener): string | undefined {
   const { backends, bySource = [] } = listener;
-  const inside = bySource.flatMap((group) => {
+  const internalRules = bySource.flatMap((group) => {
     if (group.backends.length === 0) return [];
     const chain = choiceChain(parts, listener, group.backends);
     // Match local sources too: the node's own processes may use the Service's address as their source.
@@ -218,25 +218,26 @@ function serviceChain(parts: Parts, listener: DesiredListener): string | undefin
       ...group.sources.flatMap((source) => sourceMatch(source, parts.family)),
     ].map((from) => `${from} goto ${chain}`);
   });
-  if (inside.length === 0) return backends.length === 0 ? undefined : choiceChain(parts, listener, backends);
-  const others = backends.length === 0 ? [] : [`goto ${choiceChain(parts, listener, backends)}`];
-  return addChain(parts, 'external', nameOf(listener), [...inside, ...others]);
+  if (internalRules.length === 0)
+    return backends.length === 0 ? undefined : choiceChain(parts, listener, backends);
+  const externalRules = backends.length === 0 ? [] : [`goto ${choiceChain(parts, listener, backends)}`];
+  return addChain(parts, 'external', nameOf(listener), [...internalRules, ...externalRules]);
 }
 
-function choiceChain(parts: Parts, listener: DesiredListener, backends: readonly Backend[]): string {
+function choiceChain(parts: TableParts, listener: DesiredListener, backends: readonly Backend[]): string {
   const endpoints = backends.map((backend) => endpointChain(parts, listener, backend));
-  const remembered = endpoints.flatMap(({ chain, affinity }) =>
+  const affinityRules = endpoints.flatMap(({ chain, affinity }) =>
     affinity === undefined ? [] : [`${parts.family.ip} saddr @${affinity} goto ${chain}`],
   );
   const choices = endpoints.map(({ chain }, at) => `${at} : goto ${chain}`);
   return addChain(parts, 'service', nameOf(listener), [
-    ...remembered,
+    ...affinityRules,
     `numgen random mod ${endpoints.length} vmap { ${choices.join(', ')} }`,
   ]);
 }
 
 function endpointChain(
-  parts: Parts,
+  parts: TableParts,
   listener: DesiredListener,
   backend: Backend,
 ): { readonly chain: string; readonly affinity: string | undefined } {
@@ -265,7 +266,7 @@ function endpointChain(
  * node.
  */
 function masqueradeMatches(
-  { input: { nodeName, neighbours }, family: { ip } }: Parts,
+  { input: { nodeName, neighbours }, family: { ip } }: TableParts,
   backend: Backend,
 ): string[] {
   if (backend.nodeName === undefined) return [''];
@@ -274,7 +275,7 @@ function masqueradeMatches(
   return [`${ip} saddr != @own-pods `];
 }
 
-function firewallChain(parts: Parts, listener: DesiredListener): string | undefined {
+function firewallChain(parts: TableParts, listener: DesiredListener): string | undefined {
   const { sourceRanges } = listener;
   if (sourceRanges === undefined) return undefined;
   const node = parseIp(parts.input.nodeIp);
@@ -286,7 +287,7 @@ function firewallChain(parts: Parts, listener: DesiredListener): string | undefi
   ]);
 }
 
-function addChain({ chains }: Parts, kind: string, name: string, rules: readonly string[]): string {
+function addChain({ chains }: TableParts, kind: string, name: string, rules: readonly string[]): string {
   const chain = `${kind}-${hashOf(rules.join('\n'))}-${name}`.slice(0, nameLengthMax);
   chains.set(chain, rules);
   return chain;

@@ -5,9 +5,9 @@ import type { NftTable } from './table.js';
  * memory.
  */
 const elementsPerCommandMax = 1_000;
-const nothing: NftTable = { sets: new Map(), chains: new Map(), hooks: new Map() };
+const emptyTable: NftTable = { sets: new Map(), chains: new Map(), hooks: new Map() };
 
-export interface FilterChange {
+export interface TableChange {
   /** Input of `nft -f` that changes the rules in one transaction. Empty: nothing changes. */
   readonly apply: string;
   /**
@@ -18,8 +18,8 @@ export interface FilterChange {
 }
 
 /** Returns the commands that change a table. If `old` is undefined, the whole table is replaced. Pure. */
-export function filterChange(table: string, old: NftTable | undefined, next: NftTable): FilterChange {
-  const before = old ?? nothing;
+export function tableChange(table: string, old: NftTable | undefined, next: NftTable): TableChange {
+  const before = old ?? emptyTable;
   const commands: string[] =
     old === undefined ? [`add table ${table}`, `delete table ${table}`, `add table ${table}`] : [];
   for (const [name, { type, isTypeof, more = '' }] of next.sets) {
@@ -36,13 +36,15 @@ export function filterChange(table: string, old: NftTable | undefined, next: Nft
   for (const [name, rules] of added)
     commands.push(...rules.map((rule) => `add rule ${table} ${name} ${rule}`));
   for (const [name, { elements }] of next.sets) {
-    const known = before.sets.get(name)?.elements ?? new Map<string, string>();
-    const gone = [...known].filter(([key, value]) => elements.get(key) !== value).map(([key]) => key);
-    const fresh = [...elements]
-      .filter(([key, value]) => known.get(key) !== value)
+    const oldElements = before.sets.get(name)?.elements ?? new Map<string, string>();
+    const toDelete = [...oldElements]
+      .filter(([key, value]) => elements.get(key) !== value)
+      .map(([key]) => key);
+    const toAdd = [...elements]
+      .filter(([key, value]) => oldElements.get(key) !== value)
       .map(([key, value]) => (value === '' ? key : `${key} : ${value}`));
-    commands.push(...elementCommands(`delete element ${table} ${name}`, gone));
-    commands.push(...elementCommands(`add element ${table} ${name}`, fresh));
+    commands.push(...elementCommands(`delete element ${table} ${name}`, toDelete));
+    commands.push(...elementCommands(`add element ${table} ${name}`, toAdd));
   }
   const unusedChains = [...before.chains.keys()].filter((name) => !next.chains.has(name));
   const unusedSets = [...before.sets.keys()].filter((name) => !next.sets.has(name));

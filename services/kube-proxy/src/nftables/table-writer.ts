@@ -2,12 +2,12 @@ import type { TableWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
 import { networkCommand } from './command.js';
 import type { NftTable } from './table.js';
-import { filterChange } from './table-change.js';
+import { tableChange } from './table-change.js';
 
 /**
  * Notifies the owner of a table when another program has removed it. The next write() writes it as a whole.
  */
-export interface LossNotice {
+export interface RemovalWatcher {
   readonly watch: TableWatch | undefined;
   readonly lost: () => void;
 }
@@ -16,18 +16,18 @@ export interface LossNotice {
 export class TableWriter {
   readonly #world: World;
   readonly #table: string;
-  readonly #notice: LossNotice | undefined;
+  readonly #watcher: RemovalWatcher | undefined;
   /** The contents of the table in the kernel. Undefined: unknown, so the next change replaces the table. */
   #applied: NftTable | undefined;
   #isAbsent = false;
   /** Another process has removed the table, perhaps while it was being changed. */
-  #isLost = false;
+  #wasRemoved = false;
 
   /** `table` has the family first: `ip kube-proxy`. */
-  constructor(world: World, table: string, notice?: LossNotice) {
+  constructor(world: World, table: string, watcher?: RemovalWatcher) {
     this.#world = world;
     this.#table = table;
-    this.#notice = notice;
+    this.#watcher = watcher;
   }
 
   /**
@@ -47,23 +47,23 @@ export class TableWriter {
 
   async #remove(): Promise<void> {
     if (this.#isAbsent) return;
-    this.#notice?.watch?.forget(this.#table);
+    this.#watcher?.watch?.forget(this.#table);
     await this.#nft(`add table ${this.#table}\ndelete table ${this.#table}`);
     this.#applied = undefined;
     this.#isAbsent = true;
   }
 
   async #change(next: NftTable): Promise<void> {
-    if (this.#isLost) this.#applied = undefined;
-    this.#isLost = false;
-    const { apply, cleanUp } = filterChange(this.#table, this.#applied, next);
+    if (this.#wasRemoved) this.#applied = undefined;
+    this.#wasRemoved = false;
+    const { apply, cleanUp } = tableChange(this.#table, this.#applied, next);
     if (apply !== '') await this.#nft(apply);
     this.#isAbsent = false;
     if (cleanUp !== '') await this.#nft(cleanUp);
     this.#applied = next;
-    this.#notice?.watch?.follow(this.#table, () => {
-      this.#isLost = true;
-      this.#notice?.lost();
+    this.#watcher?.watch?.follow(this.#table, () => {
+      this.#wasRemoved = true;
+      this.#watcher?.lost();
     });
   }
 

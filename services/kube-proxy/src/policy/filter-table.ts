@@ -37,11 +37,11 @@ const families = {
 type Family = (typeof families)[4 | 6];
 
 const baseChain = 'forward';
-const ownChain = 'own-connections';
+const nodeChain = 'own-connections';
 const hooks = new Map([
   [baseChain, 'type filter hook forward priority filter; policy accept;'],
   // Runs after SNAT (priority 100), because policies identify the node by its address.
-  [ownChain, 'type filter hook postrouting priority 110; policy accept;'],
+  [nodeChain, 'type filter hook postrouting priority 110; policy accept;'],
 ]);
 
 /**
@@ -64,7 +64,7 @@ const baseRules = (podCidr: string, { ip }: Family): readonly string[] => [
  * The chain for connections of the node's own processes to Services with pods on other nodes. `iif 0` (no
  * input interface) excludes forwarded packets.
  */
-const ownRules = ({ ip }: Family): readonly string[] => [
+const nodeRules = ({ ip }: Family): readonly string[] => [
   `iif 0 ct state new ct status dnat ${ip} daddr != @pods ${ip} daddr vmap @ingress`,
 ];
 
@@ -74,19 +74,19 @@ export function filterTable(input: FilterInput): FilterTable {
   const family = families[podCidr.includes(':') ? 6 : 4];
   const sets = new Map<string, NftSet>();
   const chains = new Map<string, readonly string[]>([[baseChain, baseRules(podCidr, family)]]);
-  if (checksOtherNodes) chains.set(ownChain, ownRules(family));
-  const known = new Map<string, string>();
-  const itself = new Map<string, string>();
+  if (checksOtherNodes) chains.set(nodeChain, nodeRules(family));
+  const localAddresses = new Map<string, string>();
+  const selfPairs = new Map<string, string>();
   const isolated = { ingress: new Map<string, string>(), egress: new Map<string, string>() };
   for (const pod of index.pods) {
-    const isHere = isLocal(pod);
-    if (!isHere && !checksOtherNodes) continue;
+    const isLocalPod = isLocal(pod);
+    if (!isLocalPod && !checksOtherNodes) continue;
     const addresses = index.factsOf(pod)[family.addresses];
-    for (const address of isHere ? addresses : []) {
-      known.set(address, '');
-      itself.set(`${address} . ${address}`, '');
+    for (const address of isLocalPod ? addresses : []) {
+      localAddresses.set(address, '');
+      selfPairs.set(`${address} . ${address}`, '');
     }
-    for (const direction of isHere ? (['ingress', 'egress'] as const) : (['ingress'] as const)) {
+    for (const direction of isLocalPod ? (['ingress', 'egress'] as const) : (['ingress'] as const)) {
       const policies = index.selecting(pod, direction);
       if (policies.length === 0 || addresses.length === 0) continue;
       const rules = policies.flatMap((policy) =>
@@ -101,9 +101,9 @@ export function filterTable(input: FilterInput): FilterTable {
   }
   const { type, version } = family;
   const ofFamily = nodes.filter((address) => isIP(address) === version);
-  sets.set('pods', { type, elements: known });
+  sets.set('pods', { type, elements: localAddresses });
   sets.set('nodes', { type, elements: new Map(ofFamily.map((address) => [address, ''])) });
-  sets.set('itself', { type: `${type} . ${type}`, elements: itself });
+  sets.set('itself', { type: `${type} . ${type}`, elements: selfPairs });
   for (const direction of ['ingress', 'egress'] as const)
     sets.set(direction, { type: `${type} : verdict`, elements: isolated[direction] });
   return { sets, chains, hooks };
@@ -142,7 +142,7 @@ function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFact
         ? [entry.first === entry.last ? `${entry.first}` : `${entry.first}-${entry.last}`]
         : direction === 'egress'
           ? []
-          : numbersOf(pod, entry).map(String);
+          : resolveNamedPort(pod, entry).map(String);
     const known = ranges.get(entry.protocol) ?? new Set();
     ranges.set(entry.protocol, known);
     for (const text of texts) known.add(text);
@@ -157,7 +157,7 @@ function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFact
   });
 }
 
-function numbersOf(pod: PodFacts, { name, protocol }: Extract<Ports, { name: string }>): number[] {
+function resolveNamedPort(pod: PodFacts, { name, protocol }: Extract<Ports, { name: string }>): number[] {
   return pod.ports
     .filter((declared) => declared.name === name && declared.protocol === protocol)
     .map(({ number }) => number);
@@ -217,7 +217,7 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   };
   for (const other of named.length === 0 ? [] : index.pods)
     for (const entry of isPeer(other) ? named : [])
-      for (const number of numbersOf(index.factsOf(other), entry)) add(other, entry.protocol, number);
+      for (const number of resolveNamedPort(index.factsOf(other), entry)) add(other, entry.protocol, number);
   for (const server of servers)
     for (const { protocol, port, known } of isPeer(server.pod) ? server.ports : []) {
       const requested = { protocol, port: known };

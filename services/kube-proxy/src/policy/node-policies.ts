@@ -59,12 +59,12 @@ export class NodePolicies {
   }
 
   /** Calls back when the first policies are known. */
-  start(whenKnown: () => void): void {
+  start(onSynced: () => void): void {
     this.#feed.start();
     void this.#feed.whenSynced().then(() => {
       this.known = true;
       this.#filter.soon();
-      whenKnown();
+      onSynced();
     });
   }
 

@@ -46,7 +46,7 @@ type Search = Generator<[keyof typeof readers, ...string[]], string | undefined,
  */
 export class SocketOwners {
   readonly #clock: Clock;
-  #recent: string[] = [];
+  #recentPids: string[] = [];
   #second = 0;
   #searches = 0;
 
@@ -62,13 +62,13 @@ export class SocketOwners {
     let step = search.next();
     while (!step.done) {
       const [kind, ...paths] = step.value;
-      step = search.next(paths.flatMap((path) => readNow(kind, path)));
+      step = search.next(paths.flatMap((path) => readSync(kind, path)));
     }
     return step.value;
   }
 
   /** Like podAddress(), but does not block the event loop. */
-  async podAddressLater(ends: SocketEnds): Promise<string | undefined> {
+  async podAddressAsync(ends: SocketEnds): Promise<string | undefined> {
     const search = this.#search(ends);
     let step = search.next();
     while (!step.done) {
@@ -88,14 +88,17 @@ export class SocketOwners {
     const inode = yield* inodeOf(ends);
     const pid = inode === undefined ? undefined : yield* this.#holderOf(`socket:[${inode}]`);
     if (pid === undefined) return undefined;
-    this.#recent = [pid, ...this.#recent.filter((recentPid) => recentPid !== pid)].slice(0, recentMax);
+    this.#recentPids = [pid, ...this.#recentPids.filter((recentPid) => recentPid !== pid)].slice(
+      0,
+      recentMax,
+    );
     const [environment = ''] = yield ['file', `/proc/${pid}/environ`];
     const variables = environment.split('\0');
     return variables.find((variable) => variable.startsWith('POD_IP='))?.slice('POD_IP='.length);
   }
 
   *#holderOf(socket: string): Search {
-    const recent = yield* holderAmong(this.#recent, socket);
+    const recent = yield* holderAmong(this.#recentPids, socket);
     if (recent !== undefined) return recent;
     const names = yield ['folder', '/proc'];
     // The newest processes come first, because a command that was just started is the most likely client.
@@ -119,7 +122,7 @@ function* holderAmong(pids: readonly string[], socket: string): Search {
 }
 
 /** The prefix of IPv4-mapped addresses. IPv6 sockets with IPv4 peers appear with it in the IPv6 tables. */
-const mapped = '0000000000000000FFFF0000';
+const ipv4MappedPrefix = '0000000000000000FFFF0000';
 
 /**
  * Looks the client's socket up in the kernel's tables (proc(5)). Each line has both addresses, then state,
@@ -128,23 +131,23 @@ const mapped = '0000000000000000FFFF0000';
  */
 function* inodeOf({ client, service, protocol }: SocketEnds): Search {
   const [from, to] = [hexOf(client), hexOf(service)];
-  const anywhere = `:${from.split(':')[1]} `;
-  const beginnings =
+  const portSuffix = `:${from.split(':')[1]} `;
+  const linePrefixes =
     protocol === 'TCP'
       ? [
           ['tcp', `${from} ${to} `],
-          ['tcp6', `${mapped}${from} ${mapped}${to} `],
+          ['tcp6', `${ipv4MappedPrefix}${from} ${ipv4MappedPrefix}${to} `],
         ]
       : [
           ['udp', `${from} `],
-          ['udp', `${'0'.repeat(8)}${anywhere}`],
-          ['udp6', `${mapped}${from} `],
-          ['udp6', `${'0'.repeat(32)}${anywhere}`],
+          ['udp', `${'0'.repeat(8)}${portSuffix}`],
+          ['udp6', `${ipv4MappedPrefix}${from} `],
+          ['udp6', `${'0'.repeat(32)}${portSuffix}`],
         ];
-  for (const [table, beginning = ''] of beginnings) {
+  for (const [table, prefix = ''] of linePrefixes) {
     const [text = ''] = yield ['file', `/proc/net/${table}`];
     // Each line begins with its number and a colon, followed by the address.
-    const at = text.indexOf(`: ${beginning}`);
+    const at = text.indexOf(`: ${prefix}`);
     const inode = at < 0 ? undefined : text.slice(at + 2, text.indexOf('\n', at)).split(/\s+/)[8];
     if (inode !== undefined && inode !== '0') return inode;
   }
@@ -158,7 +161,7 @@ function hexOf({ address, port }: SocketAddress): string {
   return `${bytes.reverse().join('')}:${hex(port, 4)}`;
 }
 
-function readNow(kind: keyof typeof readers, path: string): string | string[] {
+function readSync(kind: keyof typeof readers, path: string): string | string[] {
   try {
     return readers[kind].now(path);
   } catch {

@@ -17,8 +17,8 @@ export class Balancer {
   /** Set in a strict cluster. */
   readonly #random: World['random'] | undefined;
   #next = 0;
-  #blindTurn = 0;
-  readonly #down = new Map<string, number>();
+  #plainRoundRobinIndex = 0;
+  readonly #downUntilMs = new Map<string, number>();
   readonly #affinity = new Map<string, { readonly backend: string; readonly untilMs: number }>();
 
   constructor(world?: Pick<World, 'isStrict' | 'random'>) {
@@ -26,14 +26,14 @@ export class Balancer {
   }
 
   /** Returns undefined if the client may use no other backend than those in `refused`. */
-  choose(listener: DesiredListener, { client, nowMs, refused }: Choice): Backend | undefined {
+  choose(listener: DesiredListener, { client, nowMs, refused }: ChoiceInput): Backend | undefined {
     if (this.#random !== undefined && refused.length > 0) return undefined;
     const isRefused = (backend: Backend) => refused.some((other) => keyOf(other) === keyOf(backend));
     const preferred = preferredFor(listener, client);
     const backends = preferred.every(isRefused) ? backendsFor(listener, client) : preferred;
-    const known = listener.affinityMs === undefined ? undefined : this.#affinity.get(client);
-    if (known !== undefined && known.untilMs > nowMs) {
-      const backend = backends.find((candidate) => keyOf(candidate) === known.backend);
+    const affinity = listener.affinityMs === undefined ? undefined : this.#affinity.get(client);
+    if (affinity !== undefined && affinity.untilMs > nowMs) {
+      const backend = backends.find((candidate) => keyOf(candidate) === affinity.backend);
       if (backend !== undefined && !isRefused(backend)) return backend;
     }
     if (this.#random !== undefined && backends.length > 0) {
@@ -61,26 +61,26 @@ export class Balancer {
    * does not avoid them. Call it once for each connection.
    */
   avoidsFailure(listener: DesiredListener, client: string, nowMs: number): boolean {
-    if (this.#down.size === 0 || this.#affinity.has(client)) return false;
+    if (this.#downUntilMs.size === 0 || this.#affinity.has(client)) return false;
     const preferred = preferredFor(listener, client);
     const backends = preferred.length > 0 ? preferred : backendsFor(listener, client);
-    this.#blindTurn += 1;
-    const backend = backends[this.#blindTurn % backends.length];
+    this.#plainRoundRobinIndex += 1;
+    const backend = backends[this.#plainRoundRobinIndex % backends.length];
     return backend !== undefined && this.#isDown(backend, nowMs);
   }
 
   #isDown(backend: Backend, nowMs: number): boolean {
-    return this.#down.size > 0 && (this.#down.get(keyOf(backend)) ?? 0) > nowMs;
+    return this.#downUntilMs.size > 0 && (this.#downUntilMs.get(keyOf(backend)) ?? 0) > nowMs;
   }
 
   failed(backend: Backend, nowMs: number): void {
     if (this.#random !== undefined) return;
-    for (const [key, untilMs] of this.#down) if (untilMs <= nowMs) this.#down.delete(key);
-    this.#down.set(keyOf(backend), nowMs + downMs);
+    for (const [key, untilMs] of this.#downUntilMs) if (untilMs <= nowMs) this.#downUntilMs.delete(key);
+    this.#downUntilMs.set(keyOf(backend), nowMs + downMs);
   }
 
   connected(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
-    if (this.#down.size > 0) this.#down.delete(keyOf(backend));
+    if (this.#downUntilMs.size > 0) this.#downUntilMs.delete(keyOf(backend));
     this.remember(listener, client, backend, nowMs);
   }
 
@@ -95,7 +95,7 @@ export class Balancer {
   }
 }
 
-interface Choice {
+interface ChoiceInput {
   readonly client: string;
   readonly nowMs: number;
   /** Backends that have already refused this connection. */

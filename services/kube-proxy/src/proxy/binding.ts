@@ -7,9 +7,9 @@ import type { Neighbours } from './neighbours.js';
  * address becomes free.
  */
 const retryMs = 250;
-/** With neighbours, the interval doubles from `firstRetryMs` to `lastRetryMs`. */
+/** With neighbours, the interval doubles from `firstRetryMs` to `retryMsMax`. */
 const firstRetryMs = 10;
-const lastRetryMs = 10_000;
+const retryMsMax = 10_000;
 
 export interface BindingOptions {
   readonly world: World;
@@ -46,9 +46,9 @@ export class Binding {
     this.#options = options;
     this.#unwatch = options.neighbours?.watch(() => {
       this.#waitMs = firstRetryMs;
-      void this.#try();
+      void this.#tryListen();
     });
-    this.firstTry = this.#try();
+    this.firstTry = this.#tryListen();
   }
 
   get bound(): boolean {
@@ -61,7 +61,7 @@ export class Binding {
     this.#unwatch?.();
   }
 
-  async #try(): Promise<void> {
+  async #tryListen(): Promise<void> {
     if (this.#bound || this.#trying || this.#closed) return;
     const { world, log, address, service, listen } = this.#options;
     this.#trying = true;
@@ -75,7 +75,7 @@ export class Binding {
     } catch (error) {
       if (this.#closed) return;
       this.#report(error as NodeJS.ErrnoException);
-      this.#retry = world.timers.setTimeout(() => void this.#try(), this.#nextWaitMs());
+      this.#retry = world.timers.setTimeout(() => void this.#tryListen(), this.#nextWaitMs());
     } finally {
       this.#trying = false;
     }
@@ -92,9 +92,9 @@ export class Binding {
     const { neighbours, world } = this.#options;
     if (neighbours === undefined) return retryMs;
     const waitMs = this.#waitMs;
-    this.#waitMs = Math.min(waitMs * 2, lastRetryMs);
+    this.#waitMs = Math.min(waitMs * 2, retryMsMax);
     // Long waits of all addresses end at the same time, so the process wakes up once for all of them.
-    return waitMs < lastRetryMs ? waitMs : lastRetryMs - (world.clock.monotonicMs() % lastRetryMs);
+    return waitMs < retryMsMax ? waitMs : retryMsMax - (world.clock.monotonicMs() % retryMsMax);
   }
 
   /**

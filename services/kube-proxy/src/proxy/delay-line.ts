@@ -1,13 +1,13 @@
-import type { Link, Way } from './link.js';
+import type { Link, TrafficDirection } from './link.js';
 import type { StreamReader, TcpStream } from './tcp-stream.js';
 
 /** Above this many queued bytes the line stops reading, like a full TCP window. */
-const waitingBytesMax = 256 * 1024;
-const waitingChunksMax = 1_024;
+const queuedBytesMax = 256 * 1024;
+const queuedChunksMax = 1_024;
 
 export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'broken'> {
   readonly link: Link;
-  readonly way: Way;
+  readonly way: TrafficDirection;
   readonly from: TcpStream;
   readonly to: TcpStream;
 }
@@ -16,18 +16,18 @@ export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'broken'>
 export class DelayLine implements StreamReader {
   readonly #options: DelayLineOptions;
   /** An entry without bytes marks the end of the stream. */
-  readonly #waiting: {
+  readonly #queue: {
     readonly arrivedMs: number;
     readonly holdMs?: () => number;
     readonly bytes: Uint8Array | undefined;
   }[] = [];
-  #waitingBytes = 0;
+  #queuedBytes = 0;
   #brokenAtMs: number | undefined;
   #wait: ReturnType<Link['wait']> | undefined;
   #isWriting = false;
   #isPaused = false;
   /** After the end or a reset there is nothing to read. */
-  #isOver = false;
+  #isReadClosed = false;
   #isClosed = false;
 
   constructor(options: DelayLineOptions) {
@@ -36,22 +36,22 @@ export class DelayLine implements StreamReader {
 
   data(bytes: Uint8Array): void {
     const { link, way } = this.#options;
-    if (this.#resets()) return;
+    if (this.#applyResetFault()) return;
     const holdMs = link.hold(way, bytes.byteLength);
     // A copy, because the stream uses its buffer again.
-    this.#waiting.push({ arrivedMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
-    this.#waitingBytes += bytes.byteLength;
+    this.#queue.push({ arrivedMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
+    this.#queuedBytes += bytes.byteLength;
     this.#flush();
   }
 
   ended(): void {
-    this.#isOver = true;
-    this.#waiting.push({ arrivedMs: this.#options.link.monotonicMs(), bytes: undefined });
+    this.#isReadClosed = true;
+    this.#queue.push({ arrivedMs: this.#options.link.monotonicMs(), bytes: undefined });
     this.#flush();
   }
 
   broken(): void {
-    this.#isOver = true;
+    this.#isReadClosed = true;
     this.#brokenAtMs ??= this.#options.link.monotonicMs();
     this.#flush();
   }
@@ -62,7 +62,7 @@ export class DelayLine implements StreamReader {
   }
 
   /** Resets the connection if a fault says so. */
-  #resets(): boolean {
+  #applyResetFault(): boolean {
     const { link, way, from, broken } = this.#options;
     if (!link.resets(way)) return false;
     this.close();
@@ -76,7 +76,7 @@ export class DelayLine implements StreamReader {
     this.#wait?.cancel();
     while (!this.#isClosed) {
       // A reset does not wait for a receiver that has stopped reading.
-      const next = this.#isWriting ? undefined : this.#waiting[0];
+      const next = this.#isWriting ? undefined : this.#queue[0];
       const arrivedMs = next?.arrivedMs ?? this.#brokenAtMs;
       if (arrivedMs === undefined) break;
       const holdMs = next?.holdMs?.() ?? 0;
@@ -86,23 +86,23 @@ export class DelayLine implements StreamReader {
         break;
       }
       // A partition may have kept this data from a fault that resets connections.
-      if (next?.bytes !== undefined && this.#resets()) return;
-      this.#waiting.shift();
-      this.#waitingBytes -= next?.bytes?.byteLength ?? 0;
+      if (next?.bytes !== undefined && this.#applyResetFault()) return;
+      this.#queue.shift();
+      this.#queuedBytes -= next?.bytes?.byteLength ?? 0;
       if (next === undefined) {
         this.close();
         broken();
       } else if (next.bytes === undefined) ended();
-      else this.#isWriting = !to.write(next.bytes, this.#written);
+      else this.#isWriting = !to.write(next.bytes, this.#onWritten);
     }
-    const isFull = this.#waitingBytes >= waitingBytesMax || this.#waiting.length >= waitingChunksMax;
-    if (isFull === this.#isPaused || this.#isOver) return;
+    const isFull = this.#queuedBytes >= queuedBytesMax || this.#queue.length >= queuedChunksMax;
+    if (isFull === this.#isPaused || this.#isReadClosed) return;
     this.#isPaused = isFull;
     if (isFull) from.pause();
     else from.resume();
   }
 
-  readonly #written = () => {
+  readonly #onWritten = () => {
     this.#isWriting = false;
     this.#flush();
   };

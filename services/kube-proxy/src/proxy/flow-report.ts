@@ -3,12 +3,12 @@ import type { Timer, Timers } from '@kubelab/world';
 import type { Backend } from '../rules/endpoints.js';
 
 /** Many protocols never respond, so a flow has succeeded if nothing has refused it for this long. */
-const unrefusedMs = 900;
+const assumeSuccessAfterMs = 900;
 
 /** Counts and records the beginning of a UDP flow: until its first response, or until it is refused. */
 export class FlowReport {
   readonly #timer: Timer;
-  #settled: ((outcome: CountedOutcome) => void) | undefined;
+  #onSettled: ((outcome: CountedOutcome) => void) | undefined;
   /** Undefined once the flow is reported. */
   trace: HopTrace | undefined;
   /** The backend that gets the datagrams. */
@@ -16,10 +16,10 @@ export class FlowReport {
   /** Whether the proxy switched from a failing backend, or avoided one. */
   isRetried = false;
 
-  constructor(timers: Timers, trace: HopTrace | undefined, settled: (outcome: CountedOutcome) => void) {
+  constructor(timers: Timers, trace: HopTrace | undefined, onSettled: (outcome: CountedOutcome) => void) {
     this.trace = trace;
-    this.#settled = settled;
-    this.#timer = timers.setTimeout(() => this.unanswered(), unrefusedMs);
+    this.#onSettled = onSettled;
+    this.#timer = timers.setTimeout(() => this.unanswered(), assumeSuccessAfterMs);
   }
 
   /** The wait for a response is over, or the flow is closed. */
@@ -35,10 +35,10 @@ export class FlowReport {
 
   /** Only the first call counts. */
   settle(outcome: CountedOutcome, remark = ''): void {
-    if (this.#settled === undefined) return;
+    if (this.#onSettled === undefined) return;
     this.#timer.cancel();
-    this.#settled(outcome === 'succeeded' && this.isRetried ? 'retried' : outcome);
-    this.#settled = undefined;
+    this.#onSettled(outcome === 'succeeded' && this.isRetried ? 'retried' : outcome);
+    this.#onSettled = undefined;
     if (outcome === 'succeeded' && this.backend !== undefined) {
       this.trace?.tried(this.backend, 'connected');
       this.trace?.end('ok', remark);

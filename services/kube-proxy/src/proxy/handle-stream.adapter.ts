@@ -9,26 +9,26 @@ import type { StreamReader, TcpStream } from './tcp-stream.js';
 const endOfStream = -4_095;
 /** After these errors of a write, the connection is closed in both directions. */
 const resetErrors = new Set([-constants.errno.ECONNRESET, -constants.errno.EPIPE]);
-const nothing = () => undefined;
-const unread: StreamReader = { data: nothing, ended: nothing, broken: nothing };
+const noop = () => undefined;
+const noopReader: StreamReader = { data: noop, ended: noop, broken: noop };
 
 /** A TcpStream on a handle of Node.js, without a `net.Socket`. */
 export class HandleStream implements TcpStream {
-  readonly #node: NodeTcp;
+  readonly #nodeTcp: NodeTcp;
   readonly #handle: TcpHandle;
-  #reader = unread;
+  #reader = noopReader;
   #buffer: ReadBuffer | undefined;
   #remote: SocketAddress | undefined;
   #isPaused = false;
   /** Nothing more can be read. */
-  #isOver = false;
+  #isReadClosed = false;
   /** A write has failed. The reader gets the error after the bytes that have already arrived. */
   #isReset = false;
   #isEnding = false;
   #isClosed = false;
 
   constructor(node: NodeTcp, handle: TcpHandle) {
-    this.#node = node;
+    this.#nodeTcp = node;
     this.#handle = handle;
     handle.setNoDelay(true);
   }
@@ -98,8 +98,8 @@ export class HandleStream implements TcpStream {
 
   write(bytes: Uint8Array, written: () => void): boolean {
     if (this.#isClosed) return true;
-    const { state, lastWriteWasAsync } = this.#node;
-    const request = takeWriteRequest(this.#node);
+    const { state, lastWriteWasAsync } = this.#nodeTcp;
+    const request = takeWriteRequest(this.#nodeTcp);
     const error = this.#handle.writeBuffer(request, bytes);
     if (error !== 0) {
       this.#writeFailed(error);
@@ -124,13 +124,13 @@ export class HandleStream implements TcpStream {
    * reset, and the response must still be read.
    */
   #writeFailed(error: number): void {
-    if (resetErrors.has(error) && !this.#isPaused && !this.#isOver) this.#isReset = true;
+    if (resetErrors.has(error) && !this.#isPaused && !this.#isReadClosed) this.#isReset = true;
     else this.#reader.broken();
   }
 
   end(): void {
     if (this.#isClosed) return;
-    const request = new this.#node.ShutdownRequest();
+    const request = new this.#nodeTcp.ShutdownRequest();
     request.oncomplete = () => {
       this.#isEnding = false;
     };
@@ -155,11 +155,11 @@ export class HandleStream implements TcpStream {
    * Handles a completed read. Returns the buffer for the next read, or undefined to reuse the current one.
    */
   #read(): Uint8Array | undefined {
-    const count = this.#node.state[this.#node.readBytesOrError] ?? 0;
+    const count = this.#nodeTcp.state[this.#nodeTcp.readBytesOrError] ?? 0;
     const buffer = this.#buffer;
     if (count === 0 || buffer === undefined) return undefined;
     if (count < 0) {
-      this.#isOver = true;
+      this.#isReadClosed = true;
       if (count === endOfStream && !this.#isReset) this.#reader.ended();
       else this.#reader.broken();
       return undefined;

@@ -1,22 +1,22 @@
 import type { ProxiedConnection } from '../policy/permits.js';
 
-export type Way = 'toBackend' | 'toClient';
+export type TrafficDirection = 'toBackend' | 'toClient';
 
 /** The faults between the client and the backend of one connection or flow. */
 export interface Link {
   /** The current delay: 0 without a fault, Infinity while nothing may pass. */
-  delayMs(way: Way): number;
+  delayMs(way: TrafficDirection): number;
   /** Whether no fault affects this direction. */
-  isClear(way: Way): boolean;
+  isClear(way: TrafficDirection): boolean;
   /**
    * Call it once for each chunk. The returned function gives the milliseconds that jitter, loss and bandwidth
    * limits add to the chunk's delay, without the share of faults that have been healed since.
    */
-  hold(way: Way, bytes: number): () => number;
+  hold(way: TrafficDirection, bytes: number): () => number;
   /** Whether data in this direction resets the connection. */
-  resets(way: Way): boolean;
+  resets(way: TrafficDirection): boolean;
   /** Calls `send` immediately, later or never. Returns false if a partition drops the datagram. */
-  passDatagram(way: Way, bytes: number, send: () => void): boolean;
+  passDatagram(way: TrafficDirection, bytes: number, send: () => void): boolean;
   /** Calls `then` once, later: after `waitMs` (may be Infinity), or earlier if the delay may have changed. */
   wait(waitMs: number, then: () => void): { cancel(): void };
   monotonicMs(): number;

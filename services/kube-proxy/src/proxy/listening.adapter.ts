@@ -3,37 +3,37 @@ import { endianness, networkInterfaces } from 'node:os';
 import type { DesiredListener } from '../rules/rules.js';
 
 /** The states in /proc/net of a TCP socket that listens, and of a UDP socket without a fixed peer. */
-const states = { TCP: '0A', UDP: '07' } as const;
+const listeningStates = { TCP: '0A', UDP: '07' } as const;
 
 /**
  * With `afterBackend`, rejects with EAGAIN while nothing listens at the first backend. It reads /proc/net
  * (Linux), because a test connection could disturb the pod's program.
  */
-export async function backendListens({
+export async function requireListeningBackend({
   afterBackend,
   backends,
   protocol = 'TCP',
 }: DesiredListener): Promise<void> {
   const [backend] = backends;
-  if (afterBackend !== true || backend === undefined || !isOfThisMachine(backend.host)) return;
+  if (afterBackend !== true || backend === undefined || !isLocalAddress(backend.host)) return;
   const table = await readFile(`/proc/net/${protocol.toLowerCase()}`, 'utf8');
-  const wanted = socketText(backend);
+  const wanted = procNetAddress(backend);
   const isListening = table.split('\n').some((line) => {
     const [, local, , state] = line.trim().split(/\s+/);
-    return local === wanted && state === states[protocol];
+    return local === wanted && state === listeningStates[protocol];
   });
   if (!isListening) throw Object.assign(new Error('the pod does not listen yet'), { code: 'EAGAIN' });
 }
 
 /** False for a pod with a network of its own, whose sockets this /proc/net does not show. IPv4 only. */
-function isOfThisMachine(host: string): boolean {
+function isLocalAddress(host: string): boolean {
   if (host.startsWith('127.')) return true;
   const interfaces = Object.values(networkInterfaces());
   return interfaces.some((all) => all?.some(({ address, family }) => family === 'IPv4' && address === host));
 }
 
 /** 127.64.1.2:80 is `0201407F:0050`: the address is a number in the byte order of the machine. */
-function socketText({ host, port }: { readonly host: string; readonly port: number }): string {
+function procNetAddress({ host, port }: { readonly host: string; readonly port: number }): string {
   const bytes = host.split('.').map(Number);
   if (endianness() === 'LE') bytes.reverse();
   const hex = (value: number, digits: number) => value.toString(16).toUpperCase().padStart(digits, '0');

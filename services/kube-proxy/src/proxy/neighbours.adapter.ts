@@ -4,7 +4,7 @@ import type { Neighbours } from './neighbours.js';
 
 const retryMs = 250;
 /** Signals within this time lead to one call of the watchers. */
-const gatherMs = 5;
+const debounceMs = 5;
 const neighboursMax = 1_024;
 const signal = Buffer.from('.');
 
@@ -57,7 +57,7 @@ export class LocalNeighbours implements Neighbours {
 
   #listen(): void {
     if (this.#closed) return;
-    const server = createServer((peer) => this.#add(peer, () => this.#passOn()));
+    const server = createServer((peer) => this.#addPeer(peer, () => this.#relaySignal()));
     server.maxConnections = neighboursMax;
     server.on('error', () => {
       if (this.#server !== server) this.#join();
@@ -76,17 +76,17 @@ export class LocalNeighbours implements Neighbours {
     peer.once('connect', () => {
       wasConnected = true;
     });
-    this.#add(peer, () => {
+    this.#addPeer(peer, () => {
       if (wasConnected) this.#listen();
       else this.#retry = this.#world.timers.setTimeout(() => this.#listen(), retryMs);
     });
   }
 
-  #add(peer: Socket, onClose: () => void): void {
+  #addPeer(peer: Socket, onClose: () => void): void {
     this.#peers.add(peer);
     peer.on('error', () => peer.destroy());
     peer.on('data', () => {
-      if (this.#server !== undefined) this.#passOn(peer);
+      if (this.#server !== undefined) this.#relaySignal(peer);
       this.#notifyWatchers();
     });
     peer.once('close', () => {
@@ -97,7 +97,7 @@ export class LocalNeighbours implements Neighbours {
     });
   }
 
-  #passOn(except?: Socket): void {
+  #relaySignal(except?: Socket): void {
     for (const peer of this.#peers) if (peer !== except) peer.write(signal);
   }
 
@@ -105,6 +105,6 @@ export class LocalNeighbours implements Neighbours {
     this.#pending ??= this.#world.timers.setTimeout(() => {
       this.#pending = undefined;
       for (const watcher of [...this.#watchers]) watcher();
-    }, gatherMs);
+    }, debounceMs);
   }
 }

@@ -74,9 +74,9 @@ const handleMethods = [
 ];
 
 /** Undefined if this version of Node.js has other internals, or does not permit the access. */
-export const nodeTcp: NodeTcp | undefined = find();
+export const nodeTcp: NodeTcp | undefined = loadNodeTcp();
 
-function find(): NodeTcp | undefined {
+function loadNodeTcp(): NodeTcp | undefined {
   const tcp = binding('tcp_wrap');
   const stream = binding('stream_wrap');
   const found = {

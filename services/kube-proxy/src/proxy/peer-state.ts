@@ -10,15 +10,15 @@ export class PeerState {
   /**
    * Retries that the peer could not answer because the socket was muted. Infinity until the next reading.
    */
-  #excusedRetries = 0;
+  #ignoredRetries = 0;
   isUnreachable = false;
 
   /** `socket` is undefined if the kernel has closed the connection. */
   update(socket: Pick<KernelSocket, 'retries' | 'sinceAckMs'> | undefined): void {
     const { retries = 0, sinceAckMs = 0 } = socket ?? {};
-    this.#excusedRetries = Math.min(this.#excusedRetries, retries);
+    this.#ignoredRetries = Math.min(this.#ignoredRetries, retries);
     const hasResponded = sinceAckMs < Math.max(unresponsiveMsMin, this.#sinceAckMs);
-    const isSuspect = !hasResponded && retries > this.#excusedRetries;
+    const isSuspect = !hasResponded && retries > this.#ignoredRetries;
     // A single reading may fall between a probe and its response.
     if (isSuspect && this.#wasSuspect) this.isUnreachable = true;
     if (hasResponded) this.isUnreachable = false;
@@ -29,6 +29,6 @@ export class PeerState {
   /** Called when the proxy starts to drop the peer's packets, which must not count against the peer. */
   muted(): void {
     this.update(undefined);
-    this.#excusedRetries = Number.POSITIVE_INFINITY;
+    this.#ignoredRetries = Number.POSITIVE_INFINITY;
   }
 }

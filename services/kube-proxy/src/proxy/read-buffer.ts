@@ -4,33 +4,34 @@ const largeBytes = 65_536;
 /** The maximum number of idle buffers in each pool. */
 const freeSmallMax = 1_024;
 const freeLargeMax = 64;
-const free = { small: [] as Buffer[], large: [] as Buffer[] };
-/** The number of buffers in use. When it drops to 0, the pools in `free` are emptied. */
-let used = 0;
+const pools = { small: [] as Buffer[], large: [] as Buffer[] };
+/** The number of buffers in use. When it drops to 0, the pools in `pools` are emptied. */
+let inUseCount = 0;
 
 /** A stream's reusable read buffer. It is small by default, and large while much data arrives. */
 export class ReadBuffer {
-  bytes: Buffer = take(free.small, smallBytes);
+  bytes: Buffer = takeFromPool(pools.small, smallBytes);
 
   constructor() {
-    used += 1;
+    inUseCount += 1;
   }
 
   /** Chooses the buffer for the next read, when `count` bytes have been read and used. */
   next(count: number): Buffer {
     const { length } = this.bytes;
-    if (length === smallBytes && count === length) this.#replace(take(free.large, largeBytes));
-    else if (length === largeBytes && count < smallBytes) this.#replace(take(free.small, smallBytes));
+    if (length === smallBytes && count === length) this.#replace(takeFromPool(pools.large, largeBytes));
+    else if (length === largeBytes && count < smallBytes)
+      this.#replace(takeFromPool(pools.small, smallBytes));
     return this.bytes;
   }
 
   /** Call it once. If `isInUse`, the bytes may still be read, so the buffer is not reused. */
   release({ isInUse }: { readonly isInUse: boolean }): void {
     if (!isInUse) returnToPool(this.bytes);
-    used -= 1;
-    if (used > 0) return;
-    free.small = [];
-    free.large = [];
+    inUseCount -= 1;
+    if (inUseCount > 0) return;
+    pools.small = [];
+    pools.large = [];
   }
 
   #replace(bytes: Buffer): void {
@@ -39,11 +40,11 @@ export class ReadBuffer {
   }
 }
 
-function take(from: Buffer[], length: number): Buffer {
+function takeFromPool(from: Buffer[], length: number): Buffer {
   return from.pop() ?? Buffer.allocUnsafeSlow(length);
 }
 
 function returnToPool(bytes: Buffer): void {
-  const [list, max] = bytes.length === smallBytes ? [free.small, freeSmallMax] : [free.large, freeLargeMax];
+  const [list, max] = bytes.length === smallBytes ? [pools.small, freeSmallMax] : [pools.large, freeLargeMax];
   if (list.length < max) list.push(bytes);
 }

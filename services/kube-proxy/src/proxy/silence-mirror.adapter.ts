@@ -89,7 +89,7 @@ export class SilenceMirror {
   #timer: Timer | undefined;
   #hasSockDiag = false;
   #isStopped = false;
-  #warning = '';
+  #lastWarning = '';
 
   constructor(timers: Timers, log: Logger) {
     this.#timers = timers;
@@ -153,13 +153,14 @@ export class SilenceMirror {
   }
 
   async #check(): Promise<void> {
-    const lasting = [...this.#entries.values()].filter(({ isLasting }) => isLasting);
+    const longLived = [...this.#entries.values()].filter(({ isLasting }) => isLasting);
     for (const entry of this.#entries.values()) entry.isLasting = true;
-    if (lasting.splice(probedMax).length > 0) this.#warn(new Error(`over ${probedMax} connections are open`));
-    const probed = lasting.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
-    let delayMs = checkMs * (1 + Math.floor(lasting.length / connectionsPerCheck));
+    if (longLived.splice(probedMax).length > 0)
+      this.#warn(new Error(`over ${probedMax} connections are open`));
+    const probed = longLived.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
+    let delayMs = checkMs * (1 + Math.floor(longLived.length / connectionsPerCheck));
     try {
-      if (probed.length > 0) await this.#read(probed);
+      if (probed.length > 0) await this.#readSocketStates(probed);
     } catch (error) {
       this.#warn(error);
       delayMs = retryMs;
@@ -174,7 +175,7 @@ export class SilenceMirror {
     this.#schedule(delayMs);
   }
 
-  async #read(sides: readonly Side[]): Promise<void> {
+  async #readSocketStates(sides: readonly Side[]): Promise<void> {
     // A lookup fails in the same way for a closed socket and for a kernel without sock_diag. A list does not.
     if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest('listening'));
     this.#hasSockDiag = true;
@@ -188,8 +189,8 @@ export class SilenceMirror {
   }
 
   #warn(error: unknown): void {
-    if (this.#isStopped || String(error) === this.#warning) return;
-    this.#warning = String(error);
+    if (this.#isStopped || String(error) === this.#lastWarning) return;
+    this.#lastWarning = String(error);
     this.#log.warn(
       { error },
       'TCP keepalives and timeouts may not detect a dead pod through this proxy; use --proxy-mode nftables',

@@ -4,7 +4,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { SocketAddress } from '../policy/socket-owners.adapter.js';
 import type { StreamReader, TcpStream } from './tcp-stream.js';
 
-const nothing = new Uint8Array(0);
+const emptyBytes = new Uint8Array(0);
 
 /** A TcpStream on a `net.Socket` with `allowHalfOpen`. */
 export class SocketStream implements TcpStream {
@@ -72,7 +72,7 @@ export class SocketStream implements TcpStream {
     socket.write(bytes);
     if (socket.writableLength === 0) return true;
     // The callback of an empty write runs when the previous write is complete.
-    socket.write(nothing, (error) => {
+    socket.write(emptyBytes, (error) => {
       if (error === undefined || error === null) written();
     });
     return false;

@@ -8,7 +8,7 @@ import type { Timer, Timers } from '@kubelab/world';
 import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
 import { DelayLine } from './delay-line.js';
-import type { Link, OpenLink, Way } from './link.js';
+import type { Link, OpenLink, TrafficDirection } from './link.js';
 import type { MirroredConnection, SilenceMirror } from './silence-mirror.adapter.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
@@ -19,7 +19,7 @@ const partitionedMsMax = 30_000;
  * Data is held for up to this long, so that a short-lived client does not exit before its process is
  * identified.
  */
-const searchMsMax = 100;
+const clientLookupMsMax = 100;
 
 export interface TcpConnectionOptions {
   readonly timers: Timers;
@@ -73,10 +73,10 @@ export class TcpConnection implements MirroredConnection {
   #timeout: Pick<Timer, 'cancel'> | undefined;
   #describe: (() => ProxiedConnection) | undefined;
   #link: Link | undefined;
-  #directions: readonly Direction[] = [];
+  #directions: readonly Pipe[] = [];
   #onResponse: ((hasResponse: boolean) => void) | undefined;
   /** Directions that have not closed. */
-  #open = 2;
+  #openDirections = 2;
 
   constructor(client: TcpStream, options: TcpConnectionOptions, openedMs: number, trace?: HopTrace) {
     this.trace = trace;
@@ -168,7 +168,7 @@ export class TcpConnection implements MirroredConnection {
   }
 
   destroy(): void {
-    this.#endWait(false);
+    this.#endResponseWait(false);
     this.trace?.end('reset', 'the proxy stopped serving this address');
     this.#timeout?.cancel();
     for (const direction of this.#directions) direction.close();
@@ -186,29 +186,29 @@ export class TcpConnection implements MirroredConnection {
     };
     const responded = (): void => {
       onFirstByte?.();
-      this.#endWait(true);
+      this.#endResponseWait(true);
     };
     const isRetried = this.#refused.length > 0 || this.#options.avoidedFailure?.(client) === true;
     const success = isRetried ? 'retried' : 'succeeded';
     // Under a reset fault, the connection is reset before it has carried a request and a response.
-    const isDoomed = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
-    this.#options.settled(isDoomed ? 'failed' : success, this.#openedMs);
+    const willBeReset = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
+    this.#options.settled(willBeReset ? 'failed' : success, this.#openedMs);
     this.#options.mirror?.add(this, backend);
-    const toClient = new Direction(this, { way: 'toClient', from: backend, to: client, first: responded });
-    const toBackend = new Direction(this, { way: 'toBackend', from: client, to: backend, first: requested });
+    const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, first: responded });
+    const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, first: requested });
     this.#directions = [toClient, toBackend];
-    this.#afterSearch(() => {
+    this.#afterClientLookup(() => {
       backend.start(toClient);
       client.start(toBackend);
     });
   }
 
-  #endWait(hasResponse: boolean): void {
+  #endResponseWait(hasResponse: boolean): void {
     this.#onResponse?.(hasResponse);
     this.#onResponse = undefined;
   }
 
-  #afterSearch(then: () => void): void {
+  #afterClientLookup(then: () => void): void {
     const search = this.trace?.search;
     if (search === undefined) {
       then();
@@ -224,18 +224,18 @@ export class TcpConnection implements MirroredConnection {
       cancel();
       then();
     };
-    const timer = this.#options.timers.setTimeout(proceed, searchMsMax);
+    const timer = this.#options.timers.setTimeout(proceed, clientLookupMsMax);
     this.#timeout = { cancel };
     void search.then(proceed);
   }
 
   ended(to: TcpStream): void {
-    this.#endWait(false);
-    this.#open -= 1;
-    if (this.#open === 0) this.trace?.end('ok');
+    this.#endResponseWait(false);
+    this.#openDirections -= 1;
+    if (this.#openDirections === 0) this.trace?.end('ok');
     else if (to === this.#client && this.trace?.awaitsResponse)
       this.trace.backendFailed('closed the connection without an answer');
-    if (this.#open > 0) to.end();
+    if (this.#openDirections > 0) to.end();
     else this.destroy();
   }
 
@@ -247,8 +247,8 @@ export class TcpConnection implements MirroredConnection {
   }
 }
 
-interface DirectionOptions {
-  readonly way: Way;
+interface PipeOptions {
+  readonly way: TrafficDirection;
   readonly from: TcpStream;
   readonly to: TcpStream;
   /** Called once, when the first bytes arrive. */
@@ -259,28 +259,28 @@ interface DirectionOptions {
  * Passes on the bytes of one direction. It reads only when the system has taken everything that was read
  * before. So a slow receiver costs one buffer, and slows down the sender.
  */
-class Direction implements StreamReader {
+class Pipe implements StreamReader {
   readonly #connection: TcpConnection;
   readonly #from: TcpStream;
   readonly #to: TcpStream;
-  readonly #way: Way;
-  #first: (() => void) | undefined;
+  readonly #way: TrafficDirection;
+  #onFirstBytes: (() => void) | undefined;
   /** Takes over once a fault has hit this direction. */
   #line: DelayLine | undefined;
 
-  constructor(connection: TcpConnection, { way, from, to, first }: DirectionOptions) {
+  constructor(connection: TcpConnection, { way, from, to, first }: PipeOptions) {
     this.#connection = connection;
     this.#way = way;
     this.#from = from;
     this.#to = to;
-    this.#first = first;
+    this.#onFirstBytes = first;
   }
 
   data(bytes: Uint8Array): void {
     this.#connection.trace?.count(this.#way === 'toBackend' ? 'sent' : 'received', bytes.length);
-    if (this.#first !== undefined) {
-      this.#first();
-      this.#first = undefined;
+    if (this.#onFirstBytes !== undefined) {
+      this.#onFirstBytes();
+      this.#onFirstBytes = undefined;
     }
     const line = this.#delayLine();
     if (line !== undefined) line.data(bytes);

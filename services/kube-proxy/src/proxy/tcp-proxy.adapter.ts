@@ -16,7 +16,7 @@ import { Balancer } from './balancer.js';
 import { Binding } from './binding.js';
 import { type ConnectionCounts, connectionMetrics } from './connection-metrics.js';
 import type { OpenLink } from './link.js';
-import { backendListens } from './listening.adapter.js';
+import { requireListeningBackend } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
 import type { SilenceMirror } from './silence-mirror.adapter.js';
 import { proxiedConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
@@ -103,8 +103,8 @@ export class TcpProxy {
     }
     this.#draining = this.#draining.filter(({ isInUse }) => isInUse);
     for (const [key, spec] of wanted) {
-      const known = this.#listeners.get(key);
-      if (known !== undefined) known.update(spec);
+      const existing = this.#listeners.get(key);
+      if (existing !== undefined) existing.update(spec);
       else this.#listeners.set(key, new ProxyListener(spec, this.#options, this.#counts));
     }
   }
@@ -193,11 +193,11 @@ class ProxyListener {
 
   close(drainMs: number | undefined): void {
     this.#unbind();
-    const end = () => {
+    const closeConnections = () => {
       for (const connection of this.#connections) connection.destroy();
     };
-    if (drainMs === 0 || this.#connections.size === 0) end();
-    else if (drainMs !== undefined) this.#options.world.timers.setTimeout(end, drainMs);
+    if (drainMs === 0 || this.#connections.size === 0) closeConnections();
+    else if (drainMs !== undefined) this.#options.world.timers.setTimeout(closeConnections, drainMs);
   }
 
   #bind(): void {
@@ -224,7 +224,7 @@ class ProxyListener {
 
   /** `isWanted` is called once the server listens, and returns whether the listener still needs it. */
   async #listen(isWanted: () => boolean): Promise<void> {
-    await backendListens(this.#spec);
+    await requireListeningBackend(this.#spec);
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
     return new Promise((resolve, reject) => {
       // Later errors concern a single connection that could not be accepted. The server continues to listen.
@@ -279,8 +279,8 @@ class ProxyListener {
 
   #connected(from: string, backend: Backend): (() => void) | undefined {
     this.#balancer.connected(this.#spec, from, backend, this.#options.world.clock.monotonicMs());
-    const first = this.#options.spans?.connection(this.#spec.service);
-    return first === undefined ? undefined : () => first(backend.name);
+    const onFirstByte = this.#options.spans?.connection(this.#spec.service);
+    return onFirstByte === undefined ? undefined : () => onFirstByte(backend.name);
   }
 
   #isPermitted(client: TcpStream, backend: Backend, trace: HopTrace | undefined): boolean {

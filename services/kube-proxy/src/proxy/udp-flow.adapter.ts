@@ -4,7 +4,7 @@ import type { Clock } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 import type { Backend } from '../rules/endpoints.js';
 import type { FlowReport } from './flow-report.js';
-import type { Link, Way } from './link.js';
+import type { Link, TrafficDirection } from './link.js';
 
 /**
  * Flows end after this time without a datagram. Linux has the same limits for connections that it translates.
@@ -84,7 +84,7 @@ export class UdpFlow {
     this.#lastMs = nowMs;
     this.#isStream ||= nowMs - this.#startMs > streamAfterMs;
     this.#options.report?.trace?.count('sent', data.byteLength);
-    this.#keep(data, nowMs);
+    this.#retain(data, nowMs);
     if (this.#connected) this.#transmit(data);
     else if (this.#socket === undefined) this.#connect();
   }
@@ -130,7 +130,7 @@ export class UdpFlow {
       // A reply settles only one datagram. Several may be pending, such as a resolver's A and AAAA queries.
       this.#retained.shift();
       this.#refused = [];
-      this.#pass('toClient', data, () => {
+      this.#sendThroughLink('toClient', data, () => {
         this.#options.answer(data, this);
         this.answered = true;
       });
@@ -147,7 +147,7 @@ export class UdpFlow {
   }
 
   /** Calls `send` when the faults between the client and the backend allow it. */
-  #pass(way: Way, data: Uint8Array, send: () => void): void {
+  #sendThroughLink(way: TrafficDirection, data: Uint8Array, send: () => void): void {
     if (this.#backend !== undefined) this.#link ??= this.#options.openLink?.(this.client, this.#backend);
     if (this.#link === undefined) send();
     else if (!this.#link.passDatagram(way, data.byteLength, send)) this.#options.report?.partitioned();
@@ -156,7 +156,7 @@ export class UdpFlow {
   #transmit(data: Uint8Array): void {
     const socket = this.#socket;
     // The flow may end, or choose another backend, while the datagram waits.
-    this.#pass('toBackend', data, () => this.#socket === socket && this.#sendToBackend(data));
+    this.#sendThroughLink('toBackend', data, () => this.#socket === socket && this.#sendToBackend(data));
   }
 
   #sendToBackend(data: Uint8Array): void {
@@ -182,7 +182,7 @@ export class UdpFlow {
     this.#connect();
   }
 
-  #keep(data: Uint8Array, atMs: number): void {
+  #retain(data: Uint8Array, atMs: number): void {
     // No size limit applies before the socket is connected, because the buffered datagrams have not been sent
     // yet.
     if (this.#connected && data.byteLength > retainedBytesMax) return;

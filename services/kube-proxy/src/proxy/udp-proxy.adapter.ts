@@ -11,7 +11,7 @@ import { Balancer } from './balancer.js';
 import { Binding } from './binding.js';
 import { FlowReport } from './flow-report.js';
 import type { OpenLink } from './link.js';
-import { backendListens } from './listening.adapter.js';
+import { requireListeningBackend } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
 import type { Client } from './udp-flow.adapter.js';
 import { UdpServer } from './udp-server.adapter.js';
@@ -61,17 +61,17 @@ export class UdpProxy {
   }
 
   apply(desired: readonly DesiredListener[]): void {
-    const known = new Set(desired.map(({ key }) => key));
+    const desiredKeys = new Set(desired.map(({ key }) => key));
     const wanted = new Map(desired.filter(isServed).map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
       if (wanted.has(key)) continue;
       this.#listeners.delete(key);
-      if (known.has(key) && listener.binding.bound) this.#options.neighbours?.announce();
+      if (desiredKeys.has(key) && listener.binding.bound) this.#options.neighbours?.announce();
       listener.close();
     }
     for (const [key, spec] of wanted) {
-      const known = this.#listeners.get(key);
-      if (known !== undefined) known.update(spec);
+      const existing = this.#listeners.get(key);
+      if (existing !== undefined) existing.update(spec);
       else this.#listeners.set(key, new UdpListener(spec, this.#options));
     }
   }
@@ -133,7 +133,7 @@ class UdpListener {
   }
 
   async #listen(): Promise<void> {
-    await backendListens(this.#spec);
+    await requireListeningBackend(this.#spec);
     const { host, port } = this.#spec;
     const socket = host.includes(':') ? createSocket({ type: 'udp6', ipv6Only: true }) : createSocket('udp4');
     return new Promise((resolve, reject) => {
@@ -157,16 +157,16 @@ class UdpListener {
       world,
       flowsMax,
       choose: (client, refused, report) => this.#choose(client, refused, report),
-      report: (client) => this.#report(client),
+      report: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       started: () => {
-        const first = spans?.connection(this.#spec.service);
-        return (backend) => first?.(backend.name);
+        const onFirstResponse = spans?.connection(this.#spec.service);
+        return (backend) => onFirstResponse?.(backend.name);
       },
     });
   }
 
-  #report(client: Client): FlowReport {
+  #startReport(client: Client): FlowReport {
     const { world, telemetry, hops, counter } = this.#options;
     const { service, isHostPort, host, port } = this.#spec;
     const nowMs = telemetry.tracer.nowMs();

@@ -54,7 +54,7 @@ export class UdpServer {
   keepBackends(isServing: (backend: Backend) => boolean): void {
     for (const flow of this.#flows.values()) {
       const isRetained = flow.backend !== undefined && isServing(flow.backend);
-      if (!isRetained && !flow.leaveBackend()) this.#end(flow);
+      if (!isRetained && !flow.leaveBackend()) this.#closeFlow(flow);
     }
   }
 
@@ -62,24 +62,24 @@ export class UdpServer {
     if (this.#closed) return;
     this.#closed = true;
     this.#socket.close();
-    for (const flow of this.#flows.values()) this.#end(flow);
+    for (const flow of this.#flows.values()) this.#closeFlow(flow);
   }
 
   #receive(data: Uint8Array, client: Client): void {
     const nowMs = this.#options.world.clock.monotonicMs();
     const key = keyOf(client);
-    const flow = this.#flows.get(key) ?? this.#open(client);
+    const flow = this.#flows.get(key) ?? this.#openFlow(client);
     this.#flows.delete(key); // Reinserts the flow at the end, because a Map keeps the order of insertion.
     this.#flows.set(key, flow);
     flow.send(data, nowMs);
   }
 
-  #open(client: Client): UdpFlow {
+  #openFlow(client: Client): UdpFlow {
     const { world, choose, started, flowsMax = flowsMaxDefault } = this.#options;
     const [oldest] = this.#flows.values();
-    if (this.#flows.size >= flowsMax && oldest !== undefined) this.#end(oldest);
-    this.#sweep ??= world.timers.setInterval(() => this.#endIdle(), sweepMs);
-    const first = started?.();
+    if (this.#flows.size >= flowsMax && oldest !== undefined) this.#closeFlow(oldest);
+    this.#sweep ??= world.timers.setInterval(() => this.#closeIdleFlows(), sweepMs);
+    const onFirstResponse = started?.();
     const report = this.#options.report?.(client);
     return new UdpFlow({
       report,
@@ -88,7 +88,7 @@ export class UdpServer {
       openLink: this.#options.openLink,
       choose: (refused) => choose(client, refused, report),
       answer: (data, { answered, backend }) => {
-        if (!answered && backend !== undefined) first?.(backend);
+        if (!answered && backend !== undefined) onFirstResponse?.(backend);
         report?.trace?.count('received', data.byteLength);
         report?.settle('succeeded');
         // send() would throw for port 0. Errors from a client that has gone away are ignored.
@@ -97,12 +97,12 @@ export class UdpServer {
       },
       failed: (flow) => {
         report?.settle('failed');
-        this.#end(flow);
+        this.#closeFlow(flow);
       },
     });
   }
 
-  #end(flow: UdpFlow): void {
+  #closeFlow(flow: UdpFlow): void {
     const key = keyOf(flow.client);
     flow.close();
     if (this.#flows.get(key) === flow) this.#flows.delete(key);
@@ -111,9 +111,9 @@ export class UdpServer {
     this.#sweep = undefined;
   }
 
-  #endIdle(): void {
+  #closeIdleFlows(): void {
     const nowMs = this.#options.world.clock.monotonicMs();
-    for (const flow of this.#flows.values()) if (flow.isIdle(nowMs)) this.#end(flow);
+    for (const flow of this.#flows.values()) if (flow.isIdle(nowMs)) this.#closeFlow(flow);
   }
 }
 

@@ -16,7 +16,7 @@ export interface Backend {
   readonly nodeName?: string | undefined;
 }
 
-export interface NodePlace {
+export interface NodeTopology {
   readonly nodeName: string;
   /** This node's zone. Zone hints apply only if it is known. */
   readonly zone?: string | undefined;
@@ -46,7 +46,7 @@ export type AddressType = 'IPv4' | 'IPv6';
 export function portEndpoints(
   slices: readonly EndpointSlice[],
   port: ServicePort,
-  { node, addressType }: { readonly node: NodePlace; readonly addressType: AddressType },
+  { node, addressType }: { readonly node: NodeTopology; readonly addressType: AddressType },
 ): PortEndpoints {
   const candidates = slices
     .filter((slice) => slice.addressType === addressType)
@@ -61,12 +61,15 @@ export function portEndpoints(
         ? []
         : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: target }));
     });
-  const readyOrTerminating = (of: readonly Candidate[], near = (ready: readonly Candidate[]) => ready) => {
-    const ready = near(of.filter(isReady));
-    return backendsOf(ready.length > 0 ? ready : of.filter(isServingWhileTerminating));
+  const readyOrTerminating = (
+    subset: readonly Candidate[],
+    applyHints = (ready: readonly Candidate[]) => ready,
+  ) => {
+    const ready = applyHints(subset.filter(isReady));
+    return backendsOf(ready.length > 0 ? ready : subset.filter(isServingWhileTerminating));
   };
   return {
-    cluster: readyOrTerminating(candidates, (ready) => hinted(ready, node)),
+    cluster: readyOrTerminating(candidates, (ready) => filterByHints(ready, node)),
     local: readyOrTerminating(candidates.filter(({ endpoint }) => endpoint.nodeName === node.nodeName)),
     serving: backendsOf(
       candidates.filter((candidate) => isReady(candidate) || isServingWhileTerminating(candidate)),
@@ -95,7 +98,7 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
  * only if all endpoints have them, because partial hints mean that an update is in progress. If none is meant
  * for this node or zone, returns all.
  */
-function hinted(ready: readonly Candidate[], { nodeName, zone }: NodePlace): readonly Candidate[] {
+function filterByHints(ready: readonly Candidate[], { nodeName, zone }: NodeTopology): readonly Candidate[] {
   const hintedFor = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
     if (name === undefined || ready.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
       return [];

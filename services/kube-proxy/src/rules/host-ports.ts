@@ -21,18 +21,18 @@ export function hostPortListeners({ pods, hosts }: HostPortsInput): DesiredListe
     const { namespace, name } = pod.metadata;
     return ports.flatMap(({ hostPort = 0, hostIP = '', containerPort, protocol = 'TCP' }) => {
       if (hostPort === 0 || (protocol !== 'TCP' && protocol !== 'UDP')) return [];
-      const isEverywhere = hostIP === '' || hostIP === '0.0.0.0' || hostIP === '::';
+      const isWildcard = hostIP === '' || hostIP === '0.0.0.0' || hostIP === '::';
       // Skip an invalid hostIP, because the API accepts any text there.
-      const named = [standardIp(hostIP)].filter((address) => isIP(address) !== 0);
-      return (isEverywhere ? hosts : named).flatMap((at): DesiredListener[] => {
-        const host = addresses.find((address) => ipFamilyOf(address) === ipFamilyOf(at));
+      const explicitHosts = [standardIp(hostIP)].filter((address) => isIP(address) !== 0);
+      return (isWildcard ? hosts : explicitHosts).flatMap((listenHost): DesiredListener[] => {
+        const host = addresses.find((address) => ipFamilyOf(address) === ipFamilyOf(listenHost));
         if (host === undefined) return [];
-        const key = `${at.includes(':') ? `[${at}]` : at}:${hostPort}`;
+        const key = `${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${hostPort}`;
         return [
           {
             key: protocol === 'TCP' ? key : `${key}/${protocol}`,
             protocol,
-            host: at,
+            host: listenHost,
             port: hostPort,
             service: `${namespace}/${name}`,
             isHostPort: true,

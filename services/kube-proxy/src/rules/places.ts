@@ -1,14 +1,14 @@
 import { type Cidr, type EndpointSlice, type Node, parseCidr, type Service } from '@kubelab/api';
-import type { NodePlace } from './endpoints.js';
+import type { NodeTopology } from './endpoints.js';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
 
 /** A node with the addresses of its pods. */
-export interface ClientPlace extends NodePlace {
+export interface ClientTopology extends NodeTopology {
   readonly sources: readonly Cidr[];
 }
 
-export function placeOf(node: Node): ClientPlace {
+export function topologyOf(node: Node): ClientTopology {
   const { name, labels } = node.metadata;
   const { podCIDR = '', podCIDRs = [podCIDR] } = node.spec ?? {};
   const sources = podCIDRs.flatMap((text) => parseCidr(text) ?? []);
@@ -16,7 +16,7 @@ export function placeOf(node: Node): ClientPlace {
 }
 
 /** Whether internalTrafficPolicy is Local. The endpoints then depend on the client's node. */
-export function isLocal({ spec }: Service): boolean {
+export function hasLocalTrafficPolicy({ spec }: Service): boolean {
   return spec?.internalTrafficPolicy === 'Local';
 }
 

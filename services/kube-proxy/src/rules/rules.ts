@@ -11,11 +11,11 @@ import {
 import {
   type AddressType,
   type Backend,
-  type NodePlace,
+  type NodeTopology,
   type PortEndpoints,
   portEndpoints,
 } from './endpoints.js';
-import { type ClientPlace, hasHints, isLocal } from './places.js';
+import { type ClientTopology, hasHints, hasLocalTrafficPolicy } from './places.js';
 
 export interface SourceBackends {
   readonly sources: readonly Cidr[];
@@ -62,7 +62,7 @@ export interface DesiredListener {
   readonly affinityMs: number | undefined;
 }
 
-export interface RulesInput extends NodePlace {
+export interface RulesInput extends NodeTopology {
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
   /** The addresses of this node on which NodePorts listen. */
@@ -79,7 +79,7 @@ export interface RulesInput extends NodePlace {
    * The zone and pod CIDRs of every node. At an address that nodes share, the endpoints depend on the node of
    * the client's pod. Clients that are not pods count as local to every node.
    */
-  readonly places?: readonly ClientPlace[] | undefined;
+  readonly places?: readonly ClientTopology[] | undefined;
   /** Selects which externalIPs this node serves. Default: all. */
   readonly servesExternalIp?: (address: string) => boolean;
   /** The addresses of this node and its pods. externalTrafficPolicy Local does not restrict them. */
@@ -99,7 +99,7 @@ export function desiredListeners(input: RulesInput): DesiredListener[] {
   const slices = slicesByService(input.slices);
   const listeners = input.services.flatMap((service) => {
     const { namespace, name } = service.metadata;
-    return ofService(service, slices.get(`${namespace}/${name}`) ?? [], input);
+    return serviceListeners(service, slices.get(`${namespace}/${name}`) ?? [], input);
   });
   // Two Services have the same address only if allocation has gone wrong. The first by name gets it.
   const unique = new Map<string, DesiredListener>();
@@ -140,7 +140,11 @@ export function portName({ metadata }: Service, { name = '' }: ServicePort): str
   return `${metadata.namespace}/${metadata.name}${name === '' ? '' : `:${name}`}`;
 }
 
-function ofService(service: Service, slices: readonly EndpointSlice[], input: RulesInput): DesiredListener[] {
+function serviceListeners(
+  service: Service,
+  slices: readonly EndpointSlice[],
+  input: RulesInput,
+): DesiredListener[] {
   const { spec } = service;
   if (spec === undefined || !isProxied(service)) return [];
   const affinityMs = affinityMsOf(service);
@@ -149,13 +153,13 @@ function ofService(service: Service, slices: readonly EndpointSlice[], input: Ru
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
     const name = portName(service, port);
     const endpointsOf = endpointsByNode(slices, port);
-    const places = isLocal(service) || slices.some(hasHints) ? input.places : undefined;
+    const places = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.places : undefined;
     return addressesOf(service, port, input).map((address): DesiredListener => {
       const { host } = address;
       const addressType = ipFamilyOf(host);
-      const at = addressType === 'IPv6' ? `[${host}]:${address.port}` : `${host}:${address.port}`;
+      const hostAndPort = addressType === 'IPv6' ? `[${host}]:${address.port}` : `${host}:${address.port}`;
       return {
-        key: protocol === 'TCP' ? at : `${at}/${protocol}`,
+        key: protocol === 'TCP' ? hostAndPort : `${hostAndPort}/${protocol}`,
         protocol,
         host,
         port: address.port,
@@ -176,7 +180,7 @@ function ofService(service: Service, slices: readonly EndpointSlice[], input: Ru
 /** Calculates the endpoints once for each node and type of address. */
 function endpointsByNode(slices: readonly EndpointSlice[], port: ServicePort) {
   const known = new Map<string, PortEndpoints>();
-  return (node: NodePlace, addressType: AddressType): PortEndpoints => {
+  return (node: NodeTopology, addressType: AddressType): PortEndpoints => {
     const key = `${addressType} ${node.nodeName}`;
     const endpoints = known.get(key) ?? portEndpoints(slices, port, { node, addressType });
     known.set(key, endpoints);
@@ -217,8 +221,8 @@ function addressesOf({ spec, status }: Service, port: ServicePort, input: RulesI
 interface BackendsInput {
   readonly spec: ServiceSpec;
   readonly input: RulesInput;
-  readonly places: readonly ClientPlace[] | undefined;
-  readonly endpointsOf: (node: NodePlace) => PortEndpoints;
+  readonly places: readonly ClientTopology[] | undefined;
+  readonly endpointsOf: (node: NodeTopology) => PortEndpoints;
 }
 
 function backendsAt(
@@ -227,14 +231,14 @@ function backendsAt(
 ): Pick<DesiredListener, 'backends' | 'bySource' | 'preferred' | 'sourceRanges'> {
   const { cluster, local } = endpointsOf(input);
   const isShared = input.ownHosts !== undefined && !input.ownHosts.includes(host);
-  const isOnNode = kind === 'cluster' && spec.internalTrafficPolicy === 'Local';
+  const isLocalOnly = kind === 'cluster' && spec.internalTrafficPolicy === 'Local';
   const bySource = isShared
     ? places?.map((place): SourceBackends => {
         const endpoints = endpointsOf(place);
-        return { sources: place.sources, backends: isOnNode ? endpoints.local : endpoints.cluster };
+        return { sources: place.sources, backends: isLocalOnly ? endpoints.local : endpoints.cluster };
       })
     : undefined;
-  if (kind === 'cluster') return { backends: isOnNode && !isShared ? local : cluster, bySource };
+  if (kind === 'cluster') return { backends: isLocalOnly && !isShared ? local : cluster, bySource };
   const ranges = kind === 'balancer' ? (spec.loadBalancerSourceRanges ?? []) : [];
   const sourceRanges =
     ranges.length === 0 ? undefined : ranges.flatMap((text) => parseCidr(standardCidr(text.trim())) ?? []);

@@ -10,7 +10,7 @@ export interface VolumeFolders {
    * Yields the entries, and a warning wherever they differ from the folder. Yields nothing if the volume has
    * no folder, because no pod has used it. `recordedPath` is the path in the PersistentVolume.
    */
-  read(volume: string, recordedPath?: string): AsyncIterable<Uint8Array | Remark>;
+  read(volume: string, recordedPath?: string): AsyncIterable<Uint8Array | BackupWarning>;
   /**
    * Unpacks the entries next to the volume's folder, which stays as it is. Returns the number of files whose
    * owner could not be set. After a failure, nothing stays staged.
@@ -24,7 +24,7 @@ export interface VolumeFolders {
   provide(volume: string): Promise<void>;
 }
 
-export interface Remark {
+export interface BackupWarning {
   readonly text: string;
   /** Data is missing or wrong. False for sockets, pipes and devices, which hold none. */
   readonly isGap: boolean;

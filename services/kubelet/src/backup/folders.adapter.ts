@@ -17,16 +17,21 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     const root = dirname(volume) === 'disks' ? roots.disks : roots.volumes;
     if (root === undefined) throw new Error(`this node has no folder for ${dirname(volume)}`);
     // The folders are siblings, so that a rename never crosses file systems.
-    const named = (prefix: string) => `${root}/${prefix}${basename(volume)}`;
-    return { root, folder: named(''), staged: named('.staged-'), replaced: named('.replaced-') };
+    const pathWithPrefix = (prefix: string) => `${root}/${prefix}${basename(volume)}`;
+    return {
+      root,
+      folder: pathWithPrefix(''),
+      staged: pathWithPrefix('.staged-'),
+      replaced: pathWithPrefix('.replaced-'),
+    };
   };
   return {
     read: async function* (volume, recordedPath) {
       const { folder } = pathsOf(volume);
       // If the folder is a symbolic link, follow it, as pods do.
-      const real = await resolved(folder);
+      const real = await realpathIfExists(folder);
       if (real !== undefined) yield* packFolder(real, volume);
-      else if (recordedPath !== undefined && (await resolved(recordedPath)) !== undefined)
+      else if (recordedPath !== undefined && (await realpathIfExists(recordedPath)) !== undefined)
         yield { isGap: true, text: `its data is in ${recordedPath}, outside the cluster's directories` };
     },
     stage: async (volume, entries) => {
@@ -59,7 +64,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
 }
 
 /** Returns undefined if the path does not exist. */
-function resolved(path: string): Promise<string | undefined> {
+function realpathIfExists(path: string): Promise<string | undefined> {
   return realpath(path).catch((error: unknown) => {
     if (codeOf(error) !== 'ENOENT') throw error;
     return undefined;

@@ -1,12 +1,12 @@
 import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { type Extent, shown } from '@kubelab/registry';
-import type { Remark } from './contract.js';
+import { type Extent, quoteTarName } from '@kubelab/registry';
+import type { BackupWarning } from './contract.js';
 import { type Header, padding, sparseHeader, tarHeader } from './tar-header.js';
 
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 /** A file up to this size is held in memory, so that it can be read again if it changes. */
-const smallBytesMax = 4 * pieceBytes;
+const smallBytesMax = 4 * chunkBytes;
 const readsMax = 5;
 /** The smallest hole that is left out. */
 const zeros = Buffer.alloc(32 * 1024);
@@ -17,9 +17,9 @@ export function headerOf(path: string, { mode, uid, gid, mtimeMs }: Stats): Omit
   return { path, mode, uid, gid, mtimeSeconds: mtimeMs / 1_000 };
 }
 
-export const gapAt = (path: string, what: string): Remark => ({
+export const dataGapWarning = (path: string, what: string): BackupWarning => ({
   isGap: true,
-  text: `${shown(path)} ${what}`,
+  text: `${quoteTarName(path)} ${what}`,
 });
 
 const isUnchanged = (before: Stats, after: Stats) =>
@@ -30,12 +30,12 @@ export async function* packFile(
   handle: FileHandle,
   path: string,
   opened: Stats,
-): AsyncGenerator<Buffer | Remark> {
+): AsyncGenerator<Buffer | BackupWarning> {
   let stats = opened;
   for (let reads = 0; reads < readsMax && stats.size <= smallBytesMax; reads += 1) {
     const before = stats;
     const data = Buffer.alloc(before.size);
-    const sizeBytes = await fill(handle, data, 0);
+    const sizeBytes = await readFully(handle, data, 0);
     stats = await handle.stat();
     if (sizeBytes < data.length || !isUnchanged(before, stats)) continue;
     yield Buffer.concat([
@@ -49,37 +49,41 @@ export async function* packFile(
 }
 
 /** The header fixes the size. So, as with tar, a file that grows is cut, and one that shrinks gets zeros. */
-async function* streamFile(handle: FileHandle, path: string, stats: Stats): AsyncGenerator<Buffer | Remark> {
+async function* streamFile(
+  handle: FileHandle,
+  path: string,
+  stats: Stats,
+): AsyncGenerator<Buffer | BackupWarning> {
   const header = { type: 'file', sizeBytes: stats.size, ...headerOf(path, stats) } as const;
   const hasHoles = stats.size - stats.blocks * 512 >= smallBytesMax;
-  const extents = hasHoles ? await findData(handle, stats.size) : [{ at: 0, bytes: stats.size }];
+  const extents = hasHoles ? await findDataExtents(handle, stats.size) : [{ at: 0, bytes: stats.size }];
   const storedBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
   yield storedBytes < stats.size ? sparseHeader(header, extents) : tarHeader(header);
   let missingBytes = 0;
   for (const { at, bytes } of extents)
-    for (let done = 0; done < bytes; done += pieceBytes) {
-      const piece = Buffer.alloc(Math.min(pieceBytes, bytes - done));
-      missingBytes += piece.length - (await fill(handle, piece, at + done));
-      yield piece;
+    for (let done = 0; done < bytes; done += chunkBytes) {
+      const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - done));
+      missingBytes += chunk.length - (await readFully(handle, chunk, at + done));
+      yield chunk;
     }
   const after = await handle.stat();
   yield padding(storedBytes);
   if (missingBytes > 0)
-    yield gapAt(
+    yield dataGapWarning(
       path,
       `shrank while it was read; its copy has ${missingBytes} zero bytes in place of the missing data`,
     );
-  else if (!isUnchanged(stats, after)) yield gapAt(path, 'changed while it was read');
+  else if (!isUnchanged(stats, after)) yield dataGapWarning(path, 'changed while it was read');
 }
 
 /** Reads the whole file to find the parts that are not zeros, because Node.js cannot seek to a hole. */
-async function findData(handle: FileHandle, sizeBytes: number): Promise<Extent[]> {
+async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<Extent[]> {
   const extents: { readonly at: number; bytes: number }[] = [];
   const buffer = Buffer.alloc(smallBytesMax);
   for (let start = 0; start < sizeBytes; start += buffer.length) {
-    const piece = buffer.subarray(0, await fill(handle, buffer.subarray(0, sizeBytes - start), start));
-    for (let offset = 0; offset < piece.length; offset += zeros.length) {
-      const part = piece.subarray(offset, offset + zeros.length);
+    const chunk = buffer.subarray(0, await readFully(handle, buffer.subarray(0, sizeBytes - start), start));
+    for (let offset = 0; offset < chunk.length; offset += zeros.length) {
+      const part = chunk.subarray(offset, offset + zeros.length);
       if (part.equals(zeros)) continue;
       const [at, last] = [start + offset, extents.at(-1)];
       if (last !== undefined && (last.at + last.bytes === at || extents.length >= extentsMax))
@@ -91,7 +95,7 @@ async function findData(handle: FileHandle, sizeBytes: number): Promise<Extent[]
 }
 
 /** Returns the number of bytes read, which is lower than the buffer's only at the end of the file. */
-async function fill(handle: FileHandle, buffer: Buffer, position: number): Promise<number> {
+async function readFully(handle: FileHandle, buffer: Buffer, position: number): Promise<number> {
   let filled = 0;
   while (filled < buffer.length) {
     const { bytesRead } = await handle.read(buffer, filled, buffer.length - filled, position + filled);

@@ -1,9 +1,9 @@
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, open, opendir, readlink } from 'node:fs/promises';
-import { shown } from '@kubelab/registry';
+import { quoteTarName } from '@kubelab/registry';
 import { codeOf } from '@kubelab/world/helpers';
-import type { Remark } from './contract.js';
-import { gapAt, headerOf, packFile } from './pack-file.adapter.js';
+import type { BackupWarning } from './contract.js';
+import { dataGapWarning, headerOf, packFile } from './pack-file.adapter.js';
 import { tarHeader } from './tar-header.js';
 
 /** Limit of tracked files with hard links. Further ones are stored once for each of their names. */
@@ -17,20 +17,20 @@ const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLO
  */
 const changedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
 
-interface Walk {
+interface WalkState {
   readonly startedMs: number;
   /** Maps each file with several hard links to the first path under which it was packed. */
   readonly linked: Map<string, string>;
 }
 
-interface Opened {
+interface OpenedFile {
   readonly source: Buffer;
   readonly path: string;
   readonly handle: FileHandle;
   readonly stats: Stats;
 }
 
-type Parts = AsyncGenerator<Buffer | Remark>;
+type Parts = AsyncGenerator<Buffer | BackupWarning>;
 
 /** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
 export function packFolder(folder: string, name: string): Parts {
@@ -38,57 +38,61 @@ export function packFolder(folder: string, name: string): Parts {
   return pack(Buffer.from(folder), name, { startedMs: Date.now() + 1, linked: new Map() });
 }
 
-const unlessChanged = (path: string) => (error: unknown) => {
-  if (!changedCodes.includes(codeOf(error))) throw new Error(`cannot read ${shown(path)}: ${codeOf(error)}`);
+const ignoreIfChanged = (path: string) => (error: unknown) => {
+  if (!changedCodes.includes(codeOf(error)))
+    throw new Error(`cannot read ${quoteTarName(path)}: ${codeOf(error)}`);
   return undefined;
 };
 
-const removed = (path: string) => gapAt(path, 'was removed or renamed before it was read');
+const removedWarning = (path: string) => dataGapWarning(path, 'was removed or renamed before it was read');
 
-async function* pack(source: Buffer, path: string, walk: Walk): Parts {
+async function* pack(source: Buffer, path: string, walk: WalkState): Parts {
   if (path.length > pathBytesMax)
-    throw new Error(`a path is longer than ${pathBytesMax} bytes: ${shown(path.slice(0, 200))}...`);
-  const found = await lstat(source).catch(unlessChanged(path));
-  if (found === undefined) return yield removed(path);
+    throw new Error(`a path is longer than ${pathBytesMax} bytes: ${quoteTarName(path.slice(0, 200))}...`);
+  const found = await lstat(source).catch(ignoreIfChanged(path));
+  if (found === undefined) return yield removedWarning(path);
   if (found.isSymbolicLink()) {
-    const target = await readlink(source, 'latin1').catch(unlessChanged(path));
-    if (target === undefined) return yield removed(path);
+    const target = await readlink(source, 'latin1').catch(ignoreIfChanged(path));
+    if (target === undefined) return yield removedWarning(path);
     return yield* asHardLink(path, found, walk) ?? [
       tarHeader({ ...headerOf(path, found), type: 'symlink', target }),
     ];
   }
   if (!(found.isFile() || found.isDirectory()))
-    return yield { isGap: false, text: `${shown(path)} was skipped: it is a socket, a pipe or a device` };
-  const handle = await open(source, openFlags).catch(unlessChanged(path));
-  if (handle === undefined) return yield removed(path);
+    return yield {
+      isGap: false,
+      text: `${quoteTarName(path)} was skipped: it is a socket, a pipe or a device`,
+    };
+  const handle = await open(source, openFlags).catch(ignoreIfChanged(path));
+  if (handle === undefined) return yield removedWarning(path);
   try {
     const opened = { source, path, handle, stats: await handle.stat() };
     if (opened.stats.isFile())
       yield* asHardLink(path, opened.stats, walk) ?? packFile(handle, path, opened.stats);
     else if (opened.stats.isDirectory()) yield* packDirectory(opened, walk);
-    else yield removed(path);
+    else yield removedWarning(path);
   } finally {
     await handle.close();
   }
 }
 
-async function* packDirectory({ source, path, handle, stats }: Opened, walk: Walk): Parts {
+async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk: WalkState): Parts {
   yield tarHeader({ ...headerOf(path, stats), type: 'directory' });
   // Read through the open descriptor. A pod could replace the folder with a link that leads out of the
   // volume.
-  const inside = process.platform === 'linux' ? Buffer.from(`/proc/self/fd/${handle.fd}`) : source;
-  const entries = await opendir(inside, { encoding: 'latin1' }).catch(unlessChanged(path));
-  if (entries === undefined) return yield removed(path);
+  const directoryPath = process.platform === 'linux' ? Buffer.from(`/proc/self/fd/${handle.fd}`) : source;
+  const entries = await opendir(directoryPath, { encoding: 'latin1' }).catch(ignoreIfChanged(path));
+  if (entries === undefined) return yield removedWarning(path);
   for await (const { name } of entries)
-    yield* pack(Buffer.concat([inside, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
+    yield* pack(Buffer.concat([directoryPath, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
   const { mtimeMs } = await handle.stat();
   // A change before the folder was opened counts too: a file may have moved to one that was read already.
   if (mtimeMs !== stats.mtimeMs || (mtimeMs >= walk.startedMs && mtimeMs <= Date.now() + 1))
-    yield gapAt(path, 'gained or lost files while the volume was being read');
+    yield dataGapWarning(path, 'gained or lost files while the volume was being read');
 }
 
 /** Returns the entries for an inode that is already packed. Otherwise remembers it, and returns undefined. */
-function asHardLink(path: string, stats: Stats, { linked }: Walk): Buffer[] | undefined {
+function asHardLink(path: string, stats: Stats, { linked }: WalkState): Buffer[] | undefined {
   // The key includes the birth time, because the inodes of deleted files are reused.
   const inode = `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
   const target = linked.get(inode);

@@ -1,5 +1,5 @@
 import { type Message, noBytes, WireError, type WireService } from '@kubelab/wire';
-import { propertiesOf, takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue, propertiesOf } from '@kubelab/world/helpers';
 import { type VolumeFolders, volumeMethods } from './contract.js';
 import type { VolumeRoots } from './folders.adapter.js';
 
@@ -10,22 +10,25 @@ const administrators = 'system:masters';
 
 /** Serves and accepts the data of volumes, whose files the command line cannot see or may not read. */
 export function volumeBackupService(roots: VolumeRoots): WireService {
-  const carryOut = async <T>(head: unknown, work: (folders: VolumeFolders, volume: string) => Promise<T>) => {
+  const withVolume = async <T>(
+    head: unknown,
+    work: (folders: VolumeFolders, volume: string) => Promise<T>,
+  ) => {
     const { volumeFolders } = await import('./folders.adapter.js');
     try {
-      return await work(volumeFolders(roots), textIn(head, 'volume') ?? '');
+      return await work(volumeFolders(roots), stringField(head, 'volume') ?? '');
     } catch (error) {
       if (error instanceof WireError || !(error instanceof Error)) throw error;
       throw new WireError('failedPrecondition', error.message, { cause: error });
     }
   };
   // The last step of a restore that was killed may still run when the next restore begins.
-  const takeTurn = takingTurns();
-  const inTurn: typeof carryOut = (head, work) => takeTurn(() => carryOut(head, work));
+  const serialize = createSerialQueue();
+  const withVolumeLocked: typeof withVolume = (head, work) => serialize(() => withVolume(head, work));
   const unary =
     (step: 'unstage' | 'install' | 'provide') =>
     async ({ head }: Message): Promise<Message> => {
-      await inTurn(head, (folders, volume) => folders[step](volume));
+      await withVolumeLocked(head, (folders, volume) => folders[step](volume));
       return { head: {}, payload: noBytes };
     };
   return {
@@ -40,8 +43,8 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
     },
     stream: {
       [volumeMethods.read]: (stream, { head }) =>
-        carryOut(head, async (folders, volume) => {
-          for await (const part of folders.read(volume, textIn(head, 'recordedPath'))) {
+        withVolume(head, async (folders, volume) => {
+          for await (const part of folders.read(volume, stringField(head, 'recordedPath'))) {
             await stream.writable();
             const message =
               part instanceof Uint8Array ? { head: null, payload: part } : { head: part, payload: noBytes };
@@ -49,14 +52,16 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
           }
         }),
       [volumeMethods.stage]: async (stream, { head }) => {
-        const notOwned = await inTurn(head, (folders, volume) => folders.stage(volume, payloadsOf(stream)));
+        const notOwned = await withVolumeLocked(head, (folders, volume) =>
+          folders.stage(volume, payloadsOf(stream)),
+        );
         stream.send({ head: { notOwned }, payload: noBytes });
       },
     },
   };
 }
 
-function textIn(head: unknown, field: string): string | undefined {
+function stringField(head: unknown, field: string): string | undefined {
   const value = propertiesOf(head)[field];
   return typeof value === 'string' ? value : undefined;
 }

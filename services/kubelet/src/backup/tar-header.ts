@@ -32,15 +32,15 @@ export const padding = (bytes: number): Buffer =>
 
 /** Returns an entry's header in GNU's format, which has no limits for names, sizes and ids. */
 export function tarHeader(header: Header): Buffer {
-  const long = (type: 'longName' | 'longTarget', text: string) => {
+  const longNameBlocks = (type: 'longName' | 'longTarget', text: string) => {
     if (text.length <= nameBytes) return [];
     const data = Buffer.from(`${text}\0`, 'latin1');
     const head = { path: '././@LongLink', type, mode: 0, uid: 0, gid: 0, mtimeSeconds: 0 };
     return [blockOf({ ...head, sizeBytes: data.length }), data, padding(data.length)];
   };
   return Buffer.concat([
-    ...long('longTarget', header.target ?? ''),
-    ...long('longName', header.path),
+    ...longNameBlocks('longTarget', header.target ?? ''),
+    ...longNameBlocks('longName', header.path),
     blockOf(header),
   ]);
 }

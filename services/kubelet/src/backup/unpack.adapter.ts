@@ -10,13 +10,13 @@ import {
   rm,
   symlink,
 } from 'node:fs/promises';
-import { type Extent, readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
+import { type Extent, quoteTarName, readTar, type TarEntry, TarError } from '@kubelab/registry';
 import { codeOf } from '@kubelab/world/helpers';
 import { EntryOrder } from './entry-order.js';
 import { attributesOf } from './tar-header.js';
 
 /** Errors of chown: this user may not change owners, or the id is not mapped in the user namespace. */
-const ownerCodes = ['EPERM', 'EINVAL'];
+const chownErrorCodes = ['EPERM', 'EINVAL'];
 
 /**
  * Creates `folder` from the entries of a volume. No link is followed.
@@ -44,7 +44,7 @@ class Unpacker {
   readonly #order: EntryOrder;
   /** `left` has the extents that wait for their data, the next one last. */
   #file: { readonly entry: TarEntry; readonly handle: FileHandle; readonly left: Extent[] } | undefined;
-  #notOwned = 0;
+  #chownFailures = 0;
 
   constructor(folder: string, volume: string) {
     this.#folder = Buffer.from(folder);
@@ -98,7 +98,7 @@ class Unpacker {
     const folders = this.#order.end();
     if (folders.length === 0) throw new TarError(`there are no entries of ${this.#volume}`);
     for (const folder of folders) await this.#setAttributes(folder);
-    return this.#notOwned;
+    return this.#chownFailures;
   }
 
   async close(): Promise<void> {
@@ -127,7 +127,9 @@ class Unpacker {
       // Only on Linux does link() never follow a symbolic link, which could lead out of the volume.
       const isLinkable = found.isFile() || (found.isSymbolicLink() && process.platform === 'linux');
       if (!(length < parts.length ? found.isDirectory() : isLinkable))
-        throw new TarError(`${shown(path)} is a hard link to something other than a file of its volume`);
+        throw new TarError(
+          `${quoteTarName(path)} is a hard link to something other than a file of its volume`,
+        );
     }
     return this.#pathOf(target);
   }
@@ -136,13 +138,13 @@ class Unpacker {
     const path = this.#pathOf(entry.path);
     const { mode, uid, gid, mtimeSeconds } = attributesOf(entry.header);
     // If chown fails, drop setuid and setgid. The file would otherwise run as the kubelet's user.
-    let allowed = 0o7777;
+    let modeMask = 0o7777;
     await lchown(path, uid, gid).catch((error: unknown) => {
-      if (!ownerCodes.includes(codeOf(error))) throw error;
-      this.#notOwned += 1;
-      if (entry.type === 'file') allowed = 0o1777;
+      if (!chownErrorCodes.includes(codeOf(error))) throw error;
+      this.#chownFailures += 1;
+      if (entry.type === 'file') modeMask = 0o1777;
     });
-    if (entry.type !== 'symlink') await chmod(path, mode & allowed);
+    if (entry.type !== 'symlink') await chmod(path, mode & modeMask);
     // Node.js replaces a negative number with the current time, but accepts it as a string.
     await lutimes(path, String(mtimeSeconds), String(mtimeSeconds));
   }

@@ -12,7 +12,7 @@ const pollIntervalMs = 5_000;
  */
 export class LazyVolumes implements CsiVolumes {
   readonly #options: CsiOptions;
-  #open: Promise<OpenVolumes> | undefined;
+  #loaded: Promise<OpenVolumes> | undefined;
   #watch: Timer | undefined;
 
   constructor(options: CsiOptions) {
@@ -30,7 +30,7 @@ export class LazyVolumes implements CsiVolumes {
 
   async stop(): Promise<void> {
     this.#watch?.cancel();
-    await (await this.#open)?.close();
+    await (await this.#loaded)?.close();
   }
 
   async setUp(request: CsiRequest): Promise<string> {
@@ -38,31 +38,31 @@ export class LazyVolumes implements CsiVolumes {
   }
 
   async tearDown(key: string, retainedUid?: string): Promise<void> {
-    await (await this.#open)?.volumes.tearDown(key, retainedUid);
+    await (await this.#loaded)?.volumes.tearDown(key, retainedUid);
   }
 
   async areIntact(uid: string): Promise<boolean | undefined> {
-    return (await this.#open)?.volumes.areIntact(uid);
+    return (await this.#loaded)?.volumes.areIntact(uid);
   }
 
   #load(): Promise<OpenVolumes> {
-    this.#open ??= import('./open.js')
+    this.#loaded ??= import('./open.js')
       .then(({ openVolumes }) => openVolumes(this.#options))
       .catch((error: unknown) => {
-        this.#open = undefined;
+        this.#loaded = undefined;
         throw error;
       });
-    return this.#open;
+    return this.#loaded;
   }
 
   async #watchRegistry(): Promise<void> {
     const { world, log, dataDirectory } = this.#options;
     const { registry } = csiPaths(dataDirectory);
-    const again = () => void this.#watchRegistry();
-    const cancel = watchOnce(registry, again);
-    this.#watch = cancel === undefined ? world.timers.setTimeout(again, pollIntervalMs) : { cancel };
+    const watchAgain = () => void this.#watchRegistry();
+    const cancel = watchOnce(registry, watchAgain);
+    this.#watch = cancel === undefined ? world.timers.setTimeout(watchAgain, pollIntervalMs) : { cancel };
     try {
-      if (this.#open !== undefined || (await world.disk.list(registry)).length > 0)
+      if (this.#loaded !== undefined || (await world.disk.list(registry)).length > 0)
         (await this.#load()).rescan();
     } catch (error) {
       log.warn({ error, registry }, 'the plugins cannot be registered');

@@ -15,7 +15,7 @@ export interface MountRecord extends CsiVolumeId {
   readonly isAttached: boolean;
 }
 
-type Place = Pick<MountRecord, 'podUid' | 'name'>;
+type MountId = Pick<MountRecord, 'podUid' | 'name'>;
 
 export class MountRecords {
   readonly #world: World;
@@ -43,8 +43,8 @@ export class MountRecords {
     return [...this.#byFolder.values()];
   }
 
-  targetOf(place: Place): string {
-    return `${this.#folderOf(place)}/mount`;
+  targetOf(mount: MountId): string {
+    return `${this.#folderOf(mount)}/mount`;
   }
 
   async add(record: MountRecord): Promise<void> {
@@ -58,11 +58,11 @@ export class MountRecords {
   async remove(record: MountRecord): Promise<void> {
     await removeUnmounted(this.#world, this.targetOf(record));
     this.#byFolder.delete(this.#folderOf(record));
-    const ofPod = `${this.#directory}/${record.podUid}`;
-    if ((await this.#world.disk.list(ofPod)).length === 0) await this.#world.disk.remove(ofPod);
+    const podDirectory = `${this.#directory}/${record.podUid}`;
+    if ((await this.#world.disk.list(podDirectory)).length === 0) await this.#world.disk.remove(podDirectory);
   }
 
-  #folderOf({ podUid, name }: Place): string {
+  #folderOf({ podUid, name }: MountId): string {
     return `${this.#directory}/${podUid}/${name}`;
   }
 }

@@ -56,7 +56,7 @@ export function capabilityOf(request: CsiRequest, { capabilities }: Driver): Vol
 }
 
 /** Whether the kubelet gives the volume's files to the pod's fsGroup. Pure. */
-export function needsGroup(
+export function needsFsGroup(
   request: CsiRequest,
   driver: Driver,
   settings: CSIDriverSpec | undefined,
@@ -70,7 +70,7 @@ export function needsGroup(
 }
 
 /** Returns the context and the secrets for NodePublishVolume. */
-export async function publicationOf(
+export async function publishParameters(
   client: Client,
   request: CsiRequest,
   settings: CSIDriverSpec | undefined,
@@ -85,14 +85,14 @@ export async function publicationOf(
     [`${prefix}/ephemeral`]: String(mode === 'Ephemeral'),
   };
   const tokens = await tokensOf(request, settings);
-  const areSecret = settings?.serviceAccountTokenInSecrets === true;
+  const tokensInSecrets = settings?.serviceAccountTokenInSecrets === true;
   return {
     volumeContext: {
       ...attributes,
       ...(settings?.podInfoOnMount ? podInfo : {}),
-      ...(areSecret ? {} : tokens),
+      ...(tokensInSecrets ? {} : tokens),
     },
-    secrets: { ...(await secretsOf(client, publishSecret)), ...(areSecret ? tokens : {}) },
+    secrets: { ...(await secretsOf(client, publishSecret)), ...(tokensInSecrets ? tokens : {}) },
   };
 }
 

@@ -19,14 +19,21 @@ import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
 import type { World } from '@kubelab/world';
 import { ConfigError } from '../pod/sources/env.js';
 import { type CsiRequest, type CsiVolumes, VolumePending } from '../pod/volumes/csi-contract.js';
-import { applyGroup, effectiveOwner, volumeOwnerOf } from '../pod/volumes/volume-owner.adapter.js';
+import { applyFsGroup, effectiveOwner, volumeOwnerOf } from '../pod/volumes/volume-owner.adapter.js';
 import { type Driver, Drivers, type PluginSockets } from './drivers.js';
 import { expandIfDue } from './expand.js';
 import { publishDrivers, reportInUse } from './node-report.js';
 import { csiPaths } from './paths.js';
 import { type MountRecord, MountRecords, removeUnmounted } from './records.js';
-import { type CsiSource, capabilityOf, needsGroup, publicationOf, secretsOf, sourceOf } from './requests.js';
-import { Turns } from './turns.js';
+import {
+  type CsiSource,
+  capabilityOf,
+  needsFsGroup,
+  publishParameters,
+  secretsOf,
+  sourceOf,
+} from './requests.js';
+import { KeyedMutex } from './turns.js';
 
 /** A socket that does not respond is tried again after this time, which doubles up to the limit. */
 const scanRetryMinMs = 100;
@@ -47,7 +54,7 @@ export interface VolumeManagerOptions {
 }
 
 /** A volume of a pod that is being mounted. */
-interface Mounting {
+interface MountOperation {
   readonly request: CsiRequest;
   readonly source: CsiSource;
   readonly settings: CSIDriverSpec | undefined;
@@ -65,9 +72,9 @@ export class VolumeManager implements CsiVolumes {
   readonly #records: MountRecords;
   readonly #drivers: Drivers;
   readonly #node: Informer<Node>;
-  readonly #settings: Informer<CSIDriver>;
+  readonly #csiDriverInformer: Informer<CSIDriver>;
   readonly #queue: WorkQueue;
-  readonly #turns = new Turns();
+  readonly #mutex = new KeyedMutex();
   /** The publish contexts of the target paths that this process has published. */
   readonly #published = new Map<string, Readonly<Record<string, string>>>();
   /** The keys of pods that wait for an attachment. */
@@ -84,7 +91,7 @@ export class VolumeManager implements CsiVolumes {
       publish: (drivers) => publishDrivers(client, nodeName, drivers),
     });
     this.#node = new Informer(client, nodeKind, { world, log, fieldSelector: `metadata.name=${nodeName}` });
-    this.#settings = new Informer(client, csiDriverKind, { world, log });
+    this.#csiDriverInformer = new Informer(client, csiDriverKind, { world, log });
     this.#queue = new WorkQueue(world);
   }
 
@@ -102,9 +109,9 @@ export class VolumeManager implements CsiVolumes {
       },
     });
     this.#node.start();
-    this.#settings.start();
+    this.#csiDriverInformer.start();
     const reconcile = async (key: string) =>
-      key === 'use' ? void (await this.#report()) : this.#syncDrivers();
+      key === 'use' ? void (await this.#reportVolumesInUse()) : this.#syncDrivers();
     void runWorkers(this.#queue, reconcile, { workers: 2, log, name: 'volume-manager' });
     // Reconcile the pods of all recorded mounts. They may have been deleted while the kubelet was down.
     for (const { podKey } of this.#records.list()) wake(podKey);
@@ -113,7 +120,7 @@ export class VolumeManager implements CsiVolumes {
   stop(): void {
     this.#queue.stop();
     this.#node.stop();
-    this.#settings.stop();
+    this.#csiDriverInformer.stop();
     this.#drivers.close();
   }
 
@@ -123,16 +130,16 @@ export class VolumeManager implements CsiVolumes {
   }
 
   async setUp(request: CsiRequest): Promise<string> {
-    if (!this.#settings.synced || !this.#node.synced) throw this.#pending(request);
+    if (!this.#csiDriverInformer.synced || !this.#node.synced) throw this.#pendingError(request);
     const source = sourceOf(request);
-    const settings = this.#settings.get(source.driver)?.spec;
+    const settings = this.#csiDriverInformer.get(source.driver)?.spec;
     const isPersistent = source.mode === 'Persistent';
     const driver = await withEventText(
       isPersistent ? 'MountVolume.MountDevice' : 'MountVolume.SetUp',
       source.title,
       () => {
         assertMode(source, settings);
-        return this.#driver(source.driver);
+        return this.#requireDriver(source.driver);
       },
     );
     const record = {
@@ -145,15 +152,15 @@ export class VolumeManager implements CsiVolumes {
       isAttached: isPersistent && settings?.attachRequired !== false,
     };
     const volumePath = this.#records.targetOf(record);
-    await this.#turns.take(uniqueVolumeName(source), async () => {
-      const mounting = { request, source, settings, driver, record };
+    await this.#mutex.take(uniqueVolumeName(source), async () => {
+      const operation = { request, source, settings, driver, record };
       const known = this.#published.get(volumePath);
       if (known === undefined || !(await this.#options.world.disk.exists(volumePath)))
-        await this.#mount(mounting);
-      else if (settings?.requiresRepublish === true) await this.#publish(mounting, known);
+        await this.#mount(operation);
+      else if (settings?.requiresRepublish === true) await this.#publish(operation, known);
       await expandIfDue(this.#options, request, driver, {
         volumePath,
-        stagingTargetPath: this.#stagingOf(record),
+        stagingTargetPath: this.#stagingPathOf(record),
       });
     });
     return volumePath;
@@ -162,7 +169,7 @@ export class VolumeManager implements CsiVolumes {
   async tearDown(key: string, retainedUid?: string): Promise<void> {
     for (const record of this.#records.list())
       if (record.podKey === key && record.podUid !== retainedUid)
-        await this.#turns.take(uniqueVolumeName(record), () => this.#unmount(record));
+        await this.#mutex.take(uniqueVolumeName(record), () => this.#unmount(record));
   }
 
   async areIntact(uid: string): Promise<boolean | undefined> {
@@ -172,15 +179,15 @@ export class VolumeManager implements CsiVolumes {
     return records.length > 0 ? true : undefined;
   }
 
-  async #mount(mounting: Mounting): Promise<void> {
-    const { request, source, settings, driver, record } = mounting;
+  async #mount(operation: MountOperation): Promise<void> {
+    const { request, source, settings, driver, record } = operation;
     const { world, client } = this.#options;
     const target = this.#records.targetOf(record);
     this.#published.delete(target);
     if (record.isAttached) this.#assertAttached(request, this.#node.get(this.#options.nodeName));
     await this.#records.add(record);
-    const publishContext = record.isAttached ? await this.#claimAttachment(mounting) : {};
-    const stagingTargetPath = this.#stagingOf(record);
+    const publishContext = record.isAttached ? await this.#claimAttachment(operation) : {};
+    const stagingTargetPath = this.#stagingPathOf(record);
     if (stagingTargetPath !== undefined)
       await withEventText('MountVolume.MountDevice', source.title, async () => {
         await world.disk.makeDirectory(stagingTargetPath);
@@ -193,47 +200,49 @@ export class VolumeManager implements CsiVolumes {
           volumeContext: source.attributes,
         });
       });
-    await this.#publish(mounting, publishContext);
+    await this.#publish(operation, publishContext);
     const { gid } = effectiveOwner(volumeOwnerOf(request.pod));
     // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
     // afterwards.
-    if (gid !== undefined && needsGroup(request, driver, settings) && !(await request.isInUse?.(target)))
-      await applyGroup(target, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
+    if (gid !== undefined && needsFsGroup(request, driver, settings) && !(await request.isInUse?.(target)))
+      await applyFsGroup(target, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
     this.#published.set(target, publishContext);
   }
 
   /** Reports the volume as in use, and returns the publish context of its attachment. */
-  async #claimAttachment({ request, source }: Mounting): Promise<Readonly<Record<string, string>>> {
+  async #claimAttachment({ request, source }: MountOperation): Promise<Readonly<Record<string, string>>> {
     const { client, nodeName } = this.#options;
-    this.#assertAttached(request, await this.#report());
+    this.#assertAttached(request, await this.#reportVolumesInUse());
     const { metadata, status } = await client
       .for<VolumeAttachment>(volumeAttachmentKind)
       .get(undefined, attachmentName(source, nodeName));
-    if (metadata.deletionTimestamp !== undefined || status?.attached !== true) throw this.#pending(request);
+    if (metadata.deletionTimestamp !== undefined || status?.attached !== true)
+      throw this.#pendingError(request);
     return status.attachmentMetadata ?? {};
   }
 
   #assertAttached(request: CsiRequest, node: Node | undefined): void {
     const wanted = uniqueVolumeName(sourceOf(request));
-    if (!node?.status?.volumesAttached?.some(({ name }) => name === wanted)) throw this.#pending(request);
+    if (!node?.status?.volumesAttached?.some(({ name }) => name === wanted))
+      throw this.#pendingError(request);
   }
 
-  #pending({ pod, volume }: CsiRequest): VolumePending {
+  #pendingError({ pod, volume }: CsiRequest): VolumePending {
     this.#waiting.add(keyOf(pod));
     return new VolumePending(`volume "${volume.name}" is not attached yet`);
   }
 
-  #publish(mounting: Mounting, publishContext: Readonly<Record<string, string>>): Promise<unknown> {
-    const { request, source, settings, driver, record } = mounting;
+  #publish(operation: MountOperation, publishContext: Readonly<Record<string, string>>): Promise<unknown> {
+    const { request, source, settings, driver, record } = operation;
     return withEventText('MountVolume.SetUp', source.title, async () =>
       driver.client.nodePublishVolume({
         volumeId: source.volumeHandle,
         publishContext,
-        stagingTargetPath: this.#stagingOf(record),
+        stagingTargetPath: this.#stagingPathOf(record),
         targetPath: this.#records.targetOf(record),
         volumeCapability: capabilityOf(request, driver),
         readonly: source.isReadOnly,
-        ...(await publicationOf(this.#options.client, request, settings)),
+        ...(await publishParameters(this.#options.client, request, settings)),
       }),
     );
   }
@@ -242,12 +251,14 @@ export class VolumeManager implements CsiVolumes {
     const { volumeHandle: volumeId, name } = record;
     const targetPath = this.#records.targetOf(record);
     this.#published.delete(targetPath);
-    const { client } = await withEventText('UnmountVolume.TearDown', name, () => this.#driver(record.driver));
+    const { client } = await withEventText('UnmountVolume.TearDown', name, () =>
+      this.#requireDriver(record.driver),
+    );
     await withEventText('UnmountVolume.TearDown', name, () =>
       client.nodeUnpublishVolume({ volumeId, targetPath }),
     );
-    const stagingTargetPath = this.#stagingOf(record);
-    const users = this.#records.list().filter((other) => this.#stagingOf(other) === stagingTargetPath);
+    const stagingTargetPath = this.#stagingPathOf(record);
+    const users = this.#records.list().filter((other) => this.#stagingPathOf(other) === stagingTargetPath);
     if (stagingTargetPath !== undefined && users.length === 1) {
       await withEventText('UnmountDevice', name, () =>
         client.nodeUnstageVolume({ volumeId, stagingTargetPath }),
@@ -258,7 +269,7 @@ export class VolumeManager implements CsiVolumes {
     if (record.isAttached) this.#queue.add('use');
   }
 
-  #stagingOf(record: MountRecord): string | undefined {
+  #stagingPathOf(record: MountRecord): string | undefined {
     return record.isStaged ? csiPaths(this.#options.dataDirectory).staging(record) : undefined;
   }
 
@@ -267,17 +278,17 @@ export class VolumeManager implements CsiVolumes {
     return [...new Set(attached.map(uniqueVolumeName))].sort();
   }
 
-  #report(): Promise<Node> {
+  #reportVolumesInUse(): Promise<Node> {
     const { client, nodeName } = this.#options;
-    return this.#turns.take('use', () => reportInUse(client, nodeName, this.#inUse()));
+    return this.#mutex.take('use', () => reportInUse(client, nodeName, this.#inUse()));
   }
 
   /** Rejects with ConfigError if the driver is not registered. */
-  async #driver(name: string): Promise<Driver> {
+  async #requireDriver(name: string): Promise<Driver> {
     if (this.#drivers.find(name) === undefined) {
       const isBuiltIn = await this.#options.startDriver(name);
       // For an external driver, this only waits for a running scan, such as the first one after a restart.
-      await this.#turns.take('drivers', async () => isBuiltIn && this.#drivers.scan());
+      await this.#mutex.take('drivers', async () => isBuiltIn && this.#drivers.scan());
     }
     const driver = this.#drivers.find(name);
     if (driver !== undefined) return driver;
@@ -288,7 +299,7 @@ export class VolumeManager implements CsiVolumes {
 
   #syncDrivers(): Promise<{ requeueAfterMs: number } | undefined> {
     const { client, nodeName } = this.#options;
-    return this.#turns.take('drivers', async () => {
+    return this.#mutex.take('drivers', async () => {
       const isComplete = await this.#drivers.scan();
       await publishDrivers(client, nodeName, this.#drivers.list());
       const requeueAfterMs = this.#scanRetryMs;

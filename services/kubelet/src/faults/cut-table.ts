@@ -89,16 +89,16 @@ function peerMatches(localRange: string, { range, port }: Peer): Match[] {
 /** All processes of the machine count as outside the node. `podCidr` contains the node's address. */
 function sharedNodeMatches(podCidr: string): Match[] {
   const ip = familyOf(podCidr);
-  const leaves = `${ip} saddr ${podCidr} ${ip} daddr != ${podCidr}`;
-  const enters = `${ip} saddr != ${podCidr} ${ip} daddr ${podCidr}`;
-  const noProbe = ip === 'ip' ? ` ip saddr != ${probeAddress} ip daddr != ${probeAddress}` : '';
+  const outbound = `${ip} saddr ${podCidr} ${ip} daddr != ${podCidr}`;
+  const inbound = `${ip} saddr != ${podCidr} ${ip} daddr ${podCidr}`;
+  const exceptProbes = ip === 'ip' ? ` ip saddr != ${probeAddress} ip daddr != ${probeAddress}` : '';
   return [
-    ['out', 'forward', leaves],
-    ['out', 'output', `${leaves}${noProbe}`],
-    ['out', 'input', `${ip} saddr ${podCidr}${noProbe}`],
-    ['in', 'forward', enters],
-    ['in', 'input', `${enters}${noProbe}`],
-    ['in', 'output', `${ip} daddr ${podCidr}${noProbe}`],
+    ['out', 'forward', outbound],
+    ['out', 'output', `${outbound}${exceptProbes}`],
+    ['out', 'input', `${ip} saddr ${podCidr}${exceptProbes}`],
+    ['in', 'forward', inbound],
+    ['in', 'input', `${inbound}${exceptProbes}`],
+    ['in', 'output', `${ip} daddr ${podCidr}${exceptProbes}`],
   ];
 }
 

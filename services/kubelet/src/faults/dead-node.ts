@@ -17,7 +17,7 @@ async function networkOf(world: World, dataDirectory: string) {
 }
 
 /** Runs assets/network-silence.sh, if the node's pods have networks of their own. */
-export async function silence(
+export async function runSilenceScript(
   world: World,
   dataDirectory: string,
   action: 'route' | 'unroute' | 'unplug',

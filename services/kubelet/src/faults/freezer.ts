@@ -5,7 +5,7 @@ import { RuntimeError } from '../runtime/cri.js';
 import { execPids } from '../runtime/process/exec.js';
 import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
 import { type ProcessRow, processTable } from '../runtime/process/proc.adapter.js';
-import { membersOf } from '../runtime/process/stats.js';
+import { processTreeOf } from '../runtime/process/stats.js';
 import { recordedProcess } from '../runtime/recorded.js';
 import { namespacesOf } from './namespaces.adapter.js';
 
@@ -74,10 +74,10 @@ export class Freezer {
       const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#folder}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
-    const held = new Set((await read(names.filter((name) => !released.includes(name)))).map(keyOf));
+    const stillFrozen = new Set((await read(names.filter((name) => !released.includes(name)))).map(keyOf));
     // Children resume first, so that no parent finds a stopped child.
     for (const process of (await read(released)).reverse()) {
-      if (!held.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
+      if (!stillFrozen.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
     }
     for (const name of released) await world.disk.remove(`${this.#folder}/${name}`);
   }
@@ -118,7 +118,7 @@ export class Freezer {
     const init = await recordedProcess(this.#world, `${directory}/${monitorFiles.record}`);
     if (init === undefined) {
       const leaders = [shim.pid, ...(await execPids(this.#world, directory))];
-      return membersOf(table, leaders).filter(({ pid }) => pid !== shim.pid);
+      return processTreeOf(table, leaders).filter(({ pid }) => pid !== shim.pid);
     }
     // Commands of `kubectl exec` and daemons need not descend from the first process. A privileged container
     // may have entered the machine's namespaces, whose other processes are not its own.
@@ -127,10 +127,10 @@ export class Freezer {
       initNamespace !== undefined &&
       initNamespace !== namespaces.get(shim.pid) &&
       initNamespace !== namespaces.get(1);
-    const inside = table.filter(
+    const inNamespace = table.filter(
       ({ pid, parent }) => isPrivate && namespaces.get(pid) === initNamespace && parent !== shim.pid,
     );
-    return membersOf(table, [init.pid, ...inside.map(({ pid }) => pid)]);
+    return processTreeOf(table, [init.pid, ...inNamespace.map(({ pid }) => pid)]);
   }
 }
 

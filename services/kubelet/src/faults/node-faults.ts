@@ -1,13 +1,13 @@
 import type { FaultActivity, FaultableNode, NodeFacts, NodeFault } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import { type ProbeClient, socketProbes } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
 import { withCalls } from '../runtime/with-calls.js';
 import { type Cut, type CutNode, probeAddress } from './cut-table.js';
-import { silence, startResets } from './dead-node.js';
+import { runSilenceScript, startResets } from './dead-node.js';
 import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
 import { Freezer } from './freezer.js';
 import { PacketCuts, runTool } from './packet-cuts.js';
@@ -29,7 +29,7 @@ export class NodeFaults implements FaultableNode {
   readonly runtime: ContainerRuntime;
   readonly #options: NodeFaultsOptions;
   readonly #cuts: PacketCuts;
-  readonly #inTurn = takingTurns();
+  readonly #serialize = createSerialQueue();
   /** The ids of the containers that each fault has frozen. */
   readonly #frozen = new Map<string, readonly string[]>();
   #file: FaultFile | undefined;
@@ -42,15 +42,15 @@ export class NodeFaults implements FaultableNode {
     this.freezer = new Freezer(world, dataDirectory);
     this.#cuts = new PacketCuts(world, dataDirectory, options);
     this.runtime = withCalls(runtime, {
-      ExecSync: async (id, ...rest) => runtime.ExecSync(this.#unlessFrozen(id), ...rest),
-      Exec: async (id, ...rest) => runtime.Exec(this.#unlessFrozen(id), ...rest),
+      ExecSync: async (id, ...rest) => runtime.ExecSync(this.#requireNotFrozen(id), ...rest),
+      Exec: async (id, ...rest) => runtime.Exec(this.#requireNotFrozen(id), ...rest),
     });
   }
 
   readonly probeClient: ProbeClient = {
-    http: (target, timeoutMs) => socketProbes.http(this.#fromNode(target), timeoutMs),
-    tcp: (target, timeoutMs) => socketProbes.tcp(this.#fromNode(target), timeoutMs),
-    grpc: (target, timeoutMs) => socketProbes.grpc(this.#fromNode(target), timeoutMs),
+    http: (target, timeoutMs) => socketProbes.http(this.#withProbeSource(target), timeoutMs),
+    tcp: (target, timeoutMs) => socketProbes.tcp(this.#withProbeSource(target), timeoutMs),
+    grpc: (target, timeoutMs) => socketProbes.grpc(this.#withProbeSource(target), timeoutMs),
   };
 
   /**
@@ -67,18 +67,18 @@ export class NodeFaults implements FaultableNode {
         log.warn({ error }, 'some connections from before the power-off will not be reset'),
       );
     }
-    if (this.#file?.hasCuts === true) await silence(world, dataDirectory, 'unroute');
+    if (this.#file?.hasCuts === true) await runSilenceScript(world, dataDirectory, 'unroute');
     await this.set(faults).catch((error: unknown) =>
       log.error({ error }, 'the faults could not be restored; chaos-0 sets them again'),
     );
   }
 
   set(faults: readonly NodeFault[]): Promise<void> {
-    return this.#inTurn(() => this.#set(faults));
+    return this.#serialize(() => this.#set(faults));
   }
 
   async list(): Promise<FaultActivity[]> {
-    await this.#inTurn(() => this.#cuts.count());
+    await this.#serialize(() => this.#cuts.count());
     const activityOf = async (fault: NodeFault) => ({
       id: fault.id,
       hits: this.#cuts.hits(fault.id),
@@ -93,7 +93,7 @@ export class NodeFaults implements FaultableNode {
       uid: sandbox.uid,
       key: `${sandbox.namespace}/${sandbox.name}`,
       hasOwnNetwork: this.#hasOwnNetwork(sandbox),
-      isRunning: (await this.#running([sandbox.uid])).length > 0,
+      isRunning: (await this.#runningContainers([sandbox.uid])).length > 0,
     }));
     return {
       ranges,
@@ -105,7 +105,7 @@ export class NodeFaults implements FaultableNode {
   }
 
   async crash(podUids: readonly string[]): Promise<void> {
-    const running = await this.#running(podUids);
+    const running = await this.#runningContainers(podUids);
     await Promise.all(running.map(({ id }) => this.#options.runtime.StopContainer(id, 0)));
   }
 
@@ -123,7 +123,7 @@ export class NodeFaults implements FaultableNode {
       await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });
       this.#file = { faults, hasCuts };
     }
-    if (hasCuts) await this.#cut(faults);
+    if (hasCuts) await this.#applyCuts(faults);
     for (const { id, fault } of faults) {
       if (fault.action === 'cut' || this.#frozen.has(id)) continue;
       this.#frozen.set(id, await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined));
@@ -134,7 +134,7 @@ export class NodeFaults implements FaultableNode {
   }
 
   /** Looks up the addresses each time, so that a later pod with the same address is not affected. */
-  async #cut(faults: readonly NodeFault[]): Promise<void> {
+  async #applyCuts(faults: readonly NodeFault[]): Promise<void> {
     const { runtime, sharesNetwork } = this.#options;
     const sandboxes = await runtime.ListPodSandbox();
     const attached = sandboxes.filter((sandbox) => this.#hasOwnNetwork(sandbox));
@@ -181,19 +181,19 @@ export class NodeFaults implements FaultableNode {
       if (sandbox === undefined) {
         warnings.push('a selected pod was deleted, and the fault does not affect its replacement');
       } else if (fault.action === 'freeze') {
-        const awake = (await this.#running([uid])).filter(
+        const unfrozen = (await this.#runningContainers([uid])).filter(
           (run) => this.#frozen.get(id)?.includes(run.id) === false,
         );
         const pod = `${sandbox.namespace}/${sandbox.name}`;
         warnings.push(
-          ...awake.map(({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`),
+          ...unfrozen.map(({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`),
         );
       }
     }
     return warnings;
   }
 
-  async #running(podUids: readonly string[]) {
+  async #runningContainers(podUids: readonly string[]) {
     const containers = await Promise.all(podUids.map((uid) => this.#options.runtime.ListContainers(uid)));
     return containers.flat().filter(({ state }) => state === 'CONTAINER_RUNNING');
   }
@@ -216,12 +216,12 @@ export class NodeFaults implements FaultableNode {
     return !hostNetwork && this.#options.runtimeKind !== 'process' && runtimeHandler !== 'process';
   }
 
-  #unlessFrozen(containerId: string): string {
+  #requireNotFrozen(containerId: string): string {
     if (![...this.#frozen.values()].some((ids) => ids.includes(containerId))) return containerId;
     throw new RuntimeError('cannot exec in a paused container');
   }
 
-  #fromNode<Target extends { readonly host: string }>(target: Target): Target {
+  #withProbeSource<Target extends { readonly host: string }>(target: Target): Target {
     return this.#isolatedHosts.has(target.host) ? { localAddress: probeAddress, ...target } : target;
   }
 }

@@ -4,14 +4,14 @@ import { descriptions, portOf, type RuntimeName } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { NetworkMode } from '../runtime/process/network.js';
-import type { SecondFamily } from '../runtime/second-family.js';
+import type { NodeIpv6Config } from '../runtime/second-family.js';
 import { NodeFaults } from './node-faults.js';
 
 interface NodeConfig extends ComponentConfig {
   readonly dataDirectory: string;
   readonly nodeIp: string;
   readonly podCidr: string;
-  readonly ipv6?: SecondFamily | undefined;
+  readonly ipv6?: NodeIpv6Config | undefined;
   readonly network: NetworkMode;
   readonly runtime?: RuntimeName;
   readonly runtimeSocket?: string | undefined;
@@ -23,8 +23,11 @@ export async function openNodeFaults(
   config: NodeConfig,
   runtime: ContainerRuntime,
 ): Promise<NodeFaults> {
-  const onMachine = descriptions.filter(({ container }) => container.address === 'machine');
-  const ports = new Set([config.listen.port, ...onMachine.map((kind) => portOf(kind, 'wire').container)]);
+  const nodeComponents = descriptions.filter(({ container }) => container.address === 'machine');
+  const ports = new Set([
+    config.listen.port,
+    ...nodeComponents.map((kind) => portOf(kind, 'wire').container),
+  ]);
   const faults = new NodeFaults({
     world: withoutDiskFaults(world),
     runtime,

@@ -8,11 +8,11 @@ import { type Cut, type CutNode, cutChains, droppedPackets } from './cut-table.j
 const countEveryMs = 2_000;
 
 const tableOf = (dataDirectory: string) => `inet ${nodeNames(dataDirectory).bridge}-cut`;
-const removal = (table: string) => `add table ${table}\ndelete table ${table}\n`;
+const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
 /** Idempotent. Rejects with RuntimeError. */
 export async function removeCuts(world: World, dataDirectory: string): Promise<void> {
-  await nft(world, removal(tableOf(dataDirectory)));
+  await nft(world, deleteTableCommands(tableOf(dataDirectory)));
 }
 
 /**
@@ -26,8 +26,8 @@ export class PacketCuts {
   /** Undefined: the content of the table is unknown. */
   #written: string | undefined;
   /** The packets that earlier versions of the table dropped, and those of the present one. */
-  #earlier = new Map<string, number>();
-  #current = new Map<string, number>();
+  #earlierHits = new Map<string, number>();
+  #currentHits = new Map<string, number>();
   #countedAtMs = 0;
 
   constructor(world: World, dataDirectory: string, node: CutNode) {
@@ -50,22 +50,22 @@ export class PacketCuts {
     if (commands === this.#written) return;
     await nft(this.#world, commands);
     this.#written = commands;
-    this.#earlier = new Map(cuts.map(({ id }) => [id, this.hits(id)]));
-    this.#current = new Map();
+    this.#earlierHits = new Map(cuts.map(({ id }) => [id, this.hits(id)]));
+    this.#currentHits = new Map();
   }
 
   hits(id: string): number {
-    return (this.#earlier.get(id) ?? 0) + (this.#current.get(id) ?? 0);
+    return (this.#earlierHits.get(id) ?? 0) + (this.#currentHits.get(id) ?? 0);
   }
 
   /** Reads the counters. A fault without hits is always counted, so that zero is exact when it is healed. */
   async count(): Promise<void> {
     const nowMs = this.#world.clock.monotonicMs();
     const isDue = nowMs - this.#countedAtMs >= countEveryMs;
-    if (![...this.#earlier.keys()].some((id) => isDue || this.hits(id) === 0)) return;
+    if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {
-      this.#current = droppedPackets(await nft(this.#world, `list table ${this.#table}\n`));
+      this.#currentHits = droppedPackets(await nft(this.#world, `list table ${this.#table}\n`));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       // A firewall restart has removed the table. The next write restores it, or reports the error.
@@ -75,7 +75,7 @@ export class PacketCuts {
 
   #commands(cuts: readonly Cut[]): string {
     const table = cuts.length === 0 ? '' : `table ${this.#table} {\n${cutChains(this.#node, cuts)}\n}\n`;
-    return `${removal(this.#table)}${table}`;
+    return `${deleteTableCommands(this.#table)}${table}`;
   }
 }
 

@@ -3,27 +3,27 @@ import type { World } from '@kubelab/world';
 import { type LogEntry, logTime } from '../log/entry.js';
 import type { PodManager } from '../pod/manager.js';
 import type { SimulatedLogLine, SimulatedRuntime } from '../runtime/hollow/contract.js';
-import { chosenRun, followPollMs, LogText, logOptions } from '../streaming/logs.js';
+import { followPollMs, LogFormatter, parseLogOptions, selectRun } from '../streaming/logs.js';
 
-type NodeOf = (
+type NodeLookup = (
   podKey: string,
 ) => { readonly runtime: SimulatedRuntime; readonly manager: PodManager } | undefined;
 
 /** Handles `kubelet.containerLogs` for logs in memory. */
-export function hollowLogs(world: World, nodeOf: NodeOf): StreamHandler {
+export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
   return async (stream, { head }, { signal }) => {
-    const options = logOptions(head, world.clock.nowMs());
+    const options = parseLogOptions(head, world.clock.nowMs());
     const node = nodeOf(`${options.namespace}/${options.pod}`);
     if (node === undefined) throw new WireError('notFound', `pod "${options.pod}" does not exist`);
     const { runtime, manager } = node;
-    const run = await chosenRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
+    const run = await selectRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
-    const text = new LogText(options);
+    const text = new LogFormatter(options);
     let leftBytes = options.limitBytes;
     let nextLine: number | undefined;
     while (!signal.aborted) {
       // Read the state first, so that the last read includes everything written before the container exited.
-      const isOver = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
+      const hasExited = (await runtime.ContainerStatus(run.id))?.state !== 'CONTAINER_RUNNING';
       const { dropped, lines } = runtime.logOf(run.id);
       nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = text
@@ -32,7 +32,7 @@ export function hollowLogs(world: World, nodeOf: NodeOf): StreamHandler {
       nextLine = dropped + lines.length;
       leftBytes -= payload.length;
       if (payload.length > 0) stream.send({ head: {}, payload });
-      if (!options.follow || isOver || leftBytes <= 0) return;
+      if (!options.follow || hasExited || leftBytes <= 0) return;
       await stream.writable();
       await world.timers.sleep(followPollMs);
     }

@@ -57,7 +57,7 @@ export class HollowNodes {
   readonly #options: HollowNodesOptions;
   readonly #informer: Informer<Node>;
   readonly #nodeNames: ReadonlySet<string>;
-  readonly #gone = new Set<string>();
+  readonly #deletedNodes = new Set<string>();
   readonly #waiting: (() => Promise<void>)[] = [];
   #calls = 0;
   #stopped = false;
@@ -75,10 +75,10 @@ export class HollowNodes {
     this.#informer.handle({
       changed: (node) => {
         if (this.#nodeNames.has(node.metadata.name) && !this.#isReadyOrNew(node) && !isUnresponsive(node))
-          this.#call(() => this.#reportStatus(node.metadata.name));
+          this.#enqueue(() => this.#reportStatus(node.metadata.name));
       },
       deleted: ({ metadata: { name } }) => {
-        if (this.#nodeNames.has(name)) this.#gone.add(name);
+        if (this.#nodeNames.has(name)) this.#deletedNodes.add(name);
       },
     });
   }
@@ -90,7 +90,7 @@ export class HollowNodes {
 
   start(): void {
     this.#informer.start();
-    for (const node of this.#options.nodes) this.#call(() => this.#register(node));
+    for (const node of this.#options.nodes) this.#enqueue(() => this.#register(node));
   }
 
   stop(): void {
@@ -108,7 +108,7 @@ export class HollowNodes {
     );
   }
 
-  #call(run: () => Promise<void>): void {
+  #enqueue(run: () => Promise<void>): void {
     if (this.#stopped) return;
     if (this.#calls >= callsMax) {
       // At most three calls wait per node: its lease, its status, and a reaction to a change.
@@ -119,7 +119,7 @@ export class HollowNodes {
     void run().finally(() => {
       this.#calls -= 1;
       const next = this.#waiting.shift();
-      if (next !== undefined) this.#call(next);
+      if (next !== undefined) this.#enqueue(next);
     });
   }
 
@@ -137,44 +137,46 @@ export class HollowNodes {
 
   async #register(spec: HollowNodeSpec): Promise<void> {
     const { wheel, world } = this.#options;
-    const done = await this.#try(spec.name, async () => {
+    const succeeded = await this.#try(spec.name, async () => {
       await this.#create(spec);
-      await this.#renew(await this.#writeStatus(spec.name));
+      await this.#renewLease(await this.#writeStatus(spec.name));
     });
-    if (!done) {
-      wheel.schedule(retryMs, () => this.#call(() => this.#register(spec)));
+    if (!succeeded) {
+      wheel.schedule(retryMs, () => this.#enqueue(() => this.#register(spec)));
       return;
     }
     this.#registered += 1;
     // Each node gets a random offset within the interval, which spreads the load on the apiserver.
-    wheel.schedule(world.random.next() * renewMs, () => this.#beat(spec.name));
-    wheel.schedule(statusMs * (0.5 + world.random.next() / 2), () => this.#statusDue(spec.name));
+    wheel.schedule(world.random.next() * renewMs, () => this.#heartbeat(spec.name));
+    wheel.schedule(statusMs * (0.5 + world.random.next() / 2), () =>
+      this.#reportStatusPeriodically(spec.name),
+    );
   }
 
-  #beat(name: string): void {
+  #heartbeat(name: string): void {
     const { wheel } = this.#options;
-    if (this.#gone.has(name)) return;
+    if (this.#deletedNodes.has(name)) return;
     const node = this.#informer.get(name);
     if (node === undefined || isUnresponsive(node)) {
-      wheel.schedule(renewMs, () => this.#beat(name));
+      wheel.schedule(renewMs, () => this.#heartbeat(name));
       return;
     }
-    this.#call(async () => {
-      const done = await this.#try(name, () => this.#renew(node));
-      wheel.schedule(done ? renewMs : retryMs, () => this.#beat(name));
+    this.#enqueue(async () => {
+      const succeeded = await this.#try(name, () => this.#renewLease(node));
+      wheel.schedule(succeeded ? renewMs : retryMs, () => this.#heartbeat(name));
     });
   }
 
-  #statusDue(name: string): void {
-    if (this.#gone.has(name)) return;
-    if (!isUnresponsive(this.#informer.get(name))) this.#call(() => this.#reportStatus(name));
-    this.#options.wheel.schedule(statusMs, () => this.#statusDue(name));
+  #reportStatusPeriodically(name: string): void {
+    if (this.#deletedNodes.has(name)) return;
+    if (!isUnresponsive(this.#informer.get(name))) this.#enqueue(() => this.#reportStatus(name));
+    this.#options.wheel.schedule(statusMs, () => this.#reportStatusPeriodically(name));
   }
 
   async #reportStatus(name: string): Promise<void> {
     const { wheel } = this.#options;
-    const done = this.#gone.has(name) || (await this.#try(name, () => this.#writeStatus(name)));
-    if (!done) wheel.schedule(retryMs, () => this.#call(() => this.#reportStatus(name)));
+    const succeeded = this.#deletedNodes.has(name) || (await this.#try(name, () => this.#writeStatus(name)));
+    if (!succeeded) wheel.schedule(retryMs, () => this.#enqueue(() => this.#reportStatus(name)));
   }
 
   async #create({ name, podCidr }: HollowNodeSpec): Promise<void> {
@@ -190,8 +192,8 @@ export class HollowNodes {
         spec: { podCIDR: podCidr, podCIDRs: [podCidr], ...(tainted ? { taints } : {}) },
       });
     } catch (error) {
-      const isThere = error instanceof ApiError && error.reason === 'AlreadyExists';
-      if (!isThere) throw error;
+      const alreadyExists = error instanceof ApiError && error.reason === 'AlreadyExists';
+      if (!alreadyExists) throw error;
     }
   }
 
@@ -210,7 +212,7 @@ export class HollowNodes {
     return client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'strategic', { status });
   }
 
-  #renew(node: Node): Promise<void> {
+  #renewLease(node: Node): Promise<void> {
     return renewNodeLease(this.#options.client, node, this.#options.world.clock.nowMs());
   }
 }

@@ -28,19 +28,20 @@ export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
     if (container.restartPolicy !== 'Always') setDefaultRunDuration(container.name);
   if ((spec.restartPolicy ?? 'Always') !== 'Always')
     for (const container of spec.containers) setDefaultRunDuration(container.name);
-  const missing = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
+  const failingPulls = [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) =>
     pullFails(annotations, name),
   );
-  if (missing.length > 0) annotations[missingImagesAnnotation] = missing.map(({ image }) => image).join(' ');
+  if (failingPulls.length > 0)
+    annotations[missingImagesAnnotation] = failingPulls.map(({ image }) => image).join(' ');
   const { volumes: _volumes, runtimeClassName: _runtimeClass, ...rest } = spec;
-  const bare = (container: Container) => bareContainer(container, annotations);
+  const strip = (container: Container) => strippedContainer(container, annotations);
   return {
     ...pod,
     metadata: { ...pod.metadata, annotations },
     spec: {
       ...rest,
-      containers: spec.containers.map(bare),
-      ...(spec.initContainers === undefined ? {} : { initContainers: spec.initContainers.map(bare) }),
+      containers: spec.containers.map(strip),
+      ...(spec.initContainers === undefined ? {} : { initContainers: spec.initContainers.map(strip) }),
     },
   };
 }
@@ -49,11 +50,11 @@ function pullFails(annotations: Annotations, container: string): boolean {
   return hollowSetting(annotations, 'image-pull-fails', container) === 'true';
 }
 
-function bareContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {
+function strippedContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {
   const { name, image, restartPolicy, restartPolicyRules, resources, resizePolicy } = container;
   // A hollow node has every image, so only the policy Always leads to a pull that can fail.
   const imagePullPolicy = pullFails(annotations, name) ? 'Always' : container.imagePullPolicy;
-  const waits = readyMsOf(annotations, name) > 0;
+  const hasReadyDelay = readyMsOf(annotations, name) > 0;
   return {
     name,
     ...(image === undefined ? {} : { image }),
@@ -62,7 +63,7 @@ function bareContainer(container: Container, annotations: Readonly<Record<string
     ...(restartPolicyRules === undefined ? {} : { restartPolicyRules }),
     ...(resources === undefined ? {} : { resources }),
     ...(resizePolicy === undefined ? {} : { resizePolicy }),
-    ...(waits
+    ...(hasReadyDelay
       ? { readinessProbe: { exec: { command: ['ready'] }, periodSeconds: 1, failureThreshold: 1 } }
       : {}),
   };

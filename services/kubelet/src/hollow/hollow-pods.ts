@@ -56,14 +56,14 @@ export class HollowPods {
   readonly #ruleSource: RuleSource;
   /** The nodes that run a pod of this name, or still have to clean up after an earlier one. */
   readonly #nodesByPod = new Map<string, Set<HollowNode>>();
-  readonly #due = new Map<string, { readonly atMs: number; readonly entry: WheelEntry }>();
+  readonly #scheduled = new Map<string, { readonly atMs: number; readonly entry: WheelEntry }>();
 
   constructor(options: HollowPodsOptions) {
     this.#options = options;
     const { client, world, log, nodes } = options;
     this.#pods = new Informer<Pod>(client, podKind, { world, log });
     this.#queue = new WorkQueue(world);
-    this.#nodes = new Map(nodes.map((node) => [node.name, this.#node(node)]));
+    this.#nodes = new Map(nodes.map((node) => [node.name, this.#createNode(node)]));
     this.#ruleSource = new RuleSource(options, () => {
       for (const key of this.#nodesByPod.keys()) this.#queue.add(key);
     });
@@ -116,7 +116,7 @@ export class HollowPods {
     this.#ruleSource.informer.stop();
   }
 
-  #node({ name: nodeName, podCidr }: HollowNodeSpec): HollowNode {
+  #createNode({ name: nodeName, podCidr }: HollowNodeSpec): HollowNode {
     const { nodeIp, world, wheel, allocatable = {} } = this.#options;
     const runtime = new HollowRuntime({ world, wheel, podCidr, nodeIp });
     runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
@@ -143,16 +143,16 @@ export class HollowPods {
   /** Delayed reconciliations wait in the timing wheel instead of having a timer each. */
   async #reconcile(key: string, trace: Traceparent | undefined): Promise<undefined> {
     const nodes = this.#nodesByPod.get(key) ?? new Set();
-    let againMs: number | undefined;
+    let requeueMs: number | undefined;
     for (const node of [...nodes]) {
       const pod = this.nodeOf(key) === node ? this.#pods.get(key) : undefined;
-      const waitMs = pod === undefined ? 0 : this.#delayMs(pod, node.runtime);
+      const waitMs = pod === undefined ? 0 : this.#remainingStartDelayMs(pod, node.runtime);
       const nextMs = waitMs > 0 ? waitMs : (await node.manager.reconcile(key, { trace }))?.requeueAfterMs;
-      if (pod !== undefined) againMs = nextMs;
+      if (pod !== undefined) requeueMs = nextMs;
       else if (this.nodeOf(key) !== node) nodes.delete(node);
     }
     if (nodes.size === 0) this.#nodesByPod.delete(key);
-    this.#schedule(key, againMs);
+    this.#schedule(key, requeueMs);
     return undefined;
   }
 
@@ -160,7 +160,7 @@ export class HollowPods {
    * Returns the remaining start delay of a pod. A pod that a previous kubelet started is adopted, and has no
    * delay.
    */
-  #delayMs(pod: Pod, runtime: HollowRuntime): number {
+  #remainingStartDelayMs(pod: Pod, runtime: HollowRuntime): number {
     const { uid = '', deletionTimestamp } = pod.metadata;
     const { rules } = this.#ruleSource;
     if (runtime.has(uid) || deletionTimestamp !== undefined) return 0;
@@ -179,18 +179,18 @@ export class HollowPods {
   #schedule(key: string, delayMs: number | undefined): void {
     const { wheel, world } = this.#options;
     const nowMs = world.clock.monotonicMs();
-    const known = this.#due.get(key);
+    const known = this.#scheduled.get(key);
     if (delayMs === undefined) {
       known?.entry.cancel();
-      this.#due.delete(key);
+      this.#scheduled.delete(key);
       return;
     }
     if (known !== undefined && known.atMs > nowMs && known.atMs <= nowMs + delayMs) return;
     known?.entry.cancel();
     const entry = wheel.schedule(delayMs, () => {
-      this.#due.delete(key);
+      this.#scheduled.delete(key);
       this.#queue.add(key);
     });
-    this.#due.set(key, { atMs: nowMs + delayMs, entry });
+    this.#scheduled.set(key, { atMs: nowMs + delayMs, entry });
   }
 }

@@ -1,5 +1,5 @@
 import type { SimulatedRuntime } from '../runtime/hollow/contract.js';
-import { lookEveryMs } from '../stats/collector.js';
+import { statsIntervalMs } from '../stats/collector.js';
 import type { UsageReport } from '../stats/snapshot.js';
 
 /** The usage of a node is the sum of its pods. */
@@ -14,5 +14,5 @@ export function hollowUsage(
       all.reduce((total, container) => total + container[key], 0);
     return { name, cpuNanoCores: sum('cpuNanoCores'), memoryBytes: sum('memoryBytes') };
   });
-  return { timeMs, windowMs: lookEveryMs, nodes, pods: byNode.flatMap(({ pods }) => pods) };
+  return { timeMs, windowMs: statsIntervalMs, nodes, pods: byNode.flatMap(({ pods }) => pods) };
 }

@@ -1,7 +1,7 @@
 import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 
-export function onlyApiservers({ organizations, commonName }: Identity): void {
+export function requireApiserver({ organizations, commonName }: Identity): void {
   if (!organizations.includes('kubelab:apiservers'))
     throw new WireError('permissionDenied', `${commonName} is not an apiserver`);
 }

@@ -100,21 +100,21 @@ export function parsePodRules(text: string): ParsedRule[] {
   if (!Array.isArray(rules) || rules.length > rulesMax || second !== undefined)
     throw new UserFileError({}, `the rules must be a single list with at most ${rulesMax} entries`);
   return rules.map((rule: unknown, index) => {
-    const refuse = (path: string, reason: string) =>
+    const ruleError = (path: string, reason: string) =>
       new UserFileError(
         { line: node && lineOfField(node, `${index}.${path}`) },
         `rule ${index + 1}: ${reason}`,
       );
-    if (!isObject(rule)) throw refuse('', 'a rule must be a map');
-    checkFields(rule, ruleFields, refuse);
+    if (!isObject(rule)) throw ruleError('', 'a rule must be a map');
+    checkFields(rule, ruleFields, ruleError);
     const { match: given, ...fields } = rule;
     const match = isObject(given) ? given : {};
-    checkFields(match, matchFields, (field, reason) => refuse(`match.${field}`, `match: ${reason}`));
+    checkFields(match, matchFields, (field, reason) => ruleError(`match.${field}`, `match: ${reason}`));
     const settings = Object.entries(fields).map(([field, value]) => [
       field.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
       String(value),
     ]);
-    if (settings.length === 0) throw refuse('', 'a rule needs a behaviour, such as ready: false');
+    if (settings.length === 0) throw ruleError('', 'a rule needs a behaviour, such as ready: false');
     return { match, settings: Object.fromEntries(settings) };
   });
 }
@@ -122,17 +122,17 @@ export function parsePodRules(text: string): ParsedRule[] {
 function checkFields(
   given: object,
   types: Readonly<Record<string, FieldType>>,
-  refuse: (field: string, reason: string) => Error,
+  ruleError: (field: string, reason: string) => Error,
 ): void {
   for (const [field, value] of Object.entries(given)) {
     const type = Object.hasOwn(types, field) ? types[field] : undefined;
     if (type === undefined)
-      throw refuse(
+      throw ruleError(
         field,
         `unknown field '${field.slice(0, 80)}'; valid fields: ${Object.keys(types).join(', ')}`,
       );
     if (!type.accepts(value))
-      throw refuse(field, `${field} must be ${type.wanted}, not ${JSON.stringify(value).slice(0, 80)}`);
+      throw ruleError(field, `${field} must be ${type.wanted}, not ${JSON.stringify(value).slice(0, 80)}`);
   }
 }
 
@@ -143,13 +143,13 @@ function checkFields(
 export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Record<string, string> {
   const { annotations: podAnnotations = {}, namespace = '', name, labels = {} } = pod.metadata;
   const annotations = { ...podAnnotations };
-  const ofPod = rules.filter(
+  const matchingRules = rules.filter(
     ({ match }) =>
       matchesGlob(match.namespace, namespace) &&
       matchesGlob(match.name, name) &&
       matchesSelector({ matchLabels: match.labels ?? {} }, labels),
   );
-  if (ofPod.length === 0) return annotations;
+  if (matchingRules.length === 0) return annotations;
   const annotate = (container: Container, candidates: readonly ParsedRule[]) => {
     for (const [key, value] of Object.entries(settingsOf(container, candidates))) {
       const prefix = key === 'start-delay' ? '' : `${container.name}.`;
@@ -157,9 +157,9 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
         annotations[`${prefix}${hollowDomain}/${key}`] = value;
     }
   };
-  const withContainer = ofPod.filter(({ match }) => match.container !== undefined);
-  for (const container of pod.spec?.initContainers ?? []) annotate(container, withContainer);
-  for (const container of pod.spec?.containers ?? []) annotate(container, ofPod);
+  const rulesNamingContainer = matchingRules.filter(({ match }) => match.container !== undefined);
+  for (const container of pod.spec?.initContainers ?? []) annotate(container, rulesNamingContainer);
+  for (const container of pod.spec?.containers ?? []) annotate(container, matchingRules);
   return annotations;
 }
 

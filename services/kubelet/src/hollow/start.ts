@@ -11,7 +11,7 @@ import {
 import type { Address, World } from '@kubelab/world';
 import { Backoff } from '../pod/containers/backoff.js';
 import { RuntimeError } from '../runtime/cri.js';
-import { noProcess } from '../runtime/hollow/runtime.js';
+import { noProcessMessage } from '../runtime/hollow/runtime.js';
 import { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 import { kubeletPage } from '../streaming/pages.js';
 import { serveSession } from '../streaming/session.js';
@@ -19,7 +19,7 @@ import { boundedTransport } from './bounded-transport.js';
 import { hollowLogs } from './hollow-logs.js';
 import { HollowNodes, type HollowNodesOptions, hollowNodeSpecs } from './hollow-nodes.js';
 import { HollowPods } from './hollow-pods.js';
-import { onlyApiservers } from './only-apiservers.js';
+import { requireApiserver } from './only-apiservers.js';
 
 /**
  * Limit of concurrent writes for pods; writes of leases do not count. An apiserver accepts 200 concurrent
@@ -107,12 +107,12 @@ function hollowService(world: World, pods: HollowPods): WireService {
     serveSession(
       world,
       stream,
-      () => Promise.reject(new RuntimeError(noProcess)),
+      () => Promise.reject(new RuntimeError(noProcessMessage)),
       { stdin: false, stdout: false, stderr: false },
       'command',
     );
   const refuse: StreamHandler = async () => {
-    throw new WireError('failedPrecondition', noProcess);
+    throw new WireError('failedPrecondition', noProcessMessage);
   };
   return {
     unary: {
@@ -125,6 +125,6 @@ function hollowService(world: World, pods: HollowPods): WireService {
       'kubelet.attach': failCommand,
       'kubelet.portForward': refuse,
     },
-    authorize: onlyApiservers,
+    authorize: requireApiserver,
   };
 }

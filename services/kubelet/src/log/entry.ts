@@ -27,7 +27,7 @@ const contentAt = tagAt + 'F '.length;
 const newline = 10;
 const space = 32;
 const utc = 'Z'.charCodeAt(0);
-const full = 'F'.charCodeAt(0);
+const fullLineTag = 'F'.charCodeAt(0);
 /** Longer lines are split, like in containerd and Docker. */
 export const contentBytesMax = 16 * 1024;
 export const entryBytesMax = timeLengthMax + contentAt + contentBytesMax + 1;
@@ -45,12 +45,12 @@ export function logTime(timeMs: number): string {
  * that follow the log see prompts.
  */
 export function encodeEntries(stream: LogStream, time: string, data: Uint8Array): Uint8Array[] {
-  const heads = { F: encoder.encode(`${time} ${stream} F `), P: encoder.encode(`${time} ${stream} P `) };
+  const prefixes = { F: encoder.encode(`${time} ${stream} F `), P: encoder.encode(`${time} ${stream} P `) };
   const parts: Uint8Array[] = [];
   for (let from = 0; from < data.length; ) {
     const end = data.indexOf(newline, from);
     const to = Math.min(end < 0 ? data.length : end, from + contentBytesMax);
-    parts.push(to === end ? heads.F : heads.P, data.subarray(from, to), lineEnd);
+    parts.push(to === end ? prefixes.F : prefixes.P, data.subarray(from, to), lineEnd);
     from = to === end ? to + 1 : to;
   }
   return parts;
@@ -62,7 +62,7 @@ function timeEndOf(data: Uint8Array, from: number): number {
   return isUtc ? from + timeLength : data.indexOf(space, from);
 }
 
-function normalTime(time: string): string {
+function normalizeTime(time: string): string {
   if (time.length === timeLength && time.endsWith('Z')) return time;
   const [, seconds = '', fraction = '', zone = 'Z'] =
     /^([^.]*?)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/.exec(time) ?? [];
@@ -78,9 +78,9 @@ export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; 
     const end = data.indexOf(newline, from);
     if (end < 0) return { entries, bytes: from };
     const timeEnd = timeEndOf(data, from);
-    const endsLine = data[timeEnd + tagAt] === full;
+    const endsLine = data[timeEnd + tagAt] === fullLineTag;
     entries.push({
-      time: normalTime(decoder.decode(data.subarray(from, timeEnd))),
+      time: normalizeTime(decoder.decode(data.subarray(from, timeEnd))),
       stream: data[timeEnd + streamAt + 3] === 'o'.charCodeAt(0) ? 'stdout' : 'stderr',
       content: data.subarray(Math.min(end, timeEnd + contentAt), endsLine ? end + 1 : end),
       endsLine,
@@ -97,7 +97,7 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
   let lines = 0;
   let from = 0;
   for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, from)) {
-    if (data[timeEndOf(data, from) + tagAt] === full) lines += 1;
+    if (data[timeEndOf(data, from) + tagAt] === fullLineTag) lines += 1;
     from = end + 1;
   }
   return { lines, bytes: from === 0 ? data.length : from };
@@ -116,7 +116,7 @@ export function tailOffset(
   let isLast = isEnd;
   for (let end = data.length; end > 0; ) {
     const start = end < 2 ? 0 : data.lastIndexOf(newline, end - 2) + 1;
-    if (isLast || data[timeEndOf(data, start) + tagAt] === full) {
+    if (isLast || data[timeEndOf(data, start) + tagAt] === fullLineTag) {
       if (left === 0) return { offset: end, left: undefined };
       left -= 1;
     }

@@ -10,11 +10,11 @@ const entryHead = /(\d{4}-[\d:.T-]{14,24}(?:Z|[+-]\d\d:\d\d)) std(out|err) ([FP]
 
 type Stream = 'o' | 'e';
 /** The beginning of a character in UTF-8, at the end of a text. */
-const cutCharacter = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
+const incompleteUtf8 = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
 const streams: readonly Stream[] = ['o', 'e'];
 
 /** An offset in one of a log's files. */
-export interface Place {
+export interface LogOffset {
   readonly part: number;
   readonly offset: number;
 }
@@ -26,9 +26,9 @@ export interface Lines {
   readonly toMs: number;
 }
 
-interface Unfinished {
+interface PartialLine {
   /** The place and the time of the line's first entry. */
-  readonly place: Place;
+  readonly place: LogOffset;
   readonly timeMs: number;
   text: string;
 }
@@ -42,12 +42,12 @@ interface Unfinished {
  */
 export class LineJoiner {
   /** The next entry to read. */
-  place: Place;
+  place: LogOffset;
   /** The number of entries before the position that end a line. */
-  #count: number;
+  #lineCount: number;
   /** The position at which each stream resumed. Earlier entries were passed on by a previous reader. */
-  readonly #resumed: Readonly<Record<Stream, Place>>;
-  readonly #unfinished = new Map<Stream, Unfinished>();
+  readonly #resumed: Readonly<Record<Stream, LogOffset>>;
+  readonly #unfinished = new Map<Stream, PartialLine>();
   /** The bytes of a character at which the last part was cut. They begin the stream's next text. */
   #carried: Record<Stream, string>;
   #output = '';
@@ -62,7 +62,7 @@ export class LineJoiner {
       .slice(5)
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
     this.#carried = { o, e };
-    this.#count = count;
+    this.#lineCount = count;
     this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: err } };
     this.place = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
   }
@@ -74,7 +74,7 @@ export class LineJoiner {
       return this.#unfinished.get(stream)?.place ?? (isBefore(this.place, resumed) ? resumed : this.place);
     });
     const carried = streams.map((stream) => Buffer.from(this.#carried[stream], 'latin1').toString('hex'));
-    return [this.#count, ...places.flatMap(({ part, offset }) => [part, offset]), ...carried].join('-');
+    return [this.#lineCount, ...places.flatMap(({ part, offset }) => [part, offset]), ...carried].join('-');
   }
 
   /** When the oldest unfinished line began. */
@@ -85,11 +85,11 @@ export class LineJoiner {
 
   /**
    * Reads the complete entries of `data`, which begins at `place`. Malformed text, which a full disk can
-   * leave, counts as a line of standard output at `nowMs`. With `isCut`, an incomplete entry at the end of
-   * `data` is read too.
+   * leave, counts as a line of standard output at `nowMs`. With `includeIncomplete`, an incomplete entry at
+   * the end of `data` is read too.
    */
-  read(data: Uint8Array, nowMs: number, isCut = false): void {
-    const bytes = isCut ? data.length : data.lastIndexOf(newline) + 1;
+  read(data: Uint8Array, nowMs: number, includeIncomplete = false): void {
+    const bytes = includeIncomplete ? data.length : data.lastIndexOf(newline) + 1;
     const text = Buffer.from(data.buffer, data.byteOffset, bytes).toString('latin1');
     const { part, offset } = this.place;
     let [time, timeMs] = ['', nowMs];
@@ -104,7 +104,7 @@ export class LineJoiner {
       if (isBefore(place, this.#resumed[stream])) continue;
       const line = this.#unfinished.get(stream) ?? { place, timeMs, text: '' };
       line.text += text.slice(start + head.length, end);
-      if (tag === 'F') this.#count += 1;
+      if (tag === 'F') this.#lineCount += 1;
       if (tag !== 'P' || line.text.length >= lineBytesMax) this.#finish(stream, line, tag === 'P');
       else this.#unfinished.set(stream, line);
     }
@@ -125,8 +125,8 @@ export class LineJoiner {
     this.flush();
     this.#carried = { o: '', e: '' };
     // Without a count, at least one line is missed.
-    const missed = lines === undefined ? 1 : Math.max(0, lines - this.#count);
-    this.#count += missed;
+    const missed = lines === undefined ? 1 : Math.max(0, lines - this.#lineCount);
+    this.#lineCount += missed;
     this.place = { part, offset: 0 };
     return missed;
   }
@@ -139,9 +139,9 @@ export class LineJoiner {
     return lines;
   }
 
-  #finish(stream: Stream, { timeMs, text: lastPart }: Unfinished, isPart: boolean): void {
+  #finish(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPart: boolean): void {
     const text = this.#carried[stream] + lastPart;
-    const carried = isPart ? (cutCharacter.exec(text.slice(-3))?.[0] ?? '') : '';
+    const carried = isPart ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
     this.#carried[stream] = carried;
     this.#unfinished.delete(stream);
     // A terminal ends its lines with CR LF.
@@ -155,6 +155,6 @@ export class LineJoiner {
   }
 }
 
-function isBefore(a: Place, b: Place): boolean {
+function isBefore(a: LogOffset, b: LogOffset): boolean {
   return a.part < b.part || (a.part === b.part && a.offset < b.offset);
 }

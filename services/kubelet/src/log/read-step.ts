@@ -5,7 +5,7 @@ import { partsOf, readRemovedParts, unlessAbsent } from './parts.js';
 const stepBytesMax = 128 * 1024;
 const newline = 10;
 
-export interface Step {
+export interface ReadResult {
   /** There is nothing more to read at the moment. */
   readonly isAtEnd: boolean;
   /** The number of lines that were deleted before they were read. */
@@ -17,7 +17,7 @@ export async function readStep(
   world: Pick<World, 'disk' | 'clock'>,
   logPath: string,
   joiner: LineJoiner,
-): Promise<Step> {
+): Promise<ReadResult> {
   const { disk, clock } = world;
   const { part, offset } = joiner.place;
   const parts = await partsOf(world, logPath);

@@ -25,7 +25,7 @@ const logPartBytesMax = 10 * 2 ** 20;
 export const logPartsMax = 5;
 /** The interval of checks whether the node's folder still exists. The writer exits when it is removed. */
 const checkEveryMs = 1_000;
-const countedBytes = 64 * 1024;
+const countChunkBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];
 
 /** The files of a container's log. Output is appended to the newest; the oldest are deleted. */
@@ -75,7 +75,7 @@ function removePart(folder: string, part: number): void {
   const fd = openSync(path, O_RDONLY);
   try {
     let { lines } = decodeRemovedParts(existsSync(record) ? readFileSync(record, 'utf8') : '');
-    const chunk = new Uint8Array(countedBytes);
+    const chunk = new Uint8Array(countChunkBytes);
     for (let offset = 0; ; ) {
       const counted = countLines(chunk.subarray(0, readSync(fd, chunk, 0, chunk.length, offset)));
       if (counted.bytes === 0) break;
@@ -110,7 +110,7 @@ interface Pipe {
  */
 export class LogWriter {
   readonly #dataDirectory: string;
-  readonly #taken = new Set<string>();
+  readonly #openPipeKeys = new Set<string>();
 
   constructor(dataDirectory: string) {
     this.#dataDirectory = dataDirectory;
@@ -128,7 +128,7 @@ export class LogWriter {
     new Socket({ fd, readable: true, writable: false }).on('data', (chunk: Buffer) => {
       const lines = (text + chunk.toString()).split('\n');
       text = lines.pop() ?? '';
-      for (const directory of lines) this.#take(directory);
+      for (const directory of lines) this.#openPipes(directory);
     });
     this.#scanContainers();
     setInterval(() => {
@@ -142,17 +142,17 @@ export class LogWriter {
     for (const uid of list(pods))
       for (const name of list(`${pods}/${uid}/containers`)) {
         const directory = `${pods}/${uid}/containers/${name}`;
-        if (existsSync(`${directory}/piped`)) this.#take(directory);
+        if (existsSync(`${directory}/piped`)) this.#openPipes(directory);
       }
   }
 
-  #take(directory: string): void {
+  #openPipes(directory: string): void {
     const pipes: Pipe[] = [];
     try {
       for (const stream of streams) {
         const path = `${directory}/${stream}`;
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
-        if (ino === undefined || this.#taken.has(`${path} ${ino}`)) continue;
+        if (ino === undefined || this.#openPipeKeys.has(`${path} ${ino}`)) continue;
         pipes.push({ stream, path, key: `${path} ${ino}`, fd: openSync(path, O_RDONLY | O_NONBLOCK) });
         // Linux reports EOF on a pipe only after it has had a writer. The container may be gone, so open the
         // pipe for writing once here.
@@ -170,14 +170,14 @@ export class LogWriter {
   #follow(pipes: readonly Pipe[], log: LogParts): void {
     let open = pipes.length;
     for (const { stream, path, key, fd } of pipes) {
-      this.#taken.add(key);
+      this.#openPipeKeys.add(key);
       const socket = new Socket({ fd, readable: true, writable: false });
       socket.on('data', (chunk: Buffer) => appendOutput(log, stream, chunk));
       socket.on('error', () => socket.destroy());
       socket.on('close', () => {
         const ino = statSync(path, { throwIfNoEntry: false })?.ino;
         if (key === `${path} ${ino}`) rmSync(path, { force: true });
-        this.#taken.delete(key);
+        this.#openPipeKeys.delete(key);
         open -= 1;
         if (open === 0) log.close();
       });

@@ -9,22 +9,22 @@ const blockBytes = 512;
  * file system, without following links. Returns 0 if the folder does not exist.
  */
 export async function diskUse(folder: string): Promise<number> {
-  const top = await lstat(folder).catch(() => undefined);
-  if (top === undefined) return 0;
+  const rootStats = await lstat(folder).catch(() => undefined);
+  if (rootStats === undefined) return 0;
   let bytes = 0;
   let entries = 0;
   const waiting = [folder];
   for (let path = waiting.pop(); path !== undefined && entries < entriesMax; path = waiting.pop()) {
     // A folder that disappears during the walk counts as empty.
-    const open = await opendir(path).catch(() => undefined);
-    if (open === undefined) continue;
-    for await (const { name } of open) {
-      const at = `${path}/${name}`;
-      const found = await lstat(at).catch(() => undefined);
-      if (found === undefined || found.dev !== top.dev) continue;
+    const directory = await opendir(path).catch(() => undefined);
+    if (directory === undefined) continue;
+    for await (const { name } of directory) {
+      const entryPath = `${path}/${name}`;
+      const stats = await lstat(entryPath).catch(() => undefined);
+      if (stats === undefined || stats.dev !== rootStats.dev) continue;
       entries += 1;
-      bytes += found.blocks * blockBytes;
-      if (found.isDirectory()) waiting.push(at);
+      bytes += stats.blocks * blockBytes;
+      if (stats.isDirectory()) waiting.push(entryPath);
     }
   }
   return bytes;

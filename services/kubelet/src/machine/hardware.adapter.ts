@@ -14,23 +14,23 @@ export interface Hardware {
 }
 
 /** A file may be missing, or readable only by root. */
-const textOf = (path: string) => readFile(path, 'utf8').catch(() => '');
+const readOrEmpty = (path: string) => readFile(path, 'utf8').catch(() => '');
 
 export async function readHardware(dataDirectory: string): Promise<Hardware> {
-  const idOf = async (path: string) => (await textOf(path)).trim();
+  const readId = async (path: string) => (await readOrEmpty(path)).trim();
   const cores = [
-    ...(await textOf('/proc/cpuinfo')).matchAll(/^physical id\s*: (\d+)$.*?^core id\s*: (\d+)$/gms),
+    ...(await readOrEmpty('/proc/cpuinfo')).matchAll(/^physical id\s*: (\d+)$.*?^core id\s*: (\d+)$/gms),
   ];
-  const swap = /^SwapTotal: +(\d+) kB$/m.exec(await textOf('/proc/meminfo'))?.[1];
+  const swap = /^SwapTotal: +(\d+) kB$/m.exec(await readOrEmpty('/proc/meminfo'))?.[1];
   const [directory, { blocks, bsize }] = await Promise.all([realpath(dataDirectory), statfs(dataDirectory)]);
   const mounts = process.platform === 'linux' ? await mountTable() : [];
-  const above = mounts.filter(({ path }) => isWithin(directory, path));
-  const device = above.sort((a, b) => a.path.length - b.path.length).at(-1)?.source ?? '';
+  const enclosingMounts = mounts.filter(({ path }) => isWithin(directory, path));
+  const device = enclosingMounts.sort((a, b) => a.path.length - b.path.length).at(-1)?.source ?? '';
   return {
     ids: {
-      boot_id: await idOf('/proc/sys/kernel/random/boot_id'),
-      machine_id: await idOf('/etc/machine-id'),
-      system_uuid: await idOf('/sys/class/dmi/id/product_uuid'),
+      boot_id: await readId('/proc/sys/kernel/random/boot_id'),
+      machine_id: await readId('/etc/machine-id'),
+      system_uuid: await readId('/sys/class/dmi/id/product_uuid'),
     },
     physicalCores: new Set(cores.map(([, socket, core]) => `${socket} ${core}`)).size || undefined,
     sockets: new Set(cores.map(([, socket]) => socket)).size || undefined,

@@ -48,7 +48,7 @@ export function parseInterfaces(text: string): InterfaceUse[] {
 }
 
 /** Returns a function that measures the interface with this address. */
-export function interfaceWith(address: string): () => InterfaceUse | undefined {
+export function interfaceStatsReader(address: string): () => InterfaceUse | undefined {
   const hasAddress = ([, addresses]: [string, { address: string }[] | undefined]) =>
     addresses?.some((entry) => entry.address === address);
   const [interfaceName] = Object.entries(networkInterfaces()).find(hasAddress) ?? [];

@@ -36,13 +36,13 @@ export function readDiskSize(directory: string): number {
  * The current free memory and number of processes. The latter is undefined where it
  * cannot be measured (outside Linux).
  */
-export interface MachineUse {
+export interface MachineUsage {
   readonly availableMemoryBytes: number;
   readonly processes: number | undefined;
   readonly processesMax: number | undefined;
 }
 
-export function readUse(): MachineUse {
+export function readMachineUsage(): MachineUsage {
   return {
     availableMemoryBytes: freemem(),
     // In `0.20 0.18 0.12 1/80 11206`, the second part of the fourth field is the number of tasks (proc(5)).
@@ -51,9 +51,9 @@ export function readUse(): MachineUse {
   };
 }
 
-function firstNumber(path: string, form: RegExp): number | undefined {
+function firstNumber(path: string, pattern: RegExp): number | undefined {
   try {
-    const text = form.exec(readFileSync(path, 'utf8'))?.[1];
+    const text = pattern.exec(readFileSync(path, 'utf8'))?.[1];
     return text === undefined ? undefined : Number(text);
   } catch {
     return undefined; // The file does not exist outside Linux.
@@ -61,7 +61,7 @@ function firstNumber(path: string, form: RegExp): number | undefined {
 }
 
 /** Returns the resources that this process used since its start. */
-export function readSelf(): { readonly cpuNanoSeconds: number; readonly memoryBytes: number } {
+export function readProcessUsage(): { readonly cpuNanoSeconds: number; readonly memoryBytes: number } {
   const { user, system } = process.cpuUsage();
   return { cpuNanoSeconds: (user + system) * 1000, memoryBytes: process.memoryUsage.rss() };
 }

@@ -16,8 +16,10 @@ export async function mountTable(): Promise<MountEntry[]> {
   return lines.map((line) => {
     const [path = '', options = ''] = line.split(' ').slice(4);
     // Blanks and the like are written as octal numbers (proc_pid_mountinfo(5)).
-    const plain = path.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)));
-    return { path: plain, options: options.split(','), source: line.split(' - ')[1]?.split(' ')[1] };
+    const unescaped = path.replace(/\\([0-7]{3})/g, (_, octal) =>
+      String.fromCharCode(Number.parseInt(octal, 8)),
+    );
+    return { path: unescaped, options: options.split(','), source: line.split(' - ')[1]?.split(' ')[1] };
   });
 }
 
@@ -34,7 +36,7 @@ export async function lockedOptions(table: readonly MountEntry[], path: string):
     if (codeOf(error) !== 'ENOENT') throw error;
   });
   if (real === undefined) return [];
-  const above = table.filter((mount) => isWithin(real, mount.path));
-  const { options = [] } = above.sort((a, b) => a.path.length - b.path.length).at(-1) ?? {};
+  const enclosingMounts = table.filter((mount) => isWithin(real, mount.path));
+  const { options = [] } = enclosingMounts.sort((a, b) => a.path.length - b.path.length).at(-1) ?? {};
   return options.filter((option) => ['nosuid', 'nodev', 'noexec'].includes(option));
 }

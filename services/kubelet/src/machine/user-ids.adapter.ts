@@ -1,19 +1,19 @@
 import { readFileSync } from 'node:fs';
 
-let single: boolean | undefined;
+let cachedHasSingleId: boolean | undefined;
 
 /**
  * Whether this process is limited to one user id, because its user namespace has one id (user_namespaces(7)).
  * This is so in the cluster of an ordinary user without a range of ids in /etc/subuid.
  */
 export function hasSingleId(): boolean {
-  single ??= isSingle(readMap());
-  return single;
+  cachedHasSingleId ??= mapsSingleId(readMap());
+  return cachedHasSingleId;
 }
 
 /** Returns how many user ids there are here: 2^32 - 1, or fewer in a user namespace. */
-export const userIdCount = (): number => countOf(readMap());
-export const groupIdCount = (): number => countOf(readMap('gid_map'));
+export const userIdCount = (): number => mappedIdCount(readMap());
+export const groupIdCount = (): number => mappedIdCount(readMap('gid_map'));
 
 /** Returns the mappings of user and group IDs, as the kernel prints them. */
 export const idMaps = (): string[] => [readMap(), readMap('gid_map')];
@@ -24,9 +24,9 @@ export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;
 /**
  * Lines of uid_map have three numbers: the first id inside, the first id outside, and how many follow. Pure.
  */
-export const isSingle = (uidMap: string): boolean => countOf(uidMap) === 1;
+export const mapsSingleId = (uidMap: string): boolean => mappedIdCount(uidMap) === 1;
 
-function countOf(uidMap: string): number {
+function mappedIdCount(uidMap: string): number {
   const counts = uidMap
     .trim()
     .split('\n')

@@ -2,8 +2,8 @@ import { type Pod, quantityValue } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { isCritical } from '../pod/admission/priority.js';
-import type { PodUse } from '../stats/snapshot.js';
-import { total } from '../stats/snapshot.js';
+import type { PodUsage } from '../stats/snapshot.js';
+import { totalUsage } from '../stats/snapshot.js';
 
 /** Kubernetes' housekeeping interval. Each check evicts at most one pod. */
 const checkIntervalMs = 10_000;
@@ -40,23 +40,23 @@ export function parseThresholds(text: string): Threshold[] {
 
 export interface Candidate {
   readonly pod: Pod;
-  readonly use: PodUse;
+  readonly use: PodUsage;
 }
 
 /** Returns the active pods together with their resource use. */
-export function candidatesOf(pods: readonly Pod[], uses: readonly PodUse[]): Candidate[] {
+export function candidatesOf(pods: readonly Pod[], uses: readonly PodUsage[]): Candidate[] {
   return pods.flatMap((pod) => {
     const use = uses.find(({ uid }) => uid === pod.metadata.uid);
     return use === undefined || !isActive(pod) ? [] : [{ pod, use }];
   });
 }
 
-const requestOf = (pod: Pod) =>
+const memoryRequestOf = (pod: Pod) =>
   (pod.spec?.containers ?? []).reduce(
     (sum, container) => sum + quantityValue(container.resources?.requests?.memory),
     0,
   );
-const memoryOf = ({ use }: Candidate) => total(use.containers).memoryBytes;
+const memoryOf = ({ use }: Candidate) => totalUsage(use.containers).memoryBytes;
 
 /**
  * Sorts pods in the order in which they are evicted for memory: pods that use more than they requested come
@@ -64,7 +64,7 @@ const memoryOf = ({ use }: Candidate) => total(use.containers).memoryBytes;
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/).
  */
 export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
-  const excess = (candidate: Candidate) => memoryOf(candidate) - requestOf(candidate.pod);
+  const excess = (candidate: Candidate) => memoryOf(candidate) - memoryRequestOf(candidate.pod);
   const priority = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
   return candidates
     .filter(({ pod }) => !isCritical(pod))
@@ -75,8 +75,8 @@ export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
 }
 
 function isActive({ status, metadata }: Pod): boolean {
-  const over = status?.phase === 'Succeeded' || status?.phase === 'Failed';
-  return !over && metadata.deletionTimestamp === undefined;
+  const isTerminal = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  return !isTerminal && metadata.deletionTimestamp === undefined;
 }
 
 export function isEvictable(pod: Pod): boolean {
@@ -86,20 +86,20 @@ export function isEvictable(pod: Pod): boolean {
 /** The text is the same as in Kubernetes. */
 export function evictionMessage(threshold: Threshold, availableBytes: number, candidate: Candidate): string {
   const resource = threshold.signal === 'memory.available' ? 'memory' : 'ephemeral-storage';
-  const low = `The node was low on resource: ${resource}. Threshold quantity: ${threshold.text}, available: ${kibi(availableBytes)}. `;
-  if (resource !== 'memory') return low;
-  const above = (candidate.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
+  const summary = `The node was low on resource: ${resource}. Threshold quantity: ${threshold.text}, available: ${formatKi(availableBytes)}. `;
+  if (resource !== 'memory') return summary;
+  const overRequest = (candidate.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
     const used = candidate.use.containers.find((use) => use.name === name)?.memoryBytes ?? 0;
     const request = resources?.requests?.memory ?? '0';
     if (used <= quantityValue(request)) return [];
     return [
-      `Container ${name} was using ${kibi(used)}, request is ${request}, has larger consumption of memory. `,
+      `Container ${name} was using ${formatKi(used)}, request is ${request}, has larger consumption of memory. `,
     ];
   });
-  return low + above.join('');
+  return summary + overRequest.join('');
 }
 
-const kibi = (bytes: number) => `${Math.floor(bytes / 1024)}Ki`;
+const formatKi = (bytes: number) => `${Math.floor(bytes / 1024)}Ki`;
 
 export interface EvictionDependencies {
   readonly world: World;

@@ -3,13 +3,13 @@ import { controllerAttachesAnnotation } from '@kubelab/api/csi-volumes';
 import { type CallContext, type Client, Informer, isNotFound, renewNodeLease } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { type Machine, readDiskSize, readUse } from '../machine/machine.adapter.js';
+import { type Machine, readDiskSize, readMachineUsage } from '../machine/machine.adapter.js';
 import { shutdownMessages } from '../pod/status/shutdown-messages.js';
 import type { OpenRuntime } from '../runtime/open.js';
 import type { Threshold } from './eviction.js';
 import { nodeLabels } from './labels.js';
 import type { NodeTraits } from './node-flags.js';
-import { pressures } from './pressure.js';
+import { measurePressure } from './pressure.js';
 
 /** Returns the node's capacity: the whole machine, and the whole disk that holds `dataDirectory`. */
 export function capacityOf(machine: Machine, dataDirectory: string): Record<string, string> {
@@ -58,7 +58,7 @@ const shutdownDeadlineMs = 5_000;
 export class Heartbeat {
   readonly #options: HeartbeatOptions;
   readonly #node: Informer<Node>;
-  #waking = new AbortController();
+  #wakeUp = new AbortController();
   #isStopped = false;
   registered = false;
   #shuttingDown = false;
@@ -70,9 +70,9 @@ export class Heartbeat {
     this.#node = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
     this.#node.handle({
       changed: (node) => {
-        if (!this.#isAsReported(node)) this.#waking.abort();
+        if (!this.#hasExpectedReadiness(node)) this.#wakeUp.abort();
       },
-      deleted: () => this.#waking.abort(),
+      deleted: () => this.#wakeUp.abort(),
     });
   }
 
@@ -96,10 +96,10 @@ export class Heartbeat {
   stop(): void {
     this.#isStopped = true;
     this.#node.stop();
-    this.#waking.abort();
+    this.#wakeUp.abort();
   }
 
-  #isAsReported(node: Node): boolean {
+  #hasExpectedReadiness(node: Node): boolean {
     const ready = node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
     return ready !== this.#shuttingDown;
   }
@@ -108,12 +108,12 @@ export class Heartbeat {
     const { world, log } = this.#options;
     let statusAtMs = Number.NEGATIVE_INFINITY;
     while (!this.#isStopped) {
-      this.#waking = new AbortController();
+      this.#wakeUp = new AbortController();
       let delayMs = renewEveryMs;
       try {
         const node = this.#node.get(this.#options.nodeName) ?? (await this.#register());
         const nowMs = world.clock.monotonicMs();
-        if (!this.#isAsReported(node) || nowMs - statusAtMs >= statusEveryMs) {
+        if (!this.#hasExpectedReadiness(node) || nowMs - statusAtMs >= statusEveryMs) {
           await this.#reportStatus(node);
           statusAtMs = nowMs;
         }
@@ -125,7 +125,7 @@ export class Heartbeat {
         delayMs = retryMs;
       }
       // The sleep rejects if the loop is woken early, or if the heartbeat stops.
-      await world.timers.sleep(delayMs, this.#waking.signal).catch(() => undefined);
+      await world.timers.sleep(delayMs, this.#wakeUp.signal).catch(() => undefined);
     }
   }
 
@@ -154,7 +154,7 @@ export class Heartbeat {
     const { world, client, nodeName, nodeIp, nodeIpv6, kubeletPort, machine, capacity } = this.#options;
     const now = timestamp(world.clock.nowMs());
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
-    const measured = await pressures(world, { dataDirectory, use: readUse(), thresholds });
+    const measured = await measurePressure(world, { dataDirectory, use: readMachineUsage(), thresholds });
     const condition = (type: string, status: string, reason: string, message: string) => {
       const known = node.status?.conditions?.find((existing) => existing.type === type);
       const since = known?.status === status ? (known.lastTransitionTime ?? now) : now;

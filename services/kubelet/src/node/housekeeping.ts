@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { diskUse } from '../machine/disk-use.adapter.js';
-import { readUse } from '../machine/machine.adapter.js';
+import { readMachineUsage } from '../machine/machine.adapter.js';
 import type { PodSyncLoop } from '../pod/sync-loop.js';
 import { emptyDirOf } from '../pod/volumes/empty-dir.adapter.js';
 import type { LocalRuntime } from '../runtime/by-handler.js';
@@ -11,8 +11,8 @@ import type { StatsCollector } from '../stats/collector.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import { candidatesOf, EvictionManager, type Threshold } from './eviction.js';
 import { ImageCollector, type ImageGcThresholds } from './image-gc.js';
-import { LocalStorageManager, type LocalUse } from './local-storage.js';
-import { freeDisk } from './pressure.js';
+import { LocalStorageManager, type LocalStorageUsage } from './local-storage.js';
+import { freeDiskBytes } from './pressure.js';
 
 /** The longest time for which a container may exceed its memory limit, or its log may lack a writer. */
 const checkIntervalMs = 1_000;
@@ -44,13 +44,13 @@ export class Housekeeping {
   constructor(dependencies: HousekeepingDependencies) {
     const { world, log, pods, runtime } = dependencies;
     this.#dependencies = dependencies;
-    this.#eviction = evictionOf(dependencies);
+    this.#eviction = createEvictionManager(dependencies);
     this.#images = new ImageCollector(dependencies);
     this.#localStorage = new LocalStorageManager({
       world,
       log,
       pods: () => pods.pods(),
-      measure: (pod) => localUse(world, runtime, pod),
+      measure: (pod) => measureLocalStorage(world, runtime, pod),
       evict: (pod, { message, signal }) => {
         dependencies.metrics.evictions.add({ eviction_signal: signal });
         pods.manager.evict(pod, message);
@@ -67,7 +67,7 @@ export class Housekeeping {
       world.timers.setInterval(() => {
         if (this.#isChecking) return; // On a busy machine a check may take longer than the interval.
         this.#isChecking = true;
-        Promise.all([runtime.endOverMemoryLimit?.(), runtime.ensureLogWriter?.()])
+        Promise.all([runtime.enforceMemoryLimits?.(), runtime.ensureLogWriter?.()])
           .catch((error: unknown) =>
             log.error({ error }, 'memory limits or logs could not be checked; will retry'),
           )
@@ -87,7 +87,11 @@ export class Housekeeping {
 }
 
 /** Measures the folder of the pod's sandbox, which holds all files of the pod. */
-async function localUse(world: World, runtime: ContainerRuntime, pod: Pod): Promise<LocalUse> {
+async function measureLocalStorage(
+  world: World,
+  runtime: ContainerRuntime,
+  pod: Pod,
+): Promise<LocalStorageUsage> {
   const { uid } = pod.metadata;
   const sandbox = (await runtime.ListPodSandbox()).find((listed) => listed.uid === uid);
   const volumes = new Map<string, number>();
@@ -104,14 +108,16 @@ async function localUse(world: World, runtime: ContainerRuntime, pod: Pod): Prom
   return { volumes, containers, total: await diskUse(sandbox.directory) };
 }
 
-function evictionOf(dependencies: HousekeepingDependencies): EvictionManager {
+function createEvictionManager(dependencies: HousekeepingDependencies): EvictionManager {
   const { world, log, thresholds, dataDirectory, pods, stats, metrics } = dependencies;
   return new EvictionManager({
     world,
     log,
     thresholds,
     available: async (signal) =>
-      signal === 'memory.available' ? readUse().availableMemoryBytes : freeDisk(world, dataDirectory),
+      signal === 'memory.available'
+        ? readMachineUsage().availableMemoryBytes
+        : freeDiskBytes(world, dataDirectory),
     candidates: async () => candidatesOf(pods.pods(), (await stats.snapshot()).pods),
     evict: (pod, message, signal) => {
       metrics.evictions.add({ eviction_signal: signal });

@@ -7,7 +7,7 @@ import { isEvictable } from './eviction.js';
 const checkIntervalMs = 10_000;
 
 /** The bytes that a pod uses on the node's disk. */
-export interface LocalUse {
+export interface LocalStorageUsage {
   readonly volumes: ReadonlyMap<string, number>;
   /** Logs and other files in the container's folder. */
   readonly containers: ReadonlyMap<string, number>;
@@ -21,14 +21,14 @@ export function hasLocalLimits({ spec }: Pod): boolean {
   return limited || spec === undefined || podResources(spec, 'limits')['ephemeral-storage'] !== undefined;
 }
 
-export interface LocalProblem {
+export interface ExceededLimit {
   /** The signal's name in Kubernetes' metrics. */
   readonly signal: 'emptydirfs.limit' | 'ephemeralpodfs.limit' | 'ephemeralcontainerfs.limit';
   readonly message: string;
 }
 
 /** Returns the limit that the pod exceeds, with Kubernetes' text, or undefined if it keeps to all limits. */
-export function localStorageProblem({ spec }: Pod, use: LocalUse): LocalProblem | undefined {
+export function localStorageProblem({ spec }: Pod, use: LocalStorageUsage): ExceededLimit | undefined {
   for (const { name, emptyDir } of spec?.volumes ?? []) {
     const limit = quantityValue(emptyDir?.sizeLimit);
     if (limit > 0 && (use.volumes.get(name) ?? 0) > limit)
@@ -37,11 +37,11 @@ export function localStorageProblem({ spec }: Pod, use: LocalUse): LocalProblem 
         message: `Usage of EmptyDir volume "${name}" exceeds the limit "${emptyDir?.sizeLimit}". `,
       };
   }
-  const whole = spec === undefined ? undefined : podResources(spec, 'limits')['ephemeral-storage'];
-  if (whole !== undefined && use.total > quantityValue(whole))
+  const podLimit = spec === undefined ? undefined : podResources(spec, 'limits')['ephemeral-storage'];
+  if (podLimit !== undefined && use.total > quantityValue(podLimit))
     return {
       signal: 'ephemeralpodfs.limit',
-      message: `Pod ephemeral local storage usage exceeds the total limit of containers ${whole}. `,
+      message: `Pod ephemeral local storage usage exceeds the total limit of containers ${podLimit}. `,
     };
   for (const { name, resources } of spec?.containers ?? []) {
     const limit = resources?.limits?.['ephemeral-storage'];
@@ -58,8 +58,8 @@ export interface LocalStorageDependencies {
   readonly world: World;
   readonly log: Logger;
   readonly pods: () => readonly Pod[];
-  readonly measure: (pod: Pod) => Promise<LocalUse>;
-  readonly evict: (pod: Pod, problem: LocalProblem) => void;
+  readonly measure: (pod: Pod) => Promise<LocalStorageUsage>;
+  readonly evict: (pod: Pod, problem: ExceededLimit) => void;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { DiskError, type World } from '@kubelab/world';
-import type { MachineUse } from '../machine/machine.adapter.js';
+import type { MachineUsage } from '../machine/machine.adapter.js';
 import type { Signal, Threshold } from './eviction.js';
 
 const processesShareMax = 0.9;
@@ -12,18 +12,18 @@ export interface Pressure {
 }
 
 /** Measures the node's pressure conditions. */
-export async function pressures(
+export async function measurePressure(
   world: World,
   dependencies: {
     readonly dataDirectory: string;
-    readonly use: MachineUse;
+    readonly use: MachineUsage;
     readonly thresholds: readonly Threshold[];
   },
 ): Promise<Pressure[]> {
   const { availableMemoryBytes, processes, processesMax } = dependencies.use;
   const minimum = (signal: Signal) =>
     dependencies.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
-  const freeBytes = await freeDisk(world, dependencies.dataDirectory);
+  const freeBytes = await freeDiskBytes(world, dependencies.dataDirectory);
   const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
     pressure('MemoryPressure', availableMemoryBytes < minimum('memory.available')),
@@ -32,7 +32,7 @@ export async function pressures(
   ];
 }
 
-export async function freeDisk(world: World, directory: string): Promise<number | undefined> {
+export async function freeDiskBytes(world: World, directory: string): Promise<number | undefined> {
   try {
     return await world.disk.freeBytes(directory);
   } catch (error) {
@@ -57,11 +57,11 @@ const texts = {
   },
 };
 
-function pressure(type: Pressure['type'], holds: boolean | undefined): Pressure {
-  if (holds === undefined) {
+function pressure(type: Pressure['type'], isUnderPressure: boolean | undefined): Pressure {
+  if (isUnderPressure === undefined) {
     const reason = `Kubelet${type.replace('Pressure', '')}NotMeasured`;
     return { type, status: 'Unknown', reason, message: 'kubelet cannot measure it here' };
   }
-  const status = holds ? 'True' : 'False';
+  const status = isUnderPressure ? 'True' : 'False';
   return { type, status, ...texts[type][status] };
 }

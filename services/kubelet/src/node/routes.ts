@@ -78,7 +78,7 @@ export class NodeRoutes {
 
   async #findLost(): Promise<void> {
     const known = [...this.#installed];
-    const present = routesIn((await readText(this.#options.world, '/proc/net/route')) ?? '');
+    const present = parseRoutes((await readText(this.#options.world, '/proc/net/route')) ?? '');
     for (const [name, { cidr, via }] of known) {
       if (present.some((route) => route.cidr === cidr && route.via === via)) continue;
       this.#lost.add(name);
@@ -110,7 +110,7 @@ export class NodeRoutes {
 }
 
 /** Parses /proc/net/route, in which 10.244.2.0 is `0002F40A` on little-endian CPUs. */
-function routesIn(table: string): Route[] {
+function parseRoutes(table: string): Route[] {
   const bytesOf = (hex = '') => [...Buffer.from(hex, 'hex')].reverse();
   return table.split('\n').map((line) => {
     const [, destination, gateway, , , , , mask] = line.split('\t');

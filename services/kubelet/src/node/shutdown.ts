@@ -26,7 +26,7 @@ export interface NodeShutdownDependencies extends ShutdownPeriods {
 }
 
 const isCritical = ({ spec }: Pod) => (spec?.priority ?? 0) >= criticalPriority;
-const isOver = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+const isTerminal = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /**
  * Graceful node shutdown (KEP-2000): the node first reports that it is not ready, then terminates its pods,
@@ -58,21 +58,21 @@ export class NodeShutdown {
     this.#hasStarted = true;
     this.#dependencies.log.info({ allMs, criticalMs }, 'the node is shutting down');
     await this.#dependencies.reportNotReady();
-    await this.#endGroup((pod) => !isCritical(pod), Math.max(0, allMs - criticalMs));
-    await this.#endGroup(isCritical, criticalMs);
+    await this.#terminateGroup((pod) => !isCritical(pod), Math.max(0, allMs - criticalMs));
+    await this.#terminateGroup(isCritical, criticalMs);
   }
 
-  async #endGroup(of: (pod: Pod) => boolean, periodMs: number): Promise<void> {
+  async #terminateGroup(isInGroup: (pod: Pod) => boolean, periodMs: number): Promise<void> {
     const { world, pods, end, running } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + periodMs;
-    for (const pod of pods()) if (of(pod) && !isOver(pod)) end(pod, periodMs);
+    for (const pod of pods()) if (isInGroup(pod) && !isTerminal(pod)) end(pod, periodMs);
     while (world.clock.monotonicMs() < deadlineMs) {
-      const left = await Promise.all(
+      const stillRunning = await Promise.all(
         pods()
-          .filter(of)
-          .map(async (pod) => !isOver(pod) || (await running(pod)) > 0),
+          .filter(isInGroup)
+          .map(async (pod) => !isTerminal(pod) || (await running(pod)) > 0),
       );
-      if (!left.includes(true)) return;
+      if (!stillRunning.includes(true)) return;
       await world.timers.sleep(Math.min(checkEveryMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
     }
   }

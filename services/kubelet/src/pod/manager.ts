@@ -22,7 +22,7 @@ import { linuxSandbox } from './containers/linux-config.js';
 import { roundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
-import { isOver, type MountedVolumes, type PodMemory, reportedContainers } from './memory.js';
+import { isTerminal, type MountedVolumes, type PodMemory, reportedContainers } from './memory.js';
 import { planPod } from './plan.js';
 import { followTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
@@ -33,14 +33,14 @@ import { runtimeHandlerOf } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { envSources } from './sources/sources.js';
 import { activeMsLeft, graceMsOf, withUsedVolumes } from './spec.js';
-import { Starts } from './starts.js';
+import { PendingOperations } from './starts.js';
 import { StatusReporter, viewsOf } from './status/report.js';
 import { listRuns, type Runs } from './status/runs.js';
 import { shutdownMessages } from './status/shutdown-messages.js';
 import { isOwnWrite } from './status/written-status.js';
 import { type CsiVolumes, VolumePending } from './volumes/csi-contract.js';
 import { hasMemoryVolumes, removeMemoryVolumes } from './volumes/empty-dir.adapter.js';
-import { requestVolumeSources } from './volumes/volume-sources.js';
+import { prefetchVolumeSources } from './volumes/volume-sources.js';
 import { readVolumeText } from './volumes/volume-text.adapter.js';
 import { hasLiveVolumes, setUpVolumes } from './volumes/volumes.js';
 
@@ -90,7 +90,7 @@ export class PodManager {
   readonly #allocations: Allocations;
   readonly #admission: Admission;
   readonly #stopper: PodStopper;
-  readonly #starts = new Starts();
+  readonly #starts = new PendingOperations();
   readonly #reporter: StatusReporter;
   readonly #containers: ContainerManager;
 
@@ -129,14 +129,15 @@ export class PodManager {
     const sandboxes = (await runtime.ListPodSandbox()).filter(
       (listed) => `${listed.namespace}/${listed.name}` === key,
     );
-    for (const sandbox of sandboxes) if (sandbox.uid !== pod?.metadata.uid) await this.#takeDown(sandbox);
+    for (const sandbox of sandboxes)
+      if (sandbox.uid !== pod?.metadata.uid) await this.#removeSandbox(sandbox);
     await csi?.tearDown(key, pod?.metadata.uid);
     if (pod?.metadata.uid === undefined) return undefined;
     const memory = this.#memoryOf(pod);
     followTrace(memory, context.trace, pod, this.#options.world.clock.monotonicMs());
     const sandbox = sandboxes.find(({ uid }) => uid === pod.metadata.uid);
-    if (pod.metadata.deletionTimestamp !== undefined) return this.#end(pod, memory, sandbox);
-    if (isOver(pod, memory)) {
+    if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, memory, sandbox);
+    if (isTerminal(pod, memory)) {
       this.#allocations.release(pod.metadata.uid);
       memory.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
@@ -149,7 +150,7 @@ export class PodManager {
     if (memory.failed?.graceMs !== undefined)
       return this.#fail(pod, memory, sandbox, Math.min(memory.failed.graceMs, graceMsOf(pod)));
     if (leftMs <= 0 && sandbox !== undefined) return this.#expire(pod, memory, sandbox);
-    const next = await this.#run(this.#allocations.take(pod), memory, sandbox);
+    const next = await this.#syncPod(this.#allocations.take(pod), memory, sandbox);
     if (leftMs === Number.POSITIVE_INFINITY) return next;
     return { requeueAfterMs: Math.max(1, Math.min(leftMs, next?.requeueAfterMs ?? leftMs)) };
   }
@@ -177,7 +178,7 @@ export class PodManager {
    * eviction).
    */
   evict(pod: Pod, message: string): void {
-    this.#giveUp(pod, { reason: 'Evicted', message, graceMs: 0 });
+    this.#markFailed(pod, { reason: 'Evicted', message, graceMs: 0 });
   }
 
   /**
@@ -185,10 +186,10 @@ export class PodManager {
    * shorter of `graceMs` and its own grace period.
    */
   shutDown(pod: Pod, graceMs: number): void {
-    this.#giveUp(pod, { reason: 'Terminated', message: shutdownMessages.terminated, graceMs });
+    this.#markFailed(pod, { reason: 'Terminated', message: shutdownMessages.terminated, graceMs });
   }
 
-  #giveUp(pod: Pod, failed: NonNullable<PodMemory['failed']>): void {
+  #markFailed(pod: Pod, failed: NonNullable<PodMemory['failed']>): void {
     const memory = this.#memoryOf(pod);
     if (memory.failed !== undefined) return;
     memory.failed = failed;
@@ -219,7 +220,7 @@ export class PodManager {
     return memory;
   }
 
-  async #takeDown(sandbox: PodSandbox): Promise<void> {
+  async #removeSandbox(sandbox: PodSandbox): Promise<void> {
     const { world, runtime } = this.#options;
     // Remove the sandbox last. If the kubelet is killed in between, the next one needs it to find the mounts.
     if (hasDisk(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
@@ -258,7 +259,7 @@ export class PodManager {
    * Creates the sandbox and the volumes if they do not exist, performs the plan for the containers, and
    * reports the status.
    */
-  async #run(
+  async #syncPod(
     pod: Pod,
     memory: PodMemory,
     known: PodSandbox | undefined,
@@ -267,7 +268,11 @@ export class PodManager {
     const { name, namespace = 'default', uid = '' } = pod.metadata;
     let sandbox: PodSandbox;
     if (known === undefined && this.#options.simulatedVolumes === undefined)
-      requestVolumeSources(withUsedVolumes(pod), { objects: this.#objects, tokens: this.#tokens, ...memory });
+      prefetchVolumeSources(withUsedVolumes(pod), {
+        objects: this.#objects,
+        tokens: this.#tokens,
+        ...memory,
+      });
     try {
       const hostNetwork = pod.spec?.hostNetwork === true;
       const { annotations = {} } = pod.metadata;
@@ -291,7 +296,7 @@ export class PodManager {
       await this.#reporter.report(pod, memory, sandbox);
       return { requeueAfterMs: unmetRetryMs };
     }
-    const waitMs = await this.#advance({ pod, memory, sandbox, volumes: volumes.directories });
+    const waitMs = await this.#syncContainers({ pod, memory, sandbox, volumes: volumes.directories });
     const reportMs = await this.#reporter.reportWithoutBlocking(pod, memory, sandbox);
     const refreshMs = Math.max(0, volumes.dueMs - this.#options.world.clock.monotonicMs());
     const requeueAfterMs = Math.min(waitMs, refreshMs, reportMs);
@@ -305,7 +310,7 @@ export class PodManager {
   }
 
   /** Performs the plan for the pod's containers. Returns the delay until the next check. */
-  async #advance(prepared: PreparedPod): Promise<number> {
+  async #syncContainers(prepared: PreparedPod): Promise<number> {
     const { pod, memory, sandbox } = prepared;
     const runs = await this.#enterRound(prepared);
     let waitMs = Number.POSITIVE_INFINITY;
@@ -366,7 +371,7 @@ export class PodManager {
    * Stops the containers (SIGTERM, grace period, SIGKILL), reports the last
    * status, then deletes the Pod object.
    */
-  async #end(pod: Pod, memory: PodMemory, sandbox: PodSandbox | undefined): Promise<undefined> {
+  async #terminate(pod: Pod, memory: PodMemory, sandbox: PodSandbox | undefined): Promise<undefined> {
     const { runtime, client } = this.#options;
     const { namespace, name, uid } = pod.metadata;
     if (sandbox !== undefined) {
@@ -391,7 +396,7 @@ export class PodManager {
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
-    if (sandbox !== undefined) await this.#takeDown(sandbox);
+    if (sandbox !== undefined) await this.#removeSandbox(sandbox);
     this.#forget(uid ?? '');
     return undefined;
   }

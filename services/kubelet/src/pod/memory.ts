@@ -5,7 +5,7 @@ import type { Image } from '../runtime/process/images.js';
 import type { PodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
 import type { LastKnownSources } from './sources/last-known.js';
-import { containersOf, isFromFile } from './spec.js';
+import { containersOf, isStaticPod } from './spec.js';
 
 /** State that the kubelet keeps about a pod between reconciliations. It is lost when the kubelet restarts. */
 export interface PodMemory extends PodTrace {
@@ -102,10 +102,10 @@ export interface ContainerMemory {
  * Whether the pod has terminated permanently. Exception: a static pod that terminated because its node shut
  * down runs again with the next kubelet.
  */
-export function isOver({ status, metadata }: Pod, memory: PodMemory): boolean {
+export function isTerminal({ status, metadata }: Pod, memory: PodMemory): boolean {
   const { phase, reason } = status ?? {};
   if (phase !== 'Succeeded' && phase !== 'Failed') return false;
-  return !(isFromFile({ metadata }) && reason === 'Terminated' && memory.failed === undefined);
+  return !(isStaticPod({ metadata }) && reason === 'Terminated' && memory.failed === undefined);
 }
 
 /** Reads the verdicts of probes from the status, so that a restart of the kubelet makes no pod unready. */

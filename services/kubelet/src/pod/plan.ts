@@ -37,21 +37,21 @@ export function planPod(
 ): PodAction[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
-  const ofRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
-  const plan = (all: readonly Container[], valid: typeof views = ofRound) =>
+  const viewsInRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
+  const plan = (all: readonly Container[], valid: typeof views = viewsInRound) =>
     all.flatMap((container) =>
       valid.has(container.name)
         ? planContainer(pod, container, runsOf(container))
-        : startOver(container, runsOf(container)),
+        : planFreshStart(container, runsOf(container)),
     );
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
   const ephemeral = plan(ephemeralContainers);
   const isComplete = containers.every((container) =>
-    hasExited(pod, container, ofRound.get(container.name)?.runs[0]),
+    isFinished(pod, container, viewsInRound.get(container.name)?.runs[0]),
   );
   // A new sandbox runs all init containers again, unless no regular container will start in it.
   const skipsReinit = isComplete || pod.spec?.restartPolicy === 'Never';
-  const current = skipsReinit ? ofRound : withoutEarlierSandboxes(ofRound, sandboxAttempt);
+  const current = skipsReinit ? viewsInRound : withoutEarlierSandboxes(viewsInRound, sandboxAttempt);
   const next = unfinishedInitContainer(pod, current);
   if (next !== undefined) {
     const earlier = initContainers.slice(0, initContainers.indexOf(next));
@@ -74,7 +74,7 @@ function withoutEarlierSandboxes(
 }
 
 /** Ignores the restart policy. Only the container that has restarted all others has a back-off. */
-function startOver(container: Container, runs: readonly ContainerStatus[]): PodAction[] {
+function planFreshStart(container: Container, runs: readonly ContainerStatus[]): PodAction[] {
   const [run] = runs;
   const cause = run !== undefined && restartsAll(container, run) ? { after: run } : {};
   return [
@@ -91,7 +91,7 @@ function planContainer(pod: Pod, container: Container, runs: readonly ContainerS
   // The previous kubelet created the container, but exited before it could start it.
   if (run.state === 'CONTAINER_CREATED')
     return [...removals, { do: 'start', container, attempt: run.attempt }];
-  if (hasExited(pod, container, run)) return [...removals, { do: 'finish', container, run }];
+  if (isFinished(pod, container, run)) return [...removals, { do: 'finish', container, run }];
   return [...removals, { do: 'start', container, attempt: run.attempt + 1, after: run }];
 }
 
@@ -99,6 +99,6 @@ const removalsOf = (container: Container, runs: readonly ContainerStatus[]): Pod
   runs.slice(retainedRuns).map((run) => ({ do: 'remove', container, run }));
 
 /** Whether the container has exited and is not restarted. */
-function hasExited(pod: Pod, container: Container, run: ContainerStatus | undefined): boolean {
+function isFinished(pod: Pod, container: Container, run: ContainerStatus | undefined): boolean {
   return run?.state === 'CONTAINER_EXITED' && !restarts(pod, container, run);
 }

@@ -4,7 +4,7 @@ import { redactOutput } from '@kubelab/telemetry/redaction';
 import { messageOf } from '@kubelab/world/helpers';
 
 /** While a pod is not ready, its changes are attributed to the latest write for this long. */
-const followedMs = 600_000;
+const traceLifetimeMs = 600_000;
 
 export interface PodTrace {
   /**
@@ -21,7 +21,7 @@ export interface PodTrace {
 export function followTrace(memory: PodTrace, trace: Traceparent | undefined, pod: Pod, nowMs: number): void {
   if (trace !== undefined) {
     memory.trace = trace;
-    memory.traceUntilMs = nowMs + followedMs;
+    memory.traceUntilMs = nowMs + traceLifetimeMs;
     return;
   }
   const isReady = pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');

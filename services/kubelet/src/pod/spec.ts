@@ -2,7 +2,7 @@ import type { Container, NodeRuntimeHandler, Pod, Volume, VolumeMount } from '@k
 import type { Mount } from '../runtime/cri.js';
 import { ConfigError, expandVariables, variablesIn } from './sources/env.js';
 
-export function isFromFile({ metadata }: Pick<Pod, 'metadata'>): boolean {
+export function isStaticPod({ metadata }: Pick<Pod, 'metadata'>): boolean {
   return metadata.annotations?.['kubernetes.io/config.source'] === 'file';
 }
 
@@ -74,7 +74,7 @@ export function mountsOf(
     }
     const directory = directories.get(name);
     if (directory === undefined) return [];
-    const below = subPathOf(mount, envs);
+    const relativePath = subPathOf(mount, envs);
     const propagation = propagations[mountPropagation];
     const isRecursive =
       recursiveReadOnly === 'Enabled' ||
@@ -82,7 +82,7 @@ export function mountsOf(
     return [
       {
         containerPath: absolutePath(mountPath),
-        hostPath: below === '' ? directory : `${directory}/${below}`,
+        hostPath: relativePath === '' ? directory : `${directory}/${relativePath}`,
         ...(readOnly === true || readOnlyVolumes.has(name) ? { readonly: true } : {}),
         ...(readOnly === true && isRecursive ? { recursiveReadOnly: true } : {}),
         ...(propagation === undefined ? {} : { propagation }),
@@ -109,10 +109,10 @@ function subPathOf(
     (variable) => !Object.hasOwn(envs, variable) || envs[variable] === '',
   );
   if (missing.length > 0) throw new ConfigError(`missing value for ${missing.join(', ')}`);
-  const below = subPathExpr === '' ? subPath : expandVariables(subPathExpr, envs);
-  if (below.startsWith('/') || below.split('/').includes('..'))
-    throw new ConfigError(`subPath "${below}" of volume "${name}" points outside the volume`);
-  return below;
+  const relativePath = subPathExpr === '' ? subPath : expandVariables(subPathExpr, envs);
+  if (relativePath.startsWith('/') || relativePath.split('/').includes('..'))
+    throw new ConfigError(`subPath "${relativePath}" of volume "${name}" points outside the volume`);
+  return relativePath;
 }
 
 /** Formats whole seconds like Go's time.Duration: `10s`, `1m20s`, `5m0s`. */

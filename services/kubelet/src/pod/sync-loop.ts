@@ -74,13 +74,13 @@ export class PodSyncLoop {
   readonly #pods: Informer<Pod>;
   readonly #services: Informer<Service>;
   readonly #queue: WorkQueue;
-  readonly #static: StaticPods;
+  readonly #staticPods: StaticPods;
   readonly #nodeLogs: NodeLogs | undefined;
   #states = new Map<string, string>();
   #relisting = false;
   #listed = false;
   /** Time when each pod that does not run yet was first seen, by uid. */
-  readonly #seenMs = new Map<string, number>();
+  readonly #firstSeenMs = new Map<string, number>();
   #timer: Timer | undefined;
 
   constructor(options: PodSyncLoopOptions) {
@@ -96,8 +96,8 @@ export class PodSyncLoop {
     this.#queue = new WorkQueue(world);
     const [pods, services, queue] = [this.#pods, this.#services, this.#queue];
     const changed = (key: string) => queue.add(key);
-    this.#static = new StaticPods({ ...options, directory: options.manifestDirectory, pods, changed });
-    this.manager = new PodManager({ ...options, pods: this.#static, services, queue });
+    this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, changed });
+    this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
     // The status writes and events of the kubelet continue the trace of the write that caused them.
     this.#pods.handle({
       changed: (pod, old, trace) => {
@@ -105,7 +105,7 @@ export class PodSyncLoop {
         if (this.manager.concerns(pod, old)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {
-        this.#seenMs.delete(pod.metadata.uid ?? '');
+        this.#firstSeenMs.delete(pod.metadata.uid ?? '');
         queue.add(keyOf(pod), trace);
       },
     });
@@ -126,12 +126,12 @@ export class PodSyncLoop {
 
   /** Returns the pod `namespace/name` that the node is to run, which may be a static pod. */
   pod(key: string): Pod | undefined {
-    return this.#static.get(key);
+    return this.#staticPods.get(key);
   }
 
   /** Returns the uid under which the runtime knows a pod of the API. */
   runtimeUid(uid: string): string {
-    return this.#static.runtimeUid(uid);
+    return this.#staticPods.runtimeUid(uid);
   }
 
   /** Queues the pod `namespace/name` for reconciliation. */
@@ -144,7 +144,7 @@ export class PodSyncLoop {
     const traced = tracer === undefined ? {} : { tracer };
     this.#pods.start();
     this.#services.start();
-    this.#static.start();
+    this.#staticPods.start();
     void Promise.all([this.#pods.whenSynced(), this.#services.whenSynced()]).then(async () => {
       for (const { namespace, name } of await runtime.ListPodSandbox())
         this.#queue.add(`${namespace}/${name}`);
@@ -152,7 +152,7 @@ export class PodSyncLoop {
     // Both informers must have synced before sandboxes are removed or environments are built.
     // Static pods do not wait for them.
     const reconcile: Reconcile = async (key, context) => {
-      if (!this.synced && !this.#static.has(key)) return { requeueAfterMs: unsyncedRetryMs };
+      if (!this.synced && !this.#staticPods.has(key)) return { requeueAfterMs: unsyncedRetryMs };
       const startedMs = world.clock.monotonicMs();
       const next = await this.manager.reconcile(key, context);
       const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
@@ -171,7 +171,7 @@ export class PodSyncLoop {
     this.#queue.stop();
     this.#pods.stop();
     this.#services.stop();
-    this.#static.stop();
+    this.#staticPods.stop();
     return this.manager.close();
   }
 
@@ -195,10 +195,10 @@ export class PodSyncLoop {
         if (this.#states.get(id) !== state && key !== undefined) this.#queue.add(key);
       }
       this.#countStarts(containers);
-      const begun = [...next].filter(
+      const newlyRunning = [...next].filter(
         ([id, state]) => state === 'CONTAINER_RUNNING' && this.#states.get(id) !== state,
       );
-      if (begun.length > 0) this.#options.started?.(begun.map(([id]) => id));
+      if (newlyRunning.length > 0) this.#options.started?.(newlyRunning.map(([id]) => id));
       this.#states = next;
       this.#listed = true;
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
@@ -215,10 +215,10 @@ export class PodSyncLoop {
     const { uid = '' } = pod.metadata;
     const phase = pod.status?.phase ?? 'Pending';
     const nowMs = this.#options.world.clock.monotonicMs();
-    if (old === undefined && phase === 'Pending') this.#seenMs.set(uid, nowMs);
-    const seenMs = this.#seenMs.get(uid);
+    if (old === undefined && phase === 'Pending') this.#firstSeenMs.set(uid, nowMs);
+    const seenMs = this.#firstSeenMs.get(uid);
     if (phase === 'Pending' || seenMs === undefined) return;
-    this.#seenMs.delete(uid);
+    this.#firstSeenMs.delete(uid);
     if (phase === 'Running') this.#options.metrics?.podStart.observe({}, (nowMs - seenMs) / 1000);
   }
 
@@ -229,17 +229,17 @@ export class PodSyncLoop {
   #countStarts(containers: readonly ContainerStatus[]): void {
     const { metrics } = this.#options;
     if (metrics === undefined || !this.#listed) return;
-    const begun = [...this.#states].filter(([, state]) => state !== 'CONTAINER_CREATED');
-    const pods = new Set(begun.map(([id]) => id.slice(0, id.indexOf('_'))));
+    const alreadyStarted = [...this.#states].filter(([, state]) => state !== 'CONTAINER_CREATED');
+    const pods = new Set(alreadyStarted.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
       const known = this.#states.get(id);
       if (state === 'CONTAINER_CREATED' || (known !== undefined && known !== 'CONTAINER_CREATED')) continue;
       const spec = this.#pods.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
-      const isOf = (list: readonly { readonly name: string }[] | undefined) =>
+      const isListedIn = (list: readonly { readonly name: string }[] | undefined) =>
         (list ?? []).some((container) => container.name === name);
-      const type = isOf(spec?.initContainers)
+      const type = isListedIn(spec?.initContainers)
         ? 'init_container'
-        : isOf(spec?.ephemeralContainers)
+        : isListedIn(spec?.ephemeralContainers)
           ? 'ephemeral_container'
           : 'container';
       metrics.startedContainers.add({ container_type: type });

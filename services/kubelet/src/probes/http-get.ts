@@ -15,7 +15,7 @@ export function httpGetOnce(
     isSecure: scheme === 'HTTPS',
     host: host || from.podIp,
     port: portOf(from.container, port),
-    path: escaped(path.startsWith('/') ? path : `/${path}`),
+    path: escapePath(path.startsWith('/') ? path : `/${path}`),
     headers: { 'User-Agent': from.agent, Accept: '*/*', ...probeHeaders },
   };
   return client.http(target, timeoutMs);
@@ -25,6 +25,6 @@ export function httpGetOnce(
  * Percent-encodes characters that a request line cannot contain, like Go's URLs.
  * Encoded characters stay as they are.
  */
-function escaped(path: string): string {
+function escapePath(path: string): string {
   return path.replace(/[^\x21-\x7e]+/gu, encodeURIComponent);
 }

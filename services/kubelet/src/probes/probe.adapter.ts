@@ -57,15 +57,15 @@ export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<
 
 async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<ProbeResult> {
   const scheme = target.isSecure ? 'https' : 'http';
-  const start = `${scheme}://${hostOf(target.host)}:${target.port}`;
-  const fail = (where: string, why: string) => ({ ok: false, output: `Get "${where}": ${why}` });
-  if (!URL.canParse(start)) return fail(`${start}${target.path}`, 'invalid host or port');
-  const first = new URL(start);
+  const origin = `${scheme}://${hostOf(target.host)}:${target.port}`;
+  const fail = (requestUrl: string, why: string) => ({ ok: false, output: `Get "${requestUrl}": ${why}` });
+  if (!URL.canParse(origin)) return fail(`${origin}${target.path}`, 'invalid host or port');
+  const first = new URL(origin);
   let url = first;
   let path = target.path;
   for (let redirects = 0; ; redirects += 1) {
     const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
-    const where = `${url.protocol}//${url.hostname}:${port}${path}`;
+    const requestUrl = `${url.protocol}//${url.hostname}:${port}${path}`;
     try {
       const { code, location } = await getOnce(url, {
         path,
@@ -74,17 +74,20 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
         signal,
       });
       const isRedirect = code >= 300 && code < 400 && location !== undefined;
-      const next = isRedirect && URL.canParse(location, where) ? new URL(location, where) : undefined;
+      const next =
+        isRedirect && URL.canParse(location, requestUrl) ? new URL(location, requestUrl) : undefined;
       if (next?.hostname !== first.hostname || !/^https?:$/.test(next.protocol)) {
         const ok = code >= 200 && code < 400;
         return { ok, answered: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }
-      if (redirects + 1 === redirectsMax) return fail(where, `stopped after ${redirectsMax} redirects`);
+      if (redirects + 1 === redirectsMax) return fail(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [next, `${next.pathname}${next.search}`];
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-      const why = signal.aborted ? 'context deadline exceeded' : dialText({ host: target.host, port }, error);
-      return { ...fail(where, why), refused: isRefused(error) };
+      const why = signal.aborted
+        ? 'context deadline exceeded'
+        : dialErrorText({ host: target.host, port }, error);
+      return { ...fail(requestUrl, why), refused: isRefused(error) };
     }
   }
 }
@@ -127,7 +130,7 @@ function getOnce(
 const isRefused = (error: Error) => codeOf(error) === 'ECONNREFUSED';
 
 /** Describes a refused connection with the text that Kubernetes' users know. */
-function dialText(target: { host: string; port: number }, error: Error): string {
+function dialErrorText(target: { host: string; port: number }, error: Error): string {
   if (!isRefused(error)) return error.message;
   return `dial tcp ${target.host}:${target.port}: connect: connection refused`;
 }
@@ -147,7 +150,7 @@ export function tcpProbe(
       done({ ok: false, output: `dial tcp ${target.host}:${target.port}: i/o timeout` }),
     );
     socket.on('error', (error) =>
-      done({ ok: false, output: dialText(target, error), refused: isRefused(error) }),
+      done({ ok: false, output: dialErrorText(target, error), refused: isRefused(error) }),
     );
     socket.on('connect', () => done({ ok: true, output: '' }));
   });

@@ -18,7 +18,7 @@ import type { SocketSource } from './socket-sources.js';
 /** A local runtime, with the checks that the kubelet calls every second. */
 export type LocalRuntime = ContainerRuntime & {
   /** Only for runtimes without a kernel that enforces memory limits. */
-  readonly endOverMemoryLimit?: () => Promise<void>;
+  readonly enforceMemoryLimits?: () => Promise<void>;
   readonly ensureLogWriter?: () => Promise<void>;
 };
 
@@ -30,7 +30,7 @@ export class RuntimeByHandler implements LocalRuntime {
   readonly #handlers: ReadonlyMap<string, LocalRuntime>;
   readonly #runtimes: readonly LocalRuntime[];
   /** The runtime of each sandbox, by its id. */
-  readonly #owners = new Map<string, LocalRuntime>();
+  readonly #bySandbox = new Map<string, LocalRuntime>();
   readonly PullProgress?: NonNullable<ContainerRuntime['PullProgress']>;
   readonly CollectImages?: NonNullable<ContainerRuntime['CollectImages']>;
 
@@ -38,21 +38,21 @@ export class RuntimeByHandler implements LocalRuntime {
     this.#handlers = handlers;
     this.#runtimes = [...new Set(handlers.values())];
     // Only the default runtime may have images from registries.
-    const main = this.#handler();
+    const main = this.#runtimeOfHandler();
     if (main.PullProgress !== undefined) this.PullProgress = main.PullProgress.bind(main);
     if (main.CollectImages !== undefined) this.CollectImages = main.CollectImages.bind(main);
   }
 
   /** Finds the sandboxes that these runtimes already have. */
   static async open(handlers: ReadonlyMap<string, LocalRuntime>): Promise<RuntimeByHandler> {
-    const all = new RuntimeByHandler(handlers);
-    for (const runtime of all.#runtimes)
-      for (const { id } of await runtime.ListPodSandbox()) all.#owners.set(id, runtime);
-    return all;
+    const router = new RuntimeByHandler(handlers);
+    for (const runtime of router.#runtimes)
+      for (const { id } of await runtime.ListPodSandbox()) router.#bySandbox.set(id, runtime);
+    return router;
   }
 
   /** Throws RuntimeError with containerd's text, which users of Kubernetes see in the pod's event. */
-  #handler(name = ''): LocalRuntime {
+  #runtimeOfHandler(name = ''): LocalRuntime {
     const runtime = this.#handlers.get(name);
     if (runtime !== undefined) return runtime;
     const why = `failed to get sandbox runtime: no runtime for "${name}" is configured`;
@@ -60,63 +60,63 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   /** Falls back to the default runtime for unknown sandboxes. */
-  #sandboxOwner(podSandboxId: string): LocalRuntime {
-    return this.#owners.get(podSandboxId) ?? this.#handler();
+  #runtimeOfSandbox(podSandboxId: string): LocalRuntime {
+    return this.#bySandbox.get(podSandboxId) ?? this.#runtimeOfHandler();
   }
 
   /** A container's id begins with that of its sandbox. */
-  #containerOwner(containerId: string): LocalRuntime {
-    return this.#sandboxOwner(containerId.slice(0, containerId.indexOf('_')));
+  #runtimeOfContainer(containerId: string): LocalRuntime {
+    return this.#runtimeOfSandbox(containerId.slice(0, containerId.indexOf('_')));
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-    const runtime = this.#owners.get(config.uid) ?? this.#handler(config.runtimeHandler);
-    this.#owners.set(config.uid, runtime);
+    const runtime = this.#bySandbox.get(config.uid) ?? this.#runtimeOfHandler(config.runtimeHandler);
+    this.#bySandbox.set(config.uid, runtime);
     try {
       return await runtime.RunPodSandbox(config);
     } catch (error) {
       // A failed start may leave a sandbox, which this runtime has to remove.
       const left = await runtime.ListPodSandbox();
-      if (!left.some(({ id }) => id === config.uid)) this.#owners.delete(config.uid);
+      if (!left.some(({ id }) => id === config.uid)) this.#bySandbox.delete(config.uid);
       throw error;
     }
   }
 
   StopPodSandbox(podSandboxId: string): Promise<void> {
-    return this.#sandboxOwner(podSandboxId).StopPodSandbox(podSandboxId);
+    return this.#runtimeOfSandbox(podSandboxId).StopPodSandbox(podSandboxId);
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
-    await this.#sandboxOwner(podSandboxId).RemovePodSandbox(podSandboxId);
-    this.#owners.delete(podSandboxId);
+    await this.#runtimeOfSandbox(podSandboxId).RemovePodSandbox(podSandboxId);
+    this.#bySandbox.delete(podSandboxId);
   }
 
   ListPodSandbox(): Promise<PodSandbox[]> {
-    return this.#all((runtime) => runtime.ListPodSandbox());
+    return this.#listFromAll((runtime) => runtime.ListPodSandbox());
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    return this.#sandboxOwner(podSandboxId).CreateContainer(podSandboxId, config);
+    return this.#runtimeOfSandbox(podSandboxId).CreateContainer(podSandboxId, config);
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#containerOwner(containerId).StartContainer(containerId);
+    return this.#runtimeOfContainer(containerId).StartContainer(containerId);
   }
 
   StopContainer(containerId: string, timeoutMs: number): Promise<void> {
-    return this.#containerOwner(containerId).StopContainer(containerId, timeoutMs);
+    return this.#runtimeOfContainer(containerId).StopContainer(containerId, timeoutMs);
   }
 
   RemoveContainer(containerId: string): Promise<void> {
-    return this.#containerOwner(containerId).RemoveContainer(containerId);
+    return this.#runtimeOfContainer(containerId).RemoveContainer(containerId);
   }
 
   UnenforcedPodLimits(podSandboxId: string): readonly string[] {
-    return this.#sandboxOwner(podSandboxId).UnenforcedPodLimits?.(podSandboxId) ?? [];
+    return this.#runtimeOfSandbox(podSandboxId).UnenforcedPodLimits?.(podSandboxId) ?? [];
   }
 
   MissingCapabilities(containerId: string): readonly string[] {
-    return this.#containerOwner(containerId).MissingCapabilities?.(containerId) ?? [];
+    return this.#runtimeOfContainer(containerId).MissingCapabilities?.(containerId) ?? [];
   }
 
   async UpdateContainerResources(
@@ -124,29 +124,33 @@ export class RuntimeByHandler implements LocalRuntime {
     resources: LinuxContainerResources,
     podResources?: LinuxContainerResources,
   ): Promise<void> {
-    await this.#containerOwner(containerId).UpdateContainerResources?.(containerId, resources, podResources);
+    await this.#runtimeOfContainer(containerId).UpdateContainerResources?.(
+      containerId,
+      resources,
+      podResources,
+    );
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
     return podSandboxId === undefined
-      ? this.#all((runtime) => runtime.ListContainers())
-      : this.#sandboxOwner(podSandboxId).ListContainers(podSandboxId);
+      ? this.#listFromAll((runtime) => runtime.ListContainers())
+      : this.#runtimeOfSandbox(podSandboxId).ListContainers(podSandboxId);
   }
 
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]> {
-    return this.#all((runtime) => runtime.ListContainerStats(request));
+    return this.#listFromAll((runtime) => runtime.ListContainerStats(request));
   }
 
   ListPodSandboxStats(): Promise<PodSandboxStats[]> {
-    return this.#all(async (runtime) => (await runtime.ListPodSandboxStats?.()) ?? []);
+    return this.#listFromAll(async (runtime) => (await runtime.ListPodSandboxStats?.()) ?? []);
   }
 
   ListSocketSources(): Promise<SocketSource[]> {
-    return this.#all(async (runtime) => (await runtime.ListSocketSources?.()) ?? []);
+    return this.#listFromAll(async (runtime) => (await runtime.ListSocketSources?.()) ?? []);
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {
-    return this.#containerOwner(containerId).ContainerStatus(containerId);
+    return this.#runtimeOfContainer(containerId).ContainerStatus(containerId);
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
@@ -154,7 +158,7 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    return this.#containerOwner(containerId).ExecSync(containerId, command, timeoutMs);
+    return this.#runtimeOfContainer(containerId).ExecSync(containerId, command, timeoutMs);
   }
 
   Exec(
@@ -162,34 +166,34 @@ export class RuntimeByHandler implements LocalRuntime {
     command: readonly string[],
     options: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    return this.#containerOwner(containerId).Exec(containerId, command, options);
+    return this.#runtimeOfContainer(containerId).Exec(containerId, command, options);
   }
 
   Attach(containerId: string): Promise<CommandStreams> {
-    return this.#containerOwner(containerId).Attach(containerId);
+    return this.#runtimeOfContainer(containerId).Attach(containerId);
   }
 
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    return this.#sandboxOwner(podSandboxId).PortForward(podSandboxId, port);
+    return this.#runtimeOfSandbox(podSandboxId).PortForward(podSandboxId, port);
   }
 
   async ImageStatus(image: string, runtimeHandler?: string): Promise<Image | undefined> {
-    return this.#handler(runtimeHandler).ImageStatus(image);
+    return this.#runtimeOfHandler(runtimeHandler).ImageStatus(image);
   }
 
   async PullImage(image: string, auth?: AuthConfig, runtimeHandler?: string): Promise<Image> {
-    return this.#handler(runtimeHandler).PullImage(image, auth);
+    return this.#runtimeOfHandler(runtimeHandler).PullImage(image, auth);
   }
 
-  async endOverMemoryLimit(): Promise<void> {
-    await Promise.all(this.#runtimes.map((runtime) => runtime.endOverMemoryLimit?.()));
+  async enforceMemoryLimits(): Promise<void> {
+    await Promise.all(this.#runtimes.map((runtime) => runtime.enforceMemoryLimits?.()));
   }
 
   async ensureLogWriter(): Promise<void> {
     await Promise.all(this.#runtimes.map((runtime) => runtime.ensureLogWriter?.()));
   }
 
-  async #all<T>(list: (runtime: LocalRuntime) => Promise<T[]>): Promise<T[]> {
+  async #listFromAll<T>(list: (runtime: LocalRuntime) => Promise<T[]>): Promise<T[]> {
     return (await Promise.all(this.#runtimes.map(list))).flat();
   }
 }

@@ -59,7 +59,7 @@ export function statusOf(id: string, file: ContainerFile, directory: string): Co
     annotations: config.annotations,
     state: exitCode === undefined ? liveState : 'CONTAINER_EXITED',
     exitCode: exitCode ?? 0,
-    reason: endReason(file),
+    reason: exitReason(file),
     ...(file.imageRef === undefined ? {} : { imageRef: file.imageRef }),
     ...(file.interrupted === true ? { interrupted: true } : {}),
     message: file.startError ?? file.endMessage ?? '',
@@ -70,7 +70,7 @@ export function statusOf(id: string, file: ContainerFile, directory: string): Co
 /** The same exit code as in containerd. */
 export const startErrorExitCode = 128;
 
-function endReason({ exitCode, oomKilled, startError }: ContainerFile): string {
+function exitReason({ exitCode, oomKilled, startError }: ContainerFile): string {
   if (exitCode === undefined) return '';
   if (startError !== undefined) return 'StartError';
   if (oomKilled === true && exitCode !== 0) return 'OOMKilled';

@@ -83,11 +83,11 @@ export interface ContainerRuntime {
     image: string,
   ): Promise<{ readonly doneBytes: number; readonly totalBytes: number } | undefined>;
   /**
-   * Removes images that no container uses until `isShort` resolves to false. Not in CRI, where
+   * Removes images that no container uses until `isDiskFull` resolves to false. Not in CRI, where
    * the kubelet decides image by image; here, nodes of a machine share images. Absent in
    * runtimes without images of their own.
    */
-  CollectImages?(isShort: () => Promise<boolean>): Promise<void>;
+  CollectImages?(isDiskFull: () => Promise<boolean>): Promise<void>;
 }
 
 /** CRI's AuthConfig. */

@@ -10,7 +10,7 @@ import { type ContainerConfig, type ContainerStatus, type PodSandbox, RuntimeErr
 import { isLogWriterAlive, type LogWriterProcess } from './log-writer.js';
 import { PodAddresses } from './pod-addresses.js';
 import { readRecord, writeRecord } from './process/files.js';
-import { hasOwnUsers, readSandbox, writeSandbox } from './sandbox-record.js';
+import { hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js';
 
 /** The parts that the runtimes of one node share, if it has several. */
 export interface SharedNode {
@@ -64,7 +64,7 @@ export class Inventory<Sandbox extends KnownSandbox> {
   /**
    * Reads the records on disk. Calls back with each sandbox, then with each of its containers and its folder.
    */
-  async takeUp(found: {
+  async loadFromDisk(callbacks: {
     readonly sandbox?: (sandbox: Sandbox) => Promise<void>;
     readonly container: (file: ContainerFile, directory: string) => Promise<void>;
   }): Promise<void> {
@@ -74,8 +74,8 @@ export class Inventory<Sandbox extends KnownSandbox> {
       const sandbox = await readSandbox<Sandbox>(world, `${this.pods}/${uid}`);
       if (sandbox === undefined || shared?.owns(sandbox) === false) continue;
       this.#sandboxes.set(uid, sandbox);
-      if (hasOwnUsers(sandbox)) await writeSandbox(world, sandbox); // 0.4.0 used another file name.
-      await found.sandbox?.(sandbox);
+      if (hasUserNamespace(sandbox)) await writeSandbox(world, sandbox); // 0.4.0 used another file name.
+      await callbacks.sandbox?.(sandbox);
       const folder = `${sandbox.directory}/containers`;
       for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {
         const file = await readRecord<ContainerFile>(world, `${folder}/${name}/container.json`);
@@ -83,7 +83,7 @@ export class Inventory<Sandbox extends KnownSandbox> {
         this.#containers.set(`${uid}_${name}`, file);
         if (await this.#exitedWithNode(file, `${folder}/${name}`))
           await writeRecord(world, `${folder}/${name}/${interruptedFile}`, {});
-        await found.container(file, `${folder}/${name}`);
+        await callbacks.container(file, `${folder}/${name}`);
       }
       if (wasNodeDown && !(await this.#hasProcesses(sandbox)))
         await this.saveSandbox({ ...sandbox, attempt: (sandbox.attempt ?? 0) + 1 });

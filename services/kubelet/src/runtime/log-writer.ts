@@ -4,18 +4,18 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { RuntimeError } from './cri.js';
 import { readRecord, writeRecord } from './process/files.js';
 
-const entry = fileURLToPath(new URL('../log-writer-main.js', import.meta.url));
-const path = '/usr/local/bin:/usr/bin:/bin';
+const writerScript = fileURLToPath(new URL('../log-writer-main.js', import.meta.url));
+const searchPath = '/usr/local/bin:/usr/bin:/bin';
 const toolTimeoutMs = 10_000;
 /** A small young generation is enough, because the process keeps no data. */
-const flags = ['--max-semi-space-size=1'];
+const nodeFlags = ['--max-semi-space-size=1'];
 const startWaitMs = 2_000;
 const startPollMs = 10;
 const drainedWaitMs = 1_000;
 const drainedPollMs = 2;
 
-const controlOf = (dataDirectory: string) => `${dataDirectory}/logs/control`;
-const recordOf = (dataDirectory: string) => `${dataDirectory}/logs/writer.json`;
+const controlPathOf = (dataDirectory: string) => `${dataDirectory}/logs/control`;
+const recordPathOf = (dataDirectory: string) => `${dataDirectory}/logs/writer.json`;
 
 /**
  * Starts and monitors the node's log writer (writer.adapter.ts), which keeps running when the kubelet exits.
@@ -42,7 +42,7 @@ export class LogWriterProcess {
 
   /** The named pipe through which shims announce their containers. */
   get control(): string {
-    return controlOf(this.#dataDirectory);
+    return controlPathOf(this.#dataDirectory);
   }
 
   /**
@@ -59,7 +59,7 @@ export class LogWriterProcess {
   async #start(): Promise<void> {
     const { disk, processes } = this.#world;
     const known =
-      this.#writer ?? (await readRecord<ProcessReference>(this.#world, recordOf(this.#dataDirectory)));
+      this.#writer ?? (await readRecord<ProcessReference>(this.#world, recordPathOf(this.#dataDirectory)));
     this.#writer = known;
     if (known !== undefined && (await processes.isAlive(known))) return;
     if (known !== undefined)
@@ -68,35 +68,35 @@ export class LogWriterProcess {
     if (!(await disk.exists(this.control))) await makePipe(this.#world, this.control);
     const child = await processes.spawn({
       command: this.#nodePath,
-      args: [...flags, entry, this.#dataDirectory],
-      env: { PATH: path },
+      args: [...nodeFlags, writerScript, this.#dataDirectory],
+      env: { PATH: searchPath },
       workingDirectory: '/',
       outputPath: `${this.#dataDirectory}/logs/writer.err`,
       detached: true,
     });
     this.#writer = await processes.reference(child.pid);
     if (this.#writer !== undefined)
-      await writeRecord(this.#world, recordOf(this.#dataDirectory), this.#writer);
+      await writeRecord(this.#world, recordPathOf(this.#dataDirectory), this.#writer);
   }
 }
 
 /** The log writer starts with a node's first container, and runs until the node or the machine stops. */
 export async function isLogWriterAlive(world: World, dataDirectory: string): Promise<boolean> {
-  const writer = await readRecord<ProcessReference>(world, recordOf(dataDirectory));
+  const writer = await readRecord<ProcessReference>(world, recordPathOf(dataDirectory));
   return writer !== undefined && world.processes.isAlive(writer);
 }
 
 /** Stops the log writer after the node's pods have stopped permanently. Idempotent. */
-export async function endLogWriter(world: World, dataDirectory: string): Promise<void> {
-  const writer = await readRecord<ProcessReference>(world, recordOf(dataDirectory));
+export async function stopLogWriter(world: World, dataDirectory: string): Promise<void> {
+  const writer = await readRecord<ProcessReference>(world, recordPathOf(dataDirectory));
   if (writer === undefined) return;
   await world.processes.signal(writer, 'SIGKILL');
   while (await world.processes.isAlive(writer)) await world.timers.sleep(drainedPollMs);
-  await world.disk.remove(recordOf(dataDirectory));
+  await world.disk.remove(recordPathOf(dataDirectory));
 }
 
 /** Waits for the log's folder. The first container of a node may write output before the log writer runs. */
-export async function logBegun({ disk, clock, timers }: World, logPath: string): Promise<void> {
+export async function waitForLogStart({ disk, clock, timers }: World, logPath: string): Promise<void> {
   const untilMs = clock.monotonicMs() + startWaitMs;
   while (!(await disk.exists(logPath)) && clock.monotonicMs() < untilMs) await timers.sleep(startPollMs);
 }
@@ -105,7 +105,7 @@ export async function logBegun({ disk, clock, timers }: World, logPath: string):
  * Waits until the log of an exited container is complete, which is when its pipes are gone. A process that
  * still holds them open delays this only for a short time.
  */
-export async function logDrained({ disk, clock, timers }: World, directory: string): Promise<void> {
+export async function waitForLogDrain({ disk, clock, timers }: World, directory: string): Promise<void> {
   const untilMs = clock.monotonicMs() + drainedWaitMs;
   const hasPipes = async () =>
     (await disk.exists(`${directory}/stdout`)) || disk.exists(`${directory}/stderr`);
@@ -117,7 +117,7 @@ export async function makePipe(world: World, name: string): Promise<void> {
   const { exitCode, stderr } = await world.processes.run({
     command: 'mkfifo',
     args: ['-m', '600', name],
-    env: { PATH: path },
+    env: { PATH: searchPath },
     workingDirectory: '/',
     timeoutMs: toolTimeoutMs,
     outputBytesMax: 1_000,

@@ -21,7 +21,7 @@ import type { DnsServers } from './process/names.js';
 import type { NetworkMode } from './process/network.js';
 import { ProcessRuntime, type ProcessRuntimeOptions } from './process/runtime.js';
 import { openRemoteNode } from './remote/node.js';
-import type { SecondFamily } from './second-family.js';
+import type { NodeIpv6Config } from './second-family.js';
 
 export interface RuntimeOptions {
   readonly world: World;
@@ -33,7 +33,7 @@ export interface RuntimeOptions {
   readonly imageDirectory: string;
   readonly podCidr: string;
   readonly nodeIp: string;
-  readonly ipv6?: SecondFamily | undefined;
+  readonly ipv6?: NodeIpv6Config | undefined;
   readonly network: NetworkMode;
   readonly serviceCidr: string;
   /** See PodNetwork. */
@@ -98,7 +98,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   }
   const version = `${name}://0.1.0`;
   if (name === 'process') {
-    const runtime = await openProcesses({
+    const runtime = await openProcessRuntime({
       ...options,
       noRegistries: options.network === 'interface' ? noRegistriesInContainers : undefined,
     });
@@ -111,7 +111,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
       conditions: [],
     };
   }
-  const { runtime, unlimited, ociRuntime } = await openBoth(options);
+  const { runtime, unlimited, ociRuntime } = await openBothRuntimes(options);
   const conditions = [
     limitsCondition(unlimited, options.log),
     policiesCondition(await packetFilterProblem(options.world), options.log),
@@ -141,7 +141,7 @@ function hasRecursiveReadOnlyMounts({ kernelVersion }: Machine): boolean {
   return major > 5 || (major === 5 && minor >= 12);
 }
 
-function openProcesses(
+function openProcessRuntime(
   options: RuntimeOptions & Pick<ProcessRuntimeOptions, 'shared' | 'addressDevice' | 'noRegistries'>,
 ): Promise<ProcessRuntime> {
   const preloadPath = fileURLToPath(
@@ -157,7 +157,7 @@ function openProcesses(
  * Opens both runtimes on one data directory. Pods run in namespaces unless their RuntimeClass has the handler
  * `process`. The addresses of those pods are set on the node's own interface, and disappear with it.
  */
-async function openBoth(
+async function openBothRuntimes(
   options: RuntimeOptions,
 ): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unlimited' | 'ociRuntime'>> {
   const { architecture, nodePath } = options.machine;
@@ -172,7 +172,7 @@ async function openBoth(
     registries,
     shared: { ...node, owns: (sandbox) => !isProcess(sandbox) },
   });
-  const processes = await openProcesses({
+  const processes = await openProcessRuntime({
     ...options,
     shared: { ...node, owns: isProcess },
     addressDevice: nodeNames(dataDirectory).bridge,

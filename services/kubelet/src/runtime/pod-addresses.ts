@@ -4,7 +4,7 @@ import { addressAt, nextAddress } from './process/network.js';
 /** Assigns the addresses of a node's range. Runtimes of one node share it. */
 export class PodAddresses {
   readonly #podCidr: string;
-  readonly #users: (() => readonly string[])[] = [];
+  readonly #inUseSources: (() => readonly string[])[] = [];
   #lastIndex = 1;
 
   constructor(podCidr: string) {
@@ -13,12 +13,12 @@ export class PodAddresses {
 
   /** Registers a runtime. `inUse` returns the addresses of its sandboxes. */
   join(inUse: () => readonly string[]): void {
-    this.#users.push(inUse);
+    this.#inUseSources.push(inUse);
   }
 
   /** Returns an address that no sandbox has. It stays free until a sandbox has it. Throws RuntimeError. */
   free(): string {
-    const used = new Set(this.#users.flatMap((inUse) => inUse()));
+    const used = new Set(this.#inUseSources.flatMap((inUse) => inUse()));
     const index = nextAddress(this.#podCidr, used, this.#lastIndex);
     const address = index === undefined ? undefined : addressAt(this.#podCidr, index);
     if (index === undefined || address === undefined)

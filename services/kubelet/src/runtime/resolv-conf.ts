@@ -6,7 +6,7 @@ import { readText } from './process/files.js';
  * systemd-resolved lists its own address in /etc/resolv.conf, and the real servers
  * here. kubeadm uses this file, too.
  */
-const ofSystemd = '/run/systemd/resolve/resolv.conf';
+const systemdResolvConfPath = '/run/systemd/resolve/resolv.conf';
 const stubAddress = /^\s*nameserver\s+127\.0\.0\.53\s*$/m;
 
 /**
@@ -15,7 +15,7 @@ const stubAddress = /^\s*nameserver\s+127\.0\.0\.53\s*$/m;
  */
 export async function readResolvConf(world: World, path: string): Promise<string> {
   const text = (await readText(world, path)) ?? '';
-  return stubAddress.test(text) ? ((await readText(world, ofSystemd)) ?? text) : text;
+  return stubAddress.test(text) ? ((await readText(world, systemdResolvConfPath)) ?? text) : text;
 }
 
 export function resolvConfText({ servers, searches, options }: DnsConfig): string {

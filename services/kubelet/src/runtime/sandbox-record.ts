@@ -25,10 +25,14 @@ export async function readSandbox<Sandbox extends PodSandbox>(
 
 export async function writeSandbox(world: World, sandbox: PodSandbox): Promise<void> {
   const { directory } = sandbox;
-  await writeRecord(world, `${directory}/${hasOwnUsers(sandbox) ? userNamespaceFile : defaultFile}`, sandbox);
-  if (hasOwnUsers(sandbox)) await world.disk.remove(`${directory}/${defaultFile}`);
+  await writeRecord(
+    world,
+    `${directory}/${hasUserNamespace(sandbox) ? userNamespaceFile : defaultFile}`,
+    sandbox,
+  );
+  if (hasUserNamespace(sandbox)) await world.disk.remove(`${directory}/${defaultFile}`);
 }
 
-export function hasOwnUsers({ linux }: PodSandbox): boolean {
+export function hasUserNamespace({ linux }: PodSandbox): boolean {
   return linux?.namespaceOptions.userns === 'POD';
 }

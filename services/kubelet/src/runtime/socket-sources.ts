@@ -1,4 +1,4 @@
-interface SourceOfPod {
+interface SocketSourceBase {
   readonly sandbox: {
     readonly id: string;
     readonly uid: string;
@@ -11,10 +11,10 @@ interface SourceOfPod {
 }
 
 /** A pod in the node's network. Its sockets are those of its processes. */
-export interface SharedNetworkPod extends SourceOfPod {
+export interface SharedNetworkPod extends SocketSourceBase {
   /** Returns the processes from which all processes of the pod descend. */
   readonly leaders: () => Promise<readonly number[]>;
 }
 
 /** Where the sockets of a pod are. `namespacePath` is the file of its own network namespace. */
-export type SocketSource = SharedNetworkPod | (SourceOfPod & { readonly namespacePath: string });
+export type SocketSource = SharedNetworkPod | (SocketSourceBase & { readonly namespacePath: string });

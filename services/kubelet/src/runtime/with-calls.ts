@@ -2,10 +2,10 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { ContainerRuntime } from './cri.js';
 
 /** Returns the runtime with some of its methods replaced. */
-export function withCalls(runtime: ContainerRuntime, calls: Partial<ContainerRuntime>): ContainerRuntime {
+export function withCalls(runtime: ContainerRuntime, overrides: Partial<ContainerRuntime>): ContainerRuntime {
   return new Proxy(runtime, {
     get: (target, name) => {
-      const value: unknown = propertiesOf(calls)[String(name)] ?? Reflect.get(target, name);
+      const value: unknown = propertiesOf(overrides)[String(name)] ?? Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });

@@ -35,11 +35,11 @@ export interface CadvisorMetrics {
 }
 
 type Labels = Sample['labels'];
-type Value = (container: CadvisorContainer, all: CadvisorMetrics) => number | undefined;
+type ValueGetter = (container: CadvisorContainer, metrics: CadvisorMetrics) => number | undefined;
 
 /** As in cAdvisor, only containers with a CPU limit have these series. */
 const ifLimited =
-  (name: keyof ContainerDetails): Value =>
+  (name: keyof ContainerDetails): ValueGetter =>
   (container) =>
     container.cpuQuota ? container[name] : undefined;
 
@@ -47,7 +47,7 @@ const ifLimited =
 const containerSeries: readonly (readonly [
   name: string,
   help: string,
-  value: keyof ContainerDetails | Value,
+  value: keyof ContainerDetails | ValueGetter,
 ])[] = [
   ['cpu_cfs_periods_total', 'Periods of the CPU limit in which it ran.', ifLimited('periods')],
   ['cpu_cfs_throttled_periods_total', 'Periods in which it was throttled.', ifLimited('throttledPeriods')],
@@ -85,7 +85,7 @@ const trafficSeries: readonly (readonly [name: string, value: keyof Traffic])[] 
   ['packets_dropped', 'dropped'],
 ];
 
-const measured = (labels: Labels, value: number | undefined): Sample[] =>
+const sampleIfDefined = (labels: Labels, value: number | undefined): Sample[] =>
   value === undefined ? [] : [{ labels, value }];
 
 /** A metric without any value is left out. */
@@ -95,18 +95,22 @@ function metric(name: string, help: string, samples: readonly Sample[]): string[
 }
 
 /** Returns the response of `/metrics/cadvisor`, with the names, types and labels of Kubernetes' kubelet. */
-export function cadvisorMetrics(all: CadvisorMetrics): string {
+export function cadvisorMetrics(metrics: CadvisorMetrics): string {
   return [
-    ...containerMetrics(all),
-    ...networkMetrics(all.networks),
-    ...metric('container_scrape_error', '1 if a part was not measured.', measured({}, Number(all.hasError))),
-    ...machineMetrics(all.machine),
+    ...containerMetrics(metrics),
+    ...networkMetrics(metrics.networks),
+    ...metric(
+      'container_scrape_error',
+      '1 if a part was not measured.',
+      sampleIfDefined({}, Number(metrics.hasError)),
+    ),
+    ...machineMetrics(metrics.machine),
     '',
   ].join('\n');
 }
 
-function containerMetrics(all: CadvisorMetrics): string[] {
-  const { device } = all.machine.disk;
+function containerMetrics(metrics: CadvisorMetrics): string[] {
+  const { device } = metrics.machine.disk;
   const extraLabels: Readonly<Record<string, Labels>> = {
     cpu_usage_seconds_total: { cpu: 'total' },
     fs_limit_bytes: { device },
@@ -115,13 +119,16 @@ function containerMetrics(all: CadvisorMetrics): string[] {
     fs_reads_bytes_total: { device: '' },
     fs_writes_bytes_total: { device: '' },
   };
-  const samplesOf = (extra: Labels | undefined, value: keyof ContainerDetails | Value) =>
-    all.containers.flatMap((container) => {
+  const samplesOf = (extra: Labels | undefined, value: keyof ContainerDetails | ValueGetter) =>
+    metrics.containers.flatMap((container) => {
       const { id, name, image, namespace, pod } = container;
       const labels = { container: name, id: `/${id}`, image, name: id, namespace, pod, ...extra };
-      return measured(labels, typeof value === 'string' ? container[value] : value(container, all));
+      return sampleIfDefined(
+        labels,
+        typeof value === 'string' ? container[value] : value(container, metrics),
+      );
     });
-  const faults = ['container', 'hierarchy'].flatMap((scope) => [
+  const pageFaults = ['container', 'hierarchy'].flatMap((scope) => [
     ...samplesOf({ failure_type: 'pgfault', scope }, 'pageFaults'),
     ...samplesOf({ failure_type: 'pgmajfault', scope }, 'majorPageFaults'),
   ]);
@@ -129,7 +136,7 @@ function containerMetrics(all: CadvisorMetrics): string[] {
     ...containerSeries.flatMap(([name, help, value]) =>
       metric(`container_${name}`, help, samplesOf(extraLabels[name], value)),
     ),
-    ...metric('container_memory_failures_total', 'Page faults.', faults),
+    ...metric('container_memory_failures_total', 'Page faults.', pageFaults),
   ];
 }
 
@@ -140,15 +147,15 @@ function networkMetrics(networks: readonly CadvisorNetwork[]): string[] {
       labels: { container: '', id: `/${id}`, image: '', interface: use.name, name: id, namespace, pod },
     })),
   );
-  const direction = (word: string, side: 'received' | 'sent') =>
+  const trafficMetrics = (directionName: string, side: 'received' | 'sent') =>
     trafficSeries.flatMap(([name, value]) =>
       metric(
-        `container_network_${word}_${name}_total`,
+        `container_network_${directionName}_${name}_total`,
         `Number of ${name.replace('_', ' ')} among the ${side} traffic.`,
-        interfaces.flatMap(({ use, labels }) => measured(labels, use[side][value])),
+        interfaces.flatMap(({ use, labels }) => sampleIfDefined(labels, use[side][value])),
       ),
     );
-  return [...direction('receive', 'received'), ...direction('transmit', 'sent')];
+  return [...trafficMetrics('receive', 'received'), ...trafficMetrics('transmit', 'sent')];
 }
 
 function machineMetrics({
@@ -160,10 +167,14 @@ function machineMetrics({
   swapBytes,
 }: CadvisorMetrics['machine']) {
   return [
-    ...metric('machine_cpu_cores', 'Logical cores of the machine.', measured(ids, cpus)),
-    ...metric('machine_cpu_physical_cores', 'Physical cores of the machine.', measured(ids, physicalCores)),
-    ...metric('machine_cpu_sockets', 'Processors of the machine.', measured(ids, sockets)),
-    ...metric('machine_memory_bytes', 'Memory of the machine.', measured(ids, memoryBytes)),
-    ...metric('machine_swap_bytes', 'Swap space of the machine.', measured(ids, swapBytes)),
+    ...metric('machine_cpu_cores', 'Logical cores of the machine.', sampleIfDefined(ids, cpus)),
+    ...metric(
+      'machine_cpu_physical_cores',
+      'Physical cores of the machine.',
+      sampleIfDefined(ids, physicalCores),
+    ),
+    ...metric('machine_cpu_sockets', 'Processors of the machine.', sampleIfDefined(ids, sockets)),
+    ...metric('machine_memory_bytes', 'Memory of the machine.', sampleIfDefined(ids, memoryBytes)),
+    ...metric('machine_swap_bytes', 'Swap space of the machine.', sampleIfDefined(ids, swapBytes)),
   ];
 }

@@ -5,10 +5,10 @@ import { type Hardware, readHardware } from '../machine/hardware.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
 import type { ContainerStatus } from '../runtime/cri.js';
 import { type CadvisorContainer, type CadvisorNetwork, cadvisorMetrics } from './cadvisor-page.js';
-import { type NetworkDependencies, podNetworks } from './networks.js';
+import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
 
 /** Folders are measured once a minute, as in cAdvisor, because that visits all their files. */
-const diskEveryMs = 60_000;
+const diskUsageIntervalMs = 60_000;
 
 export interface CadvisorDependencies extends NetworkDependencies {
   readonly world: World;
@@ -21,12 +21,12 @@ export class Cadvisor {
   readonly #dependencies: CadvisorDependencies;
   readonly #podNetworks;
   #hardware: Hardware | undefined;
-  #folders = new Map<string, { readonly atMs: number; readonly bytes: number }>();
+  #folderSizes = new Map<string, { readonly atMs: number; readonly bytes: number }>();
   #measuring: Promise<string> | undefined;
 
   constructor(dependencies: CadvisorDependencies) {
     this.#dependencies = dependencies;
-    this.#podNetworks = podNetworks(dependencies);
+    this.#podNetworks = createPodTrafficReader(dependencies);
   }
 
   /** Concurrent requests share one measurement. */
@@ -50,7 +50,7 @@ export class Cadvisor {
       const [pod, status] = [pods.get(use.podSandboxId), statuses.get(use.id)];
       if (pod === undefined || status === undefined) return [];
       const { image, startedAtMs } = status;
-      const folderBytes = this.#folders.get(use.id)?.bytes;
+      const folderBytes = this.#folderSizes.get(use.id)?.bytes;
       const diskBytes =
         folderBytes === undefined ? undefined : folderBytes + (details?.writableLayerBytes ?? 0);
       return [{ namespace: pod.namespace, pod: pod.name, image, startedAtMs, diskBytes, ...use, ...details }];
@@ -60,9 +60,9 @@ export class Cadvisor {
       const pod = pods.get(id);
       return pod === undefined ? [] : [{ id, namespace: pod.namespace, pod: pod.name, interfaces }];
     });
-    const interfaceName = nodeInterface?.();
-    if (interfaceName !== undefined)
-      networks.push({ id: '', namespace: '', pod: '', interfaces: [interfaceName] });
+    const nodeTraffic = nodeInterface?.();
+    if (nodeTraffic !== undefined)
+      networks.push({ id: '', namespace: '', pod: '', interfaces: [nodeTraffic] });
     return cadvisorMetrics({
       timeMs: world.clock.nowMs(),
       machine: { ...machine, ...this.#hardware },
@@ -74,12 +74,12 @@ export class Cadvisor {
 
   async #measureFolders(running: readonly ContainerStatus[]): Promise<void> {
     const atMs = this.#dependencies.world.clock.monotonicMs();
-    const before = this.#folders;
-    this.#folders = new Map();
+    const before = this.#folderSizes;
+    this.#folderSizes = new Map();
     for (const { id, logPath } of running.filter(({ logPath }) => logPath !== '')) {
       const known = before.get(id);
-      const isFresh = known !== undefined && atMs - known.atMs < diskEveryMs;
-      this.#folders.set(id, isFresh ? known : { atMs, bytes: await diskUse(posix.dirname(logPath)) });
+      const isFresh = known !== undefined && atMs - known.atMs < diskUsageIntervalMs;
+      this.#folderSizes.set(id, isFresh ? known : { atMs, bytes: await diskUse(posix.dirname(logPath)) });
     }
   }
 }

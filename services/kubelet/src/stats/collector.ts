@@ -2,16 +2,16 @@ import { hasFeature } from '@kubelab/api';
 import { atSampleTimes, sampleStepMs } from '@kubelab/history/usage';
 import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
-import { type Machine, readSelf, readUse } from '../machine/machine.adapter.js';
+import { type Machine, readMachineUsage, readProcessUsage } from '../machine/machine.adapter.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
-import type { PodUse, StatsSnapshot } from './snapshot.js';
+import type { PodUsage, StatsSnapshot } from './snapshot.js';
 
 /** cAdvisor's housekeeping interval in Kubernetes' kubelet. */
-export const lookEveryMs = sampleStepMs;
+export const statsIntervalMs = sampleStepMs;
 /** If two measurements are closer than this, the previous rate is kept. */
 const windowMinMs = 1_000;
 
-interface Look {
+interface CpuSample {
   readonly atMs: number;
   readonly cpuNanoSeconds: number;
   readonly cpuNanoCores: number | undefined;
@@ -31,7 +31,7 @@ export interface StatsDependencies {
 /** Measures resource use every 10 s, which is needed for CPU rates, and serves the latest measurement. */
 export class StatsCollector {
   readonly #dependencies: StatsDependencies;
-  readonly #cpuSamples = new Map<string, Look>();
+  readonly #cpuSamples = new Map<string, CpuSample>();
   readonly #startedAtMs: number;
   #latest: StatsSnapshot | undefined;
   #isBusy = false;
@@ -43,14 +43,14 @@ export class StatsCollector {
     this.#startedAtMs = dependencies.world.clock.nowMs();
   }
 
-  /** `nowMs` is the time without clock faults, and `measured` gets each periodic measurement. */
-  start(nowMs: () => number, measured: (timeMs: number, snapshot: StatsSnapshot) => Promise<void>): void {
+  /** `nowMs` is the time without clock faults, and `onMeasured` gets each periodic measurement. */
+  start(nowMs: () => number, onMeasured: (timeMs: number, snapshot: StatsSnapshot) => Promise<void>): void {
     const { world, log } = this.#dependencies;
     this.#timer = atSampleTimes({ nowMs, timers: world.timers }, (timeMs) => {
       if (this.#isBusy) return;
       this.#isBusy = true;
       this.#refresh()
-        .then((snapshot) => measured(timeMs, snapshot))
+        .then((snapshot) => onMeasured(timeMs, snapshot))
         .catch((error: unknown) =>
           log.error({ error }, "the check of the pods' resource usage failed; will retry"),
         )
@@ -70,21 +70,21 @@ export class StatsCollector {
   }
 
   #refresh(): Promise<StatsSnapshot> {
-    this.#measuring ??= this.#take().finally(() => {
+    this.#measuring ??= this.#takeSnapshot().finally(() => {
       this.#measuring = undefined;
     });
     return this.#measuring;
   }
 
-  async #take(): Promise<StatsSnapshot> {
+  async #takeSnapshot(): Promise<StatsSnapshot> {
     const { world, runtime, machine, nodeName, dataDirectory, isSimulated } = this.#dependencies;
     const sandboxes = await runtime.ListPodSandbox();
     const stats = await runtime.ListContainerStats({ withPressure: hasFeature(world, 'KubeletPSI') });
     const statuses = new Map((await runtime.ListContainers()).map((status) => [status.id, status]));
-    const self = isSimulated ? { cpuNanoSeconds: 0, memoryBytes: 0 } : readSelf();
+    const kubeletUsage = isSimulated ? { cpuNanoSeconds: 0, memoryBytes: 0 } : readProcessUsage();
     const present = new Set(['', ...stats.map(({ id }) => id)]);
     for (const id of this.#cpuSamples.keys()) if (!present.has(id)) this.#cpuSamples.delete(id);
-    const pods = sandboxes.map(({ id: uid, namespace, name, createdAtMs }): PodUse => {
+    const pods = sandboxes.map(({ id: uid, namespace, name, createdAtMs }): PodUsage => {
       const containers = stats
         .filter(({ podSandboxId }) => podSandboxId === uid)
         .map(({ id, name: container, cpuNanoSeconds, memoryBytes, processes, pressure }) => ({
@@ -93,7 +93,7 @@ export class StatsCollector {
           image: statuses.get(id)?.image ?? '',
           startedAtMs: statuses.get(id)?.startedAtMs ?? createdAtMs,
           cpuNanoSeconds,
-          cpuNanoCores: this.#rate(id, cpuNanoSeconds),
+          cpuNanoCores: this.#cpuRate(id, cpuNanoSeconds),
           memoryBytes,
           processes,
           ...(pressure && { pressure }),
@@ -103,11 +103,15 @@ export class StatsCollector {
     this.#latest = {
       nodeName,
       timeMs: world.clock.nowMs(),
-      kubelet: { ...self, cpuNanoCores: this.#rate('', self.cpuNanoSeconds), startedAtMs: this.#startedAtMs },
+      kubelet: {
+        ...kubeletUsage,
+        cpuNanoCores: this.#cpuRate('', kubeletUsage.cpuNanoSeconds),
+        startedAtMs: this.#startedAtMs,
+      },
       machine: {
         cpus: machine.cpus,
         memoryBytes: machine.memoryBytes,
-        availableMemoryBytes: isSimulated ? machine.memoryBytes : readUse().availableMemoryBytes,
+        availableMemoryBytes: isSimulated ? machine.memoryBytes : readMachineUsage().availableMemoryBytes,
         freeDiskBytes: await this.#freeDisk(dataDirectory),
       },
       pods,
@@ -115,7 +119,7 @@ export class StatsCollector {
     return this.#latest;
   }
 
-  #rate(id: string, cpuNanoSeconds: number): number | undefined {
+  #cpuRate(id: string, cpuNanoSeconds: number): number | undefined {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
     const before = this.#cpuSamples.get(id);
     const tookMs = nowMs - (before?.atMs ?? nowMs);

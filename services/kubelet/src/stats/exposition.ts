@@ -12,10 +12,10 @@ export function family(
 ): string[] {
   const quoted = (text: string) => `"${text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`;
   const line = ({ labels, value }: Sample) => {
-    const inner = Object.keys(labels)
+    const labelPairs = Object.keys(labels)
       .sort()
       .map((key) => `${key}=${quoted(labels[key] ?? '')}`);
-    return `${name}${inner.length === 0 ? '' : `{${inner.join(',')}}`} ${value}`;
+    return `${name}${labelPairs.length === 0 ? '' : `{${labelPairs.join(',')}}`} ${value}`;
   };
   return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...samples.map(line)];
 }

@@ -15,7 +15,7 @@ export interface NetworkDependencies {
  * undefined instead of rejecting, so that CPU and memory are still reported. Only the first of consecutive
  * failures is logged.
  */
-export function podNetworks({
+export function createPodTrafficReader({
   runtime,
   log,
 }: NetworkDependencies): () => Promise<PodSandboxStats[] | undefined> {

@@ -1,5 +1,5 @@
 import type { Telemetry } from '@kubelab/telemetry';
-import { interfaceWith } from '../machine/interfaces.adapter.js';
+import { interfaceStatsReader } from '../machine/interfaces.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
 import type { NetworkMode } from '../runtime/process/network.js';
 import { Cadvisor } from './cadvisor.js';
@@ -32,7 +32,7 @@ export function nodeStats(
 ): NodeStats {
   const { telemetry, nodeName, dataDirectory, network, nodeIp } = config;
   const { log, journal, tracer } = telemetry;
-  const nodeInterface = network === 'interface' ? interfaceWith(nodeIp) : undefined;
+  const nodeInterface = network === 'interface' ? interfaceStatsReader(nodeIp) : undefined;
   const shared = { ...dependencies, log, journal, nodeName, dataDirectory, nodeInterface };
   const collector = new StatsCollector(shared);
   const sampler = new UsageSampler(shared);

@@ -1,7 +1,7 @@
 import { timestamp } from '@kubelab/api';
 import type { Pressure } from '../runtime/cri-stats.js';
 import { family, type Sample } from './exposition.js';
-import { nodeUse, type StatsSnapshot, total, type Use } from './snapshot.js';
+import { nodeUsage, type StatsSnapshot, totalUsage, type Usage } from './snapshot.js';
 
 /**
  * Returns the response of `/stats/summary` (k8s.io/kubelet stats/v1alpha1). Fields that are not measured are
@@ -10,31 +10,34 @@ import { nodeUse, type StatsSnapshot, total, type Use } from './snapshot.js';
 export function statsSummary(snapshot: StatsSnapshot): object {
   const { nodeName, machine, kubelet, pods, timeMs } = snapshot;
   const time = timestamp(timeMs);
-  const cpu = ({ cpuNanoCores, cpuNanoSeconds }: Use) => ({
+  const cpu = ({ cpuNanoCores, cpuNanoSeconds }: Usage) => ({
     time,
     ...(cpuNanoCores === undefined ? {} : { usageNanoCores: cpuNanoCores }),
     usageCoreNanoSeconds: cpuNanoSeconds,
   });
-  const memory = ({ memoryBytes }: Use) => ({
+  const memory = ({ memoryBytes }: Usage) => ({
     time,
     usageBytes: memoryBytes,
     workingSetBytes: memoryBytes,
     rssBytes: memoryBytes,
   });
-  const of = (use: Use, pressure: Pressure = {}) => ({
+  const statsOf = (use: Usage, pressure: Pressure = {}) => ({
     cpu: { ...cpu(use), ...(pressure.cpu && { psi: pressure.cpu }) },
     memory: { ...memory(use), ...(pressure.memory && { psi: pressure.memory }) },
     ...(pressure.io && { io: { time, psi: pressure.io } }),
   });
-  const all = of(nodeUse(snapshot), pods.flatMap(({ containers }) => containers)[0]?.pressure?.node);
+  const nodeStats = statsOf(
+    nodeUsage(snapshot),
+    pods.flatMap(({ containers }) => containers)[0]?.pressure?.node,
+  );
   const availableBytes = machine.freeDiskBytes;
   return {
     node: {
       nodeName,
       startTime: timestamp(kubelet.startedAtMs),
-      systemContainers: [{ name: 'kubelet', startTime: timestamp(kubelet.startedAtMs), ...of(kubelet) }],
-      ...all,
-      memory: { ...all.memory, availableBytes: machine.availableMemoryBytes },
+      systemContainers: [{ name: 'kubelet', startTime: timestamp(kubelet.startedAtMs), ...statsOf(kubelet) }],
+      ...nodeStats,
+      memory: { ...nodeStats.memory, availableBytes: machine.availableMemoryBytes },
       ...(availableBytes === undefined ? {} : { fs: { time, availableBytes } }),
     },
     pods: pods.map(({ namespace, name, uid, startedAtMs, containers }) => ({
@@ -43,9 +46,9 @@ export function statsSummary(snapshot: StatsSnapshot): object {
       containers: containers.map((container) => ({
         name: container.name,
         startTime: timestamp(container.startedAtMs),
-        ...of(container, container.pressure?.container),
+        ...statsOf(container, container.pressure?.container),
       })),
-      ...of(total(containers), containers[0]?.pressure?.pod),
+      ...statsOf(totalUsage(containers), containers[0]?.pressure?.pod),
       process_stats: { process_count: containers.reduce((sum, { processes }) => sum + processes, 0) },
     })),
   };
@@ -60,12 +63,12 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
   );
   const pods = snapshot.pods.map(({ namespace, name, containers: all }) => ({
     labels: { namespace, pod: name },
-    use: total(all),
+    use: totalUsage(all),
   }));
-  const node = [{ labels: {}, use: nodeUse(snapshot) }];
-  const cpu = (all: readonly { labels: Sample['labels']; use: Use }[]) =>
+  const node = [{ labels: {}, use: nodeUsage(snapshot) }];
+  const cpu = (all: readonly { labels: Sample['labels']; use: Usage }[]) =>
     all.map(({ labels, use }) => ({ labels, value: seconds(use.cpuNanoSeconds) }));
-  const memory = (all: readonly { labels: Sample['labels']; use: Use }[]) =>
+  const memory = (all: readonly { labels: Sample['labels']; use: Usage }[]) =>
     all.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
   const starts = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
@@ -120,6 +123,6 @@ export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): stri
 }
 
 /** Returns a page with Prometheus' content type. */
-export function exposed(text: string) {
+export function prometheusResponse(text: string) {
   return { status: 200, contentType: 'text/plain; version=0.0.4; charset=utf-8', text };
 }

@@ -8,25 +8,25 @@ export interface StatsSnapshot {
   readonly nodeName: string;
   readonly timeMs: number;
   /** The kubelet's own process. */
-  readonly kubelet: Use & { readonly startedAtMs: number };
+  readonly kubelet: Usage & { readonly startedAtMs: number };
   readonly machine: {
     readonly cpus: number;
     readonly memoryBytes: number;
     readonly availableMemoryBytes: number;
     readonly freeDiskBytes: number | undefined;
   };
-  readonly pods: readonly PodUse[];
+  readonly pods: readonly PodUsage[];
 }
 
-export interface PodUse {
+export interface PodUsage {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
   readonly startedAtMs: number;
-  readonly containers: readonly ContainerUse[];
+  readonly containers: readonly ContainerUsage[];
 }
 
-export interface ContainerUse extends Use, Pick<ContainerStats, 'pressure'> {
+export interface ContainerUsage extends Usage, Pick<ContainerStats, 'pressure'> {
   readonly id: string;
   readonly name: string;
   readonly image: string;
@@ -34,7 +34,7 @@ export interface ContainerUse extends Use, Pick<ContainerStats, 'pressure'> {
   readonly processes: number;
 }
 
-export interface Use {
+export interface Usage {
   /** CPU time since the process started. */
   readonly cpuNanoSeconds: number;
   /** The CPU rate between the latest two measurements. Undefined until there are two. */
@@ -43,11 +43,11 @@ export interface Use {
 }
 
 /** Nodes share machines, so a node's use is the sum of its pods and its kubelet. */
-export function nodeUse({ pods, kubelet }: StatsSnapshot): Use {
-  return total([kubelet, ...pods.flatMap(({ containers }) => containers)]);
+export function nodeUsage({ pods, kubelet }: StatsSnapshot): Usage {
+  return totalUsage([kubelet, ...pods.flatMap(({ containers }) => containers)]);
 }
 
-export function total(uses: readonly Use[]): Use {
+export function totalUsage(uses: readonly Usage[]): Usage {
   return {
     cpuNanoSeconds: uses.reduce((sum, use) => sum + use.cpuNanoSeconds, 0),
     cpuNanoCores: uses.reduce((sum, use) => sum + (use.cpuNanoCores ?? 0), 0),
@@ -81,12 +81,12 @@ export interface UsageReport {
 /** Leaves out containers that were measured only once, because their CPU rate is unknown. */
 export function usageReport(snapshot: StatsSnapshot, windowMs: number): UsageReport {
   const { timeMs, nodeName, pods } = snapshot;
-  const known = pods.flatMap(({ namespace, name, containers }) => {
+  const measuredPods = pods.flatMap(({ namespace, name, containers }) => {
     const measured = containers.flatMap(({ name: container, cpuNanoCores, memoryBytes }) =>
       cpuNanoCores === undefined ? [] : [{ name: container, cpuNanoCores, memoryBytes }],
     );
     return measured.length === 0 ? [] : [{ namespace, name, containers: measured }];
   });
-  const { cpuNanoCores = 0, memoryBytes } = nodeUse(snapshot);
-  return { timeMs, windowMs, nodes: [{ name: nodeName, cpuNanoCores, memoryBytes }], pods: known };
+  const { cpuNanoCores = 0, memoryBytes } = nodeUsage(snapshot);
+  return { timeMs, windowMs, nodes: [{ name: nodeName, cpuNanoCores, memoryBytes }], pods: measuredPods };
 }

@@ -1,9 +1,9 @@
 import { type Pod, podResources, quantityValue } from '@kubelab/api';
-import type { Measured, MetricName, UsageValues } from '@kubelab/history/usage';
+import type { Measurement, MetricName, UsageValues } from '@kubelab/history/usage';
 import type { InterfaceUse } from '../machine/interfaces.adapter.js';
 import type { ContainerStatus } from '../runtime/cri.js';
 import type { PodSandboxStats } from '../runtime/cri-stats.js';
-import type { StatsSnapshot, Use } from './snapshot.js';
+import type { StatsSnapshot, Usage } from './snapshot.js';
 
 /** The counters of a node at one time. */
 export interface Counters {
@@ -16,7 +16,7 @@ export interface Counters {
   readonly nodeInterface: InterfaceUse | undefined;
 }
 
-export interface PodNames {
+export interface PodIdentity {
   readonly uid: string;
   readonly namespace: string;
   readonly name: string;
@@ -24,9 +24,9 @@ export interface PodNames {
 }
 
 /** A container as measured right after its start. */
-export interface FirstLook extends Pick<Use, 'cpuNanoSeconds' | 'memoryBytes'> {
+export interface InitialSample extends Pick<Usage, 'cpuNanoSeconds' | 'memoryBytes'> {
   readonly id: string;
-  readonly pod: PodNames;
+  readonly pod: PodIdentity;
 }
 
 export interface RatesInput {
@@ -34,9 +34,9 @@ export interface RatesInput {
   readonly before: Counters | undefined;
   readonly now: Counters;
   /** The first measurements of the containers that have started since `before`. */
-  readonly firstLooks: readonly FirstLook[];
+  readonly firstLooks: readonly InitialSample[];
   /** The pods with a sandbox. */
-  readonly names: readonly PodNames[];
+  readonly names: readonly PodIdentity[];
   /** The pods that are bound to the node, as the API has them. */
   readonly pods: readonly Pod[];
   readonly allocatable: Readonly<Record<string, string>>;
@@ -55,7 +55,7 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
 }
 
 /** Returns the metrics of the pods and of the node between two times. */
-export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonly node: Measured } {
+export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
   const { before, now, firstLooks } = input;
   const seconds = before === undefined ? undefined : (now.atMs - before.atMs) / 1_000;
   const cores = (nanoSeconds: number) => (seconds === undefined ? undefined : nanoSeconds / 1e9 / seconds);
@@ -66,8 +66,10 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
   );
   const restarts = restartsOf(before, now);
   const finished = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
-  const all = new Map([...firstLooks.map(({ pod }) => pod), ...input.names].map((pod) => [pod.uid, pod]));
-  const pods = [...all.values()].flatMap(({ uid, ...names }): Measured[] => {
+  const podsByUid = new Map(
+    [...firstLooks.map(({ pod }) => pod), ...input.names].map((pod) => [pod.uid, pod]),
+  );
+  const pods = [...podsByUid.values()].flatMap(({ uid, ...names }): Measurement[] => {
     const running = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
     const shortLived = firstLooks.filter(
       ({ id, pod }) => pod.uid === uid && !running.some((use) => use.id === id),
@@ -79,11 +81,12 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
     );
     // A pod that waits for a restart uses nothing. If a container runs and is not measured, the usage is
     // unknown.
-    const waits = hasRun && !finished.has(uid) && !now.containers.some((status) => isRunningIn(uid, status));
-    if (used.length === 0 && restarted === 0 && !waits) return [];
+    const isAwaitingRestart =
+      hasRun && !finished.has(uid) && !now.containers.some((status) => isRunningIn(uid, status));
+    if (used.length === 0 && restarted === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
-    const known = before?.networks === undefined ? undefined : (interfacesOf(before) ?? []);
+    const earlierInterfaces = before?.networks === undefined ? undefined : (interfacesOf(before) ?? []);
     const values = {
       // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
       cpu: cores(
@@ -95,7 +98,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measured[]; readonl
           : (shortLived.at(-1)?.memoryBytes ?? 0),
       restarts: restarted,
       pods: used.length > 0 ? 1 : 0,
-      ...trafficOf(known, interfacesOf(now), seconds),
+      ...trafficOf(earlierInterfaces, interfacesOf(now), seconds),
     };
     return [{ values, ...names }];
   });
@@ -118,7 +121,7 @@ function isRunningIn(uid: string, { podSandboxId, state }: ContainerStatus): boo
 /** Nodes share machines, so a node's use is that of its pods and its kubelet, as in `kubectl top`. */
 function nodeValues(
   input: RatesInput,
-  pods: readonly Measured[],
+  pods: readonly Measurement[],
   kubeletCpu: number | undefined,
 ): UsageValues {
   const total = (metric: MetricName) => {
@@ -173,8 +176,9 @@ function restartsOf(before: Counters | undefined, now: Counters): Map<string, nu
   const earlier = attemptsOf(before?.containers ?? []);
   const restarts = new Map<string, number>();
   for (const [key, { podSandboxId, attempt, createdAtMs }] of attemptsOf(now.containers)) {
-    const isByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
-    const count = before === undefined ? Number(isByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);
+    const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
+    const count =
+      before === undefined ? Number(wasRestartedByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);
     restarts.set(podSandboxId, (restarts.get(podSandboxId) ?? 0) + Math.max(0, count));
   }
   return restarts;

@@ -2,9 +2,9 @@ import type { Pod } from '@kubelab/api';
 import { sampleOf } from '@kubelab/history/usage';
 import type { Journal } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { type NetworkDependencies, podNetworks } from './networks.js';
+import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
 import type { StatsSnapshot } from './snapshot.js';
-import { type Counters, type FirstLook, type PodNames, ratesOf, workloadOf } from './usage-rates.js';
+import { type Counters, type InitialSample, type PodIdentity, ratesOf, workloadOf } from './usage-rates.js';
 
 /** Limit of containers that are measured at their start, per sampling interval. */
 const firstSamplesMax = 500;
@@ -20,23 +20,23 @@ export interface SamplerDependencies extends NetworkDependencies {
 export class UsageSampler {
   readonly #dependencies: SamplerDependencies;
   readonly #podNetworks;
-  #before: Counters | undefined;
-  #firstLooks: FirstLook[] = [];
+  #previousCounters: Counters | undefined;
+  #initialSamples: InitialSample[] = [];
   /**
    * The pods' names by uid. They are kept here because a deleted pod leaves the API before its containers
    * exit.
    */
-  #names = new Map<string, PodNames>();
+  #names = new Map<string, PodIdentity>();
 
   constructor(dependencies: SamplerDependencies) {
     this.#dependencies = dependencies;
-    this.#podNetworks = podNetworks(dependencies);
+    this.#podNetworks = createPodTrafficReader(dependencies);
   }
 
   /** Measures containers that have just started, so that they have a data point even if they exit soon. */
   async started(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#dependencies;
-    if (!journal.isKept || this.#firstLooks.length >= firstSamplesMax) return;
+    if (!journal.isKept || this.#initialSamples.length >= firstSamplesMax) return;
     await this.#measureStarted(ids).catch((error: unknown) =>
       log.warn({ error }, 'new containers could not be measured'),
     );
@@ -48,14 +48,14 @@ export class UsageSampler {
     const names = this.#namesOf(await runtime.ListPodSandbox());
     for (const { id, podSandboxId, cpuNanoSeconds, memoryBytes } of stats) {
       const pod = names.get(podSandboxId);
-      if (pod !== undefined) this.#firstLooks.push({ id, pod, cpuNanoSeconds, memoryBytes });
+      if (pod !== undefined) this.#initialSamples.push({ id, pod, cpuNanoSeconds, memoryBytes });
     }
   }
 
   async add(timeMs: number, snapshot: StatsSnapshot): Promise<void> {
     const { world, journal, runtime, pods, allocatable, nodeInterface } = this.#dependencies;
     if (!journal.isKept) return;
-    const firstLooks = this.#firstLooks.splice(0);
+    const firstLooks = this.#initialSamples.splice(0);
     const now: Counters = {
       atMs: world.clock.monotonicMs(),
       snapshot,
@@ -65,8 +65,15 @@ export class UsageSampler {
     };
     this.#names = this.#namesOf(snapshot.pods);
     const names = [...this.#names.values()];
-    const rates = ratesOf({ before: this.#before, now, firstLooks, names, pods: pods(), allocatable });
-    this.#before = now;
+    const rates = ratesOf({
+      before: this.#previousCounters,
+      now,
+      firstLooks,
+      names,
+      pods: pods(),
+      allocatable,
+    });
+    this.#previousCounters = now;
     journal.add('usage', JSON.stringify(sampleOf({ scope: 'nodes', timeMs }, [rates.node])));
     if (rates.pods.length === 0) return;
     journal.add(
@@ -75,7 +82,7 @@ export class UsageSampler {
     );
   }
 
-  #namesOf(sandboxes: readonly Omit<PodNames, 'workload'>[]): Map<string, PodNames> {
+  #namesOf(sandboxes: readonly Omit<PodIdentity, 'workload'>[]): Map<string, PodIdentity> {
     const pods = new Map(this.#dependencies.pods().map((pod) => [pod.metadata.uid, pod]));
     return new Map(
       sandboxes.map(({ uid, namespace, name }) => {

@@ -29,7 +29,7 @@ export class LogCatalogue {
   readonly runtime: ContainerRuntime;
   readonly #options: LogCatalogueOptions;
   /** The logs of the runtime's containers, by their ids. */
-  readonly #present = new Map<string, ContainerLog>();
+  readonly #logsByContainerId = new Map<string, ContainerLog>();
   readonly #removed: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
   /** `#changes` serializes changes of the catalogue, and `#trimming` the enforcement of its limits. */
@@ -70,7 +70,7 @@ export class LogCatalogue {
   /** Calls `listener` for each log and each change of its state, until the returned function is called. */
   follow(listener: (log: ContainerLog) => void): () => void {
     this.#listeners.add(listener);
-    for (const log of new Set([...this.#removed.list(), ...this.#present.values()])) listener(log);
+    for (const log of new Set([...this.#removed.list(), ...this.#logsByContainerId.values()])) listener(log);
     return () => void this.#listeners.delete(listener);
   }
 
@@ -87,7 +87,7 @@ export class LogCatalogue {
 
   /** Deletes the log of a removed container, which history-0 has stored. */
   release(log: ContainerLog): Promise<void> {
-    return this.#guarded(() => this.#removed.delete(log));
+    return this.#warnOnError(() => this.#removed.delete(log));
   }
 
   /** Resolves when the work in progress has finished. */
@@ -98,7 +98,7 @@ export class LogCatalogue {
 
   #observe(runs: readonly ContainerStatus[]): void {
     for (const { id, state } of runs) {
-      const log = this.#present.get(id);
+      const log = this.#logsByContainerId.get(id);
       if (log?.state !== 'running' || state !== 'CONTAINER_EXITED') continue;
       log.state = 'ended';
       this.#notify(log);
@@ -107,7 +107,7 @@ export class LogCatalogue {
   }
 
   #isNew({ id, state, logPath }: ContainerStatus): boolean {
-    return state !== 'CONTAINER_CREATED' && logPath !== '' && !this.#present.has(id);
+    return state !== 'CONTAINER_CREATED' && logPath !== '' && !this.#logsByContainerId.has(id);
   }
 
   async #add(runs: readonly ContainerStatus[]): Promise<void> {
@@ -125,7 +125,7 @@ export class LogCatalogue {
         .digest('hex')
         .slice(0, 20);
       const { namespace, name: pod, uid } = sandbox;
-      const bare = {
+      const defaultOrigin = {
         namespace,
         pod,
         uid,
@@ -138,10 +138,10 @@ export class LogCatalogue {
       const log: ContainerLog = this.#removed.list().find((removed) => removed.id === id) ?? {
         id,
         path: run.logPath,
-        origin: recorded ?? bare,
+        origin: recorded ?? defaultOrigin,
         state: run.state === 'CONTAINER_EXITED' ? 'ended' : 'running',
       };
-      this.#present.set(run.id, log);
+      this.#logsByContainerId.set(run.id, log);
       this.originOf(log);
       this.#notify(log);
     }
@@ -152,7 +152,7 @@ export class LogCatalogue {
     isRemoved: (containerId: string) => boolean,
     remove: () => Promise<void>,
   ): Promise<void> {
-    const removed = () => [...this.#present].filter(([id]) => isRemoved(id));
+    const removed = () => [...this.#logsByContainerId].filter(([id]) => isRemoved(id));
     await this.#enqueue(async () => {
       await this.#add(runs);
       for (const [, log] of removed()) if (log.state !== 'removed') await this.#removed.add(log);
@@ -161,9 +161,9 @@ export class LogCatalogue {
       log.state = 'removed';
       this.#notify(log);
     }
-    this.#trimming = this.#trimming.then(() => this.#guarded(() => this.#removed.trim()));
+    this.#trimming = this.#trimming.then(() => this.#warnOnError(() => this.#removed.trim()));
     await remove();
-    for (const [id] of removed()) this.#present.delete(id);
+    for (const [id] of removed()) this.#logsByContainerId.delete(id);
   }
 
   #withPodMetadata(origin: ContainerOrigin): ContainerOrigin {
@@ -176,12 +176,12 @@ export class LogCatalogue {
   }
 
   #enqueue(work: () => Promise<void>): Promise<void> {
-    this.#changes = this.#changes.then(() => this.#guarded(work));
+    this.#changes = this.#changes.then(() => this.#warnOnError(work));
     return this.#changes;
   }
 
   /** Logs errors instead of throwing, because a full disk must not prevent the removal of pods. */
-  async #guarded(work: () => Promise<void>): Promise<void> {
+  async #warnOnError(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {

@@ -14,9 +14,9 @@ import type { LogCatalogue } from './log-catalogue.js';
 import type { ContainerLog } from './removed-logs.js';
 
 /** Lines are gathered for this long. Logs that cannot be watched are read at this interval. */
-const turnMs = 200;
+const roundMs = 200;
 /** With steps of 128 KiB, this limits a log to 5 MiB a second. A faster one must not use up the CPU. */
-const stepsPerTurnMax = 8;
+const stepsPerRoundMax = 8;
 /** An unfinished line of a running container waits this long for its end. */
 const unfinishedMaxMs = 5_000;
 const retryMs = 5_000;
@@ -56,7 +56,7 @@ class Shipment {
   readonly #tails = new Map<string, Tail>();
   readonly #due = new Set<Tail>();
   #wake: () => void = () => {};
-  #isOver = false;
+  #isClosed = false;
 
   constructor(dependencies: ShipmentDependencies, stream: WireStream) {
     this.#dependencies = dependencies;
@@ -64,18 +64,18 @@ class Shipment {
   }
 
   async run(): Promise<void> {
-    const unfollow = this.#dependencies.catalogue.follow((log) => this.#changed(log));
+    const unfollow = this.#dependencies.catalogue.follow((log) => this.#onLogChanged(log));
     try {
-      await Promise.race([this.#receive(), this.#sendTurns()]);
+      await Promise.race([this.#receive(), this.#sendLoop()]);
     } finally {
       unfollow();
-      this.#isOver = true;
+      this.#isClosed = true;
       this.#wake();
       for (const tail of this.#tails.values()) stopWatching(tail);
     }
   }
 
-  #changed(log: ContainerLog): void {
+  #onLogChanged(log: ContainerLog): void {
     const tail = this.#tails.get(log.id);
     if (tail !== undefined) this.#markDue(tail);
     else {
@@ -105,22 +105,22 @@ class Shipment {
     this.#wake();
   }
 
-  async #sendTurns(): Promise<void> {
-    while (!this.#isOver) {
+  async #sendLoop(): Promise<void> {
+    while (!this.#isClosed) {
       if (this.#due.size === 0)
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
-      if (!this.#isOver) await this.#dependencies.world.timers.sleep(turnMs);
+      if (!this.#isClosed) await this.#dependencies.world.timers.sleep(roundMs);
       const finished = new Set<Tail>();
-      for (let step = 0; step < stepsPerTurnMax; step++)
+      for (let step = 0; step < stepsPerRoundMax; step++)
         for (const tail of [...this.#due].filter((due) => !finished.has(due))) {
           await this.#stream.writable();
-          if (this.#isOver) return;
+          if (this.#isClosed) return;
           this.#due.delete(tail);
           if (await this.#tryStep(tail)) finished.add(tail);
           else this.#due.add(tail);
-          if (this.#isOver) stopWatching(tail);
+          if (this.#isClosed) stopWatching(tail);
         }
     }
   }

@@ -4,7 +4,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { type LogEntry, type LogStream, logTime } from '../log/entry.js';
 import { LogReader } from '../log/reader.js';
 import type { ContainerRuntime, ContainerStatus } from '../runtime/cri.js';
-import { logBegun } from '../runtime/log-writer.js';
+import { waitForLogStart } from '../runtime/log-writer.js';
 
 export const followPollMs = 100;
 
@@ -31,12 +31,12 @@ interface LogOptions {
   readonly stream: LogStream | undefined;
 }
 
-export function logOptions(head: unknown, nowMs: number): LogOptions {
+export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
   const field = (name: string): string | undefined => {
     const value = propertiesOf(head)[name];
     return value === undefined || value === null || value === '' ? undefined : String(value);
   };
-  const on = (name: string) => ['true', '1'].includes(field(name) ?? '');
+  const flag = (name: string) => ['true', '1'].includes(field(name) ?? '');
   const number = (name: string): number | undefined => {
     const text = field(name);
     if (text !== undefined && !/^\d+$/.test(text))
@@ -47,17 +47,18 @@ export function logOptions(head: unknown, nowMs: number): LogOptions {
   const sinceTime = field('sinceTime');
   if (sinceSeconds !== undefined && sinceTime !== undefined)
     throw new WireError('invalidArgument', 'at most one of `sinceTime` or `sinceSeconds` may be specified');
-  const at = sinceTime === undefined ? undefined : Date.parse(sinceTime);
-  if (Number.isNaN(at)) throw new WireError('invalidArgument', `sinceTime: "${sinceTime}" is not a time`);
+  const sinceTimeMs = sinceTime === undefined ? undefined : Date.parse(sinceTime);
+  if (Number.isNaN(sinceTimeMs))
+    throw new WireError('invalidArgument', `sinceTime: "${sinceTime}" is not a time`);
   return {
     namespace: field('namespace') ?? '',
     pod: field('pod') ?? '',
     uid: field('uid') ?? '',
     container: field('container') ?? '',
-    follow: on('follow'),
-    previous: on('previous'),
-    timestamps: on('timestamps'),
-    sinceMs: sinceSeconds === undefined ? at : nowMs - sinceSeconds * 1000,
+    follow: flag('follow'),
+    previous: flag('previous'),
+    timestamps: flag('timestamps'),
+    sinceMs: sinceSeconds === undefined ? sinceTimeMs : nowMs - sinceSeconds * 1000,
     tailLines: number('tailLines'),
     limitBytes: number('limitBytes') ?? Number.POSITIVE_INFINITY,
     stream: ({ Stdout: 'stdout', Stderr: 'stderr' } as const)[field('stream') ?? ''],
@@ -73,7 +74,7 @@ const waitingTexts: Readonly<Record<string, string>> = {
  * Chooses the container run whose log was requested. Throws a WireError with
  * Kubernetes' text if there is none.
  */
-export async function chosenRun(
+export async function selectRun(
   dependencies: LogDependencies,
   options: LogOptions,
 ): Promise<ContainerStatus> {
@@ -104,15 +105,15 @@ export async function chosenRun(
 export function containerLogs(dependencies: LogDependencies): StreamHandler {
   const { world, runtime } = dependencies;
   return async (stream, { head }, { signal }) => {
-    const options = logOptions(head, world.clock.nowMs());
-    const run = await chosenRun(dependencies, options);
-    await logBegun(world, run.logPath);
+    const options = parseLogOptions(head, world.clock.nowMs());
+    const run = await selectRun(dependencies, options);
+    await waitForLogStart(world, run.logPath);
     const reader = new LogReader(world, run.logPath);
     try {
       stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
       // Like in Kubernetes, take the last lines first, then leave out those before `since`.
       if (options.tailLines !== undefined) await reader.seekTail(options.tailLines);
-      const text = new LogText(options);
+      const text = new LogFormatter(options);
       let bytesLeft = options.limitBytes;
       let isFinished = false;
       while (!signal.aborted && bytesLeft > 0) {
@@ -136,11 +137,11 @@ export function containerLogs(dependencies: LogDependencies): StreamHandler {
 }
 
 /** Formats entries like `kubectl logs`. */
-export class LogText {
+export class LogFormatter {
   readonly #options: Pick<LogOptions, 'timestamps' | 'stream'>;
   readonly #since: string;
   /** A line that consists of several entries gets only one timestamp. */
-  #atStart = true;
+  #atLineStart = true;
 
   constructor(options: Pick<LogOptions, 'timestamps' | 'sinceMs' | 'stream'>) {
     this.#options = options;
@@ -152,9 +153,9 @@ export class LogText {
     const out: Uint8Array[] = [];
     for (const entry of entries) {
       if (entry.time < this.#since || (stream !== undefined && entry.stream !== stream)) continue;
-      if (timestamps && this.#atStart) out.push(Buffer.from(`${entry.time} `));
+      if (timestamps && this.#atLineStart) out.push(Buffer.from(`${entry.time} `));
       out.push(entry.content);
-      this.#atStart = entry.endsLine;
+      this.#atLineStart = entry.endsLine;
     }
     return Buffer.concat(out);
   }

@@ -5,8 +5,8 @@ import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
 import { kubeletMetrics, resourceMetrics, statsSummary } from '../stats/pages.js';
 import type { StatsSnapshot } from '../stats/snapshot.js';
 
-const plain = 'text/plain; charset=utf-8';
-const exposition = 'text/plain; version=0.0.4; charset=utf-8';
+const plainTextType = 'text/plain; charset=utf-8';
+const prometheusTextType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** A folder listing (subfolder names end with a slash), or the content of a file. */
 type LogEntry = readonly string[] | Uint8Array;
@@ -18,8 +18,8 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
     type: 'application/json',
     text: JSON.stringify(statsSummary(snapshot)),
   }),
-  '/metrics': (snapshot) => ({ type: exposition, text: kubeletMetrics(snapshot) }),
-  '/metrics/resource': (snapshot) => ({ type: exposition, text: resourceMetrics(snapshot) }),
+  '/metrics': (snapshot) => ({ type: prometheusTextType, text: kubeletMetrics(snapshot) }),
+  '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: resourceMetrics(snapshot) }),
 };
 
 /** Handles `kubelet.page`: the pages that Kubernetes' kubelets serve over HTTP, for `nodes/NAME/proxy`. */
@@ -35,16 +35,17 @@ export function kubeletPage(
     const page = String(path)
       .replace(/[?].*$/, '')
       .replace(/\/$/, '');
-    if (page === '/healthz') return respond(200, plain, 'ok');
+    if (page === '/healthz') return respond(200, plainTextType, 'ok');
     if (`${page}/`.startsWith('/logs/')) return logPage(page.slice('/logs/'.length), readLog);
     if (page === '/pods') {
       const list = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: pods() };
       return respond(200, 'application/json', JSON.stringify(list));
     }
     if (page === '/metrics/cadvisor' && cadvisor !== undefined)
-      return respond(200, exposition, await cadvisor());
+      return respond(200, prometheusTextType, await cadvisor());
     const render = Object.hasOwn(statsPages, page) ? statsPages[page] : undefined;
-    if (render === undefined || stats === undefined) return respond(404, plain, '404 page not found\n');
+    if (render === undefined || stats === undefined)
+      return respond(404, plainTextType, '404 page not found\n');
     const { type, text } = render(await stats());
     return respond(200, type, page === '/metrics' ? text + (metrics?.text() ?? '') : text);
   };
@@ -53,10 +54,10 @@ export function kubeletPage(
 /** Like Kubernetes' kubelet by default (`enableSystemLogQuery: false`), it ignores a query. */
 async function logPage(path: string, readLog: LogReader | undefined) {
   // A simulated node has no files, and responds like a kubelet with `enableSystemLogHandler: false`.
-  if (readLog === undefined) return respond(405, plain, 'logs endpoint is disabled.\n');
+  if (readLog === undefined) return respond(405, plainTextType, 'logs endpoint is disabled.\n');
   const entry = await readLog(path);
-  if (entry === undefined) return respond(404, plain, '404 page not found\n');
-  if (entry instanceof Uint8Array) return { head: { code: 200, contentType: plain }, payload: entry };
+  if (entry === undefined) return respond(404, plainTextType, '404 page not found\n');
+  if (entry instanceof Uint8Array) return { head: { code: 200, contentType: plainTextType }, payload: entry };
   const links = entry.map(encodeURI).map((name) => `<a href="${name}">${name}</a>\n`);
   return respond(200, 'text/html; charset=utf-8', `<!doctype html>\n<pre>\n${links.join('')}</pre>\n`);
 }

@@ -23,32 +23,32 @@ export interface StreamingDependencies {
 export function streamingHandlers(dependencies: StreamingDependencies): NonNullable<WireService['stream']> {
   const { world, runtime } = dependencies;
   const exec: StreamHandler = async (stream, { head }) => {
-    const request = sessionRequest(head);
+    const request = parseSessionRequest(head);
     if (request.command.length === 0) throw new WireError('invalidArgument', 'no command was given');
     const { id } = await runningContainer(runtime, request);
     const { command, tty } = request;
     await serveSession(world, stream, () => runtime.Exec(id, command, { tty }), request, 'command');
   };
   const attach: StreamHandler = async (stream, { head }) => {
-    const request = sessionRequest(head);
+    const request = parseSessionRequest(head);
     const { id } = await runningContainer(runtime, request);
     await serveSession(world, stream, () => runtime.Attach(id), request, 'attachment');
   };
-  const command = bounded('command', sessionsMax.command);
+  const command = limitConcurrency('command', sessionsMax.command);
   return {
     'kubelet.exec': command(exec),
     'kubelet.attach': command(attach),
-    'kubelet.portForward': bounded('connection', sessionsMax.connection)(portForward(runtime)),
+    'kubelet.portForward': limitConcurrency('connection', sessionsMax.connection)(portForward(runtime)),
   };
 }
 
-function bounded(what: string, max: number): (handler: StreamHandler) => StreamHandler {
+function limitConcurrency(streamType: string, max: number): (handler: StreamHandler) => StreamHandler {
   let running = 0;
   return (handler) => async (stream, request, context) => {
     if (running >= max)
       throw new WireError(
         'resourceExhausted',
-        `this kubelet serves at most ${max} streams of this type (${what})`,
+        `this kubelet serves at most ${max} streams of this type (${streamType})`,
       );
     running += 1;
     try {
@@ -69,7 +69,7 @@ interface SessionRequest {
   readonly tty: boolean;
 }
 
-function sessionRequest(head: unknown): SessionRequest {
+function parseSessionRequest(head: unknown): SessionRequest {
   const { command } = propertiesOf(head);
   return {
     uid: String(propertiesOf(head).uid ?? ''),
@@ -109,7 +109,7 @@ function portForward(runtime: ContainerRuntime): StreamHandler {
     if (stream.signal.aborted) close();
     stream.signal.addEventListener('abort', close, { once: true });
     stream.send({ head: { code: 101 }, payload: noBytes });
-    const sending = async () => {
+    const forwardInput = async () => {
       try {
         for await (const { payload } of stream) if (payload.length > 0) await connection.write(payload);
       } catch (error) {
@@ -118,7 +118,7 @@ function portForward(runtime: ContainerRuntime): StreamHandler {
       }
       connection.end();
     };
-    const sent = sending();
+    const sent = forwardInput();
     try {
       for await (const payload of connection.data) {
         if (!stream.send({ head: null, payload })) break;

@@ -19,7 +19,7 @@ export interface SessionOptions {
  * Decides the final Status: `command` reports the exit code. `attachment` always reports success; the
  * container's exit code is in the pod's status.
  */
-export type EndOf = 'command' | 'attachment';
+export type SessionKind = 'command' | 'attachment';
 
 /**
  * Connects a command's streams to a wire stream. The first message confirms the session. The head of each
@@ -31,7 +31,7 @@ export async function serveSession(
   stream: WireStream,
   open: () => Promise<CommandStreams>,
   options: SessionOptions,
-  endOf: EndOf,
+  kind: SessionKind,
 ): Promise<void> {
   stream.send({ head: { code: 101 }, payload: noBytes });
   let session: CommandStreams;
@@ -44,11 +44,11 @@ export async function serveSession(
   if (stream.signal.aborted) close();
   stream.signal.addEventListener('abort', close, { once: true });
   if (!options.stdin) session.endInput();
-  void feed(stream, session, options.stdin);
+  void forwardInput(stream, session, options.stdin);
   const { stdout, stderr } = session;
   const pumps = [
-    new Pump(stream, options.stdout ? channels.stdout : undefined, stdout),
-    new Pump(stream, options.stderr ? channels.stderr : undefined, stderr),
+    new OutputPump(stream, options.stdout ? channels.stdout : undefined, stdout),
+    new OutputPump(stream, options.stderr ? channels.stderr : undefined, stderr),
   ];
   const exited = session.exited.then((code) => {
     void closeWhenQuiet(world, pumps, session);
@@ -58,7 +58,7 @@ export async function serveSession(
   try {
     await Promise.all(pumps.map((pump) => pump.run()));
     const exitCode = await exited;
-    sendStatus(stream, exitStatusOf(endOf === 'command' ? exitCode : 0));
+    sendStatus(stream, exitStatusOf(kind === 'command' ? exitCode : 0));
   } catch (error) {
     sendFailure(stream, error);
   } finally {
@@ -67,7 +67,11 @@ export async function serveSession(
 }
 
 /** Ends the session when the command has exited and the processes that it left behind no longer write. */
-async function closeWhenQuiet(world: World, pumps: readonly Pump[], session: CommandStreams): Promise<void> {
+async function closeWhenQuiet(
+  world: World,
+  pumps: readonly OutputPump[],
+  session: CommandStreams,
+): Promise<void> {
   for (;;) {
     const before = pumps.map(({ turns }) => turns);
     await world.timers.sleep(quietMs);
@@ -94,15 +98,15 @@ function sendStatus(stream: WireStream, status: object): void {
  * Forwards the client's input as fast as the command reads it. Flow control stops the
  * client if the command does not read.
  */
-async function feed(stream: WireStream, session: CommandStreams, stdin: boolean): Promise<void> {
+async function forwardInput(stream: WireStream, session: CommandStreams, stdin: boolean): Promise<void> {
   try {
     for await (const { head, payload } of stream) {
-      const about = channelHead(head);
-      if (about?.channel === channels.stdin && stdin) {
+      const header = channelHead(head);
+      if (header?.channel === channels.stdin && stdin) {
         if (payload.length > 0) await session.write(payload);
-        if (about.end === true) session.endInput();
+        if (header.end === true) session.endInput();
       }
-      const size = about?.channel === channels.resize ? terminalSizeOf(payload) : undefined;
+      const size = header?.channel === channels.resize ? terminalSizeOf(payload) : undefined;
       if (size !== undefined) await session.resize(size);
     }
     session.endInput();
@@ -116,7 +120,7 @@ async function feed(stream: WireStream, session: CommandStreams, stdin: boolean)
  * Forwards one output until it ends. If `channel` is undefined, the client did not ask for
  * this output, and it is discarded.
  */
-class Pump {
+class OutputPump {
   readonly #stream: WireStream;
   readonly #channel: number | undefined;
   readonly #output: AsyncIterable<Uint8Array>;
@@ -137,10 +141,10 @@ class Pump {
         this.turns += 1;
         if (this.#channel === undefined) continue;
         this.reading = false;
-        const taken = this.#stream.send({ head: { channel: this.#channel }, payload });
+        const isSent = this.#stream.send({ head: { channel: this.#channel }, payload });
         await this.#stream.writable();
         this.reading = true;
-        if (!taken) break;
+        if (!isSent) break;
       }
     } finally {
       this.done = true;

@@ -1,5 +1,5 @@
 import { DiskError, type World } from '@kubelab/world';
-import { ownFolders } from '../pod/volumes/node-logs.adapter.js';
+import { podLogFolders } from '../pod/volumes/node-logs.adapter.js';
 import type { LogReader } from './pages.js';
 
 /** A response is a single message of at most 8 MiB, so a longer file loses its beginning. */
@@ -10,18 +10,18 @@ export function varLogReader(world: World, list: () => Promise<ReadonlyMap<strin
   return async (path) => {
     const files = await list();
     const file = files.get(path);
-    if (file !== undefined) return readEnd(world, file);
+    if (file !== undefined) return readFileTail(world, file);
     const folder = path === '' ? '' : `${path}/`;
-    const inside = [...ownFolders.map((name) => `${name}/`), ...files.keys()].filter((known) =>
+    const pathsInFolder = [...podLogFolders.map((name) => `${name}/`), ...files.keys()].filter((known) =>
       known.startsWith(folder),
     );
-    const names = inside.flatMap((known) => /^[^/]+\/?/.exec(known.slice(folder.length))?.[0] ?? []);
-    return inside.length === 0 ? undefined : [...new Set(names)].sort();
+    const names = pathsInFolder.flatMap((known) => /^[^/]+\/?/.exec(known.slice(folder.length))?.[0] ?? []);
+    return pathsInFolder.length === 0 ? undefined : [...new Set(names)].sort();
   };
 }
 
 /** Returns undefined if the log has just been removed. */
-async function readEnd({ disk }: World, path: string): Promise<Uint8Array | undefined> {
+async function readFileTail({ disk }: World, path: string): Promise<Uint8Array | undefined> {
   try {
     const bytes = await disk.readFile(path);
     return bytes.length <= fileBytesMax ? bytes : bytes.subarray(bytes.indexOf(0x0a, -fileBytesMax) + 1);

@@ -5,33 +5,33 @@ import { countLines } from '../../src/log/entry.js';
 import { readRemovedParts } from '../../src/log/parts.js';
 import { LogReader, logTail } from '../../src/log/reader.js';
 import { logPartsMax } from '../../src/log/writer.adapter.js';
-import { endLogWriter, LogWriterProcess, logDrained } from '../../src/runtime/log-writer.js';
+import { LogWriterProcess, stopLogWriter, waitForLogDrain } from '../../src/runtime/log-writer.js';
 import { readRecord } from '../../src/runtime/process/files.js';
 import { shimCommand } from '../../src/runtime/shim.js';
 import { freshDirectory, log, world } from '../cluster.js';
 
-/** logDrained() waits for a second at most, and the writer may be slow on a busy machine. */
-async function drained(directory: string): Promise<void> {
+/** waitForLogDrain() waits for a second at most, and the writer may be slow on a busy machine. */
+async function waitUntilDrained(directory: string): Promise<void> {
   for (let tries = 0; existsSync(`${directory}/stdout`) || existsSync(`${directory}/stderr`); tries += 1) {
     if (tries === 90) throw new Error(`the log writer has not removed the pipes in ${directory}`);
-    await logDrained(world, directory);
+    await waitForLogDrain(world, directory);
   }
 }
 
 /** Resolves when the writer has closed its pipes. On a busy machine, that is long after the signal. */
 async function killWriter(dataDirectory: string): Promise<void> {
-  const known = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
-  if (known === undefined) throw new Error('no log writer runs');
-  process.kill(known.pid, 'SIGKILL');
-  while (existsSync(`/proc/${known.pid}`)) await world.timers.sleep(5);
+  const writerRecord = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
+  if (writerRecord === undefined) throw new Error('no log writer runs');
+  process.kill(writerRecord.pid, 'SIGKILL');
+  while (existsSync(`/proc/${writerRecord.pid}`)) await world.timers.sleep(5);
 }
 
-async function writerOf(t: Test) {
+async function startWriter(t: Test) {
   const dataDirectory = freshDirectory();
   const writer = new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath });
   await writer.ensure();
   t.teardown(async () => {
-    await endLogWriter(world, dataDirectory);
+    await stopLogWriter(world, dataDirectory);
     rmSync(dataDirectory, { recursive: true });
   });
   let count = 0;
@@ -53,10 +53,10 @@ async function writerOf(t: Test) {
 }
 
 t.test('after a container exits, its log has the complete output, separated by stream', async (t) => {
-  const { run } = await writerOf(t);
+  const { run } = await startWriter(t);
   const { directory, ended } = run('echo one; echo two >/dev/stderr; echo three >/dev/stdout; printf four');
   await ended;
-  await drained(directory);
+  await waitUntilDrained(directory);
   const reader = new LogReader(world, `${directory}/log`);
   t.teardown(() => reader.close());
   const entries = await reader.next();
@@ -73,49 +73,51 @@ t.test('after a container exits, its log has the complete output, separated by s
 });
 
 t.test('environment variables of the container and its shim are separate', async (t) => {
-  const { run } = await writerOf(t);
+  const { run } = await startWriter(t);
   const { directory, ended } = run('echo "$PATH $shim $dir"; exit 3', { PATH: '/nowhere', dir: 'mine' });
   await ended;
   t.equal(Buffer.from(await world.disk.readFile(`${directory}/exit`)).toString(), '3');
-  await drained(directory);
+  await waitUntilDrained(directory);
   t.equal(await logTail(world, `${directory}/log`, 1), '/nowhere  mine\n');
 });
 
 t.test('when a log writer is killed, another one continues without losing lines', async (t) => {
-  const { dataDirectory, writer, run } = await writerOf(t);
-  const go = `${dataDirectory}/go`;
-  const { directory, ended } = run(`echo before; while [ ! -e ${go} ]; do sleep 0.02; done; echo after`);
+  const { dataDirectory, writer, run } = await startWriter(t);
+  const triggerFile = `${dataDirectory}/go`;
+  const { directory, ended } = run(
+    `echo before; while [ ! -e ${triggerFile} ]; do sleep 0.02; done; echo after`,
+  );
   const text = () => logTail(world, `${directory}/log`, 10);
   while ((await text()) !== 'before\n') await world.timers.sleep(10);
   await killWriter(dataDirectory);
   const second = run('echo said while nobody wrote');
-  appendFileSync(go, '');
+  appendFileSync(triggerFile, '');
   await world.timers.sleep(200);
   await writer.ensure();
   await Promise.all([ended, second.ended]);
-  await Promise.all([directory, second.directory].map(drained));
+  await Promise.all([directory, second.directory].map(waitUntilDrained));
   t.equal(await text(), 'before\nafter\n');
   t.equal(await logTail(world, `${second.directory}/log`, 10), 'said while nobody wrote\n');
 });
 
 t.test('a new log writer removes the pipes of a container that exited as the old writer died', async (t) => {
-  const { dataDirectory, writer } = await writerOf(t);
+  const { dataDirectory, writer } = await startWriter(t);
   await killWriter(dataDirectory);
   const directory = `${dataDirectory}/pods/p/containers/ended_0`;
   mkdirSync(directory, { recursive: true });
   execFileSync('mkfifo', ['stdout', 'stderr'], { cwd: directory });
   appendFileSync(`${directory}/piped`, '');
   await writer.ensure();
-  await drained(directory);
+  await waitUntilDrained(directory);
   t.same(readdirSync(directory), ['log', 'piped']);
 });
 
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
-  const { run } = await writerOf(t);
+  const { run } = await startWriter(t);
   const lines = 130_000;
   const { directory, ended } = run(`seq -f '%099g' ${lines}`);
   await ended;
-  await drained(directory);
+  await waitUntilDrained(directory);
   t.same(readdirSync(`${directory}/log`), ['0', '1']);
   const reader = new LogReader(world, `${directory}/log`);
   let count = 0;
@@ -132,7 +134,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   const written = 4_000;
   const more = run(`seq -f '%016000g' ${written}`);
   await more.ended;
-  await drained(more.directory);
+  await waitUntilDrained(more.directory);
   const retained = readdirSync(`${more.directory}/log`).map((name) =>
     readFileSync(`${more.directory}/log/${name}`),
   );
@@ -146,10 +148,10 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
 });
 
 t.test('a log writer exits when its node is removed', async (t) => {
-  const { dataDirectory } = await writerOf(t);
-  const known = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
+  const { dataDirectory } = await startWriter(t);
+  const writerRecord = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
   rmSync(`${dataDirectory}/logs/control`);
-  const alive = () => existsSync(`/proc/${known?.pid}`) && !isZombie(known?.pid ?? 0);
+  const alive = () => existsSync(`/proc/${writerRecord?.pid}`) && !isZombie(writerRecord?.pid ?? 0);
   for (let n = 0; n < 200 && alive(); n += 1) await world.timers.sleep(25);
   t.notOk(alive());
 });

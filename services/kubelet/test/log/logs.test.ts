@@ -104,8 +104,8 @@ t.test('kubectl logs and its options', async (t) => {
   const logs = (options: object = {}) => queryLogs(dependenciesOf(kubelet), 'talks', options);
   while ((await logs()).text.length < 8) await world.timers.sleep(50);
   await world.timers.sleep(1_100);
-  const [talks] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'talks');
-  await world.disk.writeFileAtomic(`${talks?.directory}/go`, '');
+  const [sandbox] = (await kubelet.runtime.ListPodSandbox()).filter(({ name }) => name === 'talks');
+  await world.disk.writeFileAtomic(`${sandbox?.directory}/go`, '');
   while ((await logs()).text.length < 14) await world.timers.sleep(50);
 
   t.equal((await logs()).text, 'one\ntwo\nthree\n');
@@ -115,8 +115,8 @@ t.test('kubectl logs and its options', async (t) => {
   t.equal((await logs({ stream: 'Stdout' })).text, 'one\nthree\n');
   const stamped = (await logs({ timestamps: 'true' })).text;
   t.match(stamped, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
-  const at = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
-  const [first = 0, , third = 0] = at;
+  const timesMs = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
+  const [first = 0, , third = 0] = timesMs;
   t.ok(third - first >= 1_000, 'the third line came later');
   t.equal((await logs({ sinceTime: new Date(first + 500).toISOString() })).text, 'three\n');
   t.equal((await logs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');

@@ -11,7 +11,7 @@ const node = { cpu: '2', memory: '1Gi', pods: '3' };
 const withRequests = (requests: object) => ({
   containers: [{ name: 'main', image: 'web', resources: { requests } }],
 });
-const listens = (port: object) => ({
+const withHostPort = (port: object) => ({
   containers: [{ name: 'main', image: 'web', ports: [{ containerPort: 80, hostPort: 8080, ...port }] }],
 });
 const outcome = (kubelet: VirtualKubelet, name: string) => {
@@ -24,9 +24,9 @@ const rejected = (reason: string, why: string) => ['Failed', reason, `Pod was re
 t.test('a host port is used by one pod only', async (t) => {
   const kubelet = virtualKubelet(node);
   t.teardown(() => kubelet.stop());
-  kubelet.add('one', listens({}));
-  kubelet.add('two', listens({ hostIP: '127.0.0.1' }));
-  kubelet.add('udp', listens({ protocol: 'UDP' }));
+  kubelet.add('one', withHostPort({}));
+  kubelet.add('two', withHostPort({ hostIP: '127.0.0.1' }));
+  kubelet.add('udp', withHostPort({ protocol: 'UDP' }));
   await kubelet.pass(1_000);
   t.same(outcome(kubelet, 'one'), running);
   t.same(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
@@ -36,7 +36,7 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.remove('one', 0);
   await kubelet.pass(1_000);
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
-  kubelet.add('next', listens({}));
+  kubelet.add('next', withHostPort({}));
   await kubelet.pass(1_000);
   t.same(outcome(kubelet, 'next'), running, 'the port is free');
 });
@@ -50,14 +50,14 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   kubelet.add('memory', withRequests({ memory: '2Gi' }));
   kubelet.add('critical', { ...withRequests({ cpu: '1' }), priority: 2_000_000_000 });
   await kubelet.pass(1_000);
-  const short = "Node didn't have enough resource:";
+  const messagePrefix = "Node didn't have enough resource:";
   t.same(
     outcome(kubelet, 'cpu'),
-    rejected('OutOfcpu', `${short} cpu, requested: 1000, used: 1500, capacity: 2000`),
+    rejected('OutOfcpu', `${messagePrefix} cpu, requested: 1000, used: 1500, capacity: 2000`),
   );
   t.same(
     outcome(kubelet, 'memory'),
-    rejected('OutOfmemory', `${short} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
+    rejected('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
   );
   t.same(outcome(kubelet, 'critical'), running);
   kubelet.add('third', {});
@@ -67,15 +67,15 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   t.same(outcome(kubelet, 'third'), running, 'a pod without requests fits on a full node');
   t.same(
     outcome(kubelet, 'fourth'),
-    rejected('OutOfpods', `${short} pods, requested: 1, used: 3, capacity: 3`),
+    rejected('OutOfpods', `${messagePrefix} pods, requested: 1, used: 3, capacity: 3`),
   );
 });
 
 t.test('terminated pods do not count', async (t) => {
   const kubelet = virtualKubelet(node);
   t.teardown(() => kubelet.stop());
-  const ends = { 'main.hollow.kubelab.dev/run-duration': '1s' };
-  kubelet.add('one', { ...withRequests({ cpu: '2' }), restartPolicy: 'Never' }, ends);
+  const exitsSoon = { 'main.hollow.kubelab.dev/run-duration': '1s' };
+  kubelet.add('one', { ...withRequests({ cpu: '2' }), restartPolicy: 'Never' }, exitsSoon);
   await kubelet.pass(5_000);
   t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
   kubelet.add('two', withRequests({ cpu: '2' }));
@@ -119,7 +119,7 @@ t.test('running pods stay on their node after a restart of the kubelet', async (
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'default', uid: `uid-${name}` },
-    spec: listens({}),
+    spec: withHostPort({}),
   });
   const admission = new Admission({
     client: new Client(kubelet.api),

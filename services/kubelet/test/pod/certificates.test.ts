@@ -10,12 +10,15 @@ import { credentialFiles, trustAnchors } from '../../src/pod/volumes/certificate
 import { PodApi } from '../pod-api.js';
 
 const pem = (content: string) => `-----BEGIN CERTIFICATE-----\n${content}\n-----END CERTIFICATE-----\n`;
-const head = (kind: string, name: string, more = {}) => ({
+const baseObject = (kind: string, name: string, more = {}) => ({
   apiVersion: 'v1',
   kind,
   metadata: { name, uid: `uid-${name}`, ...more },
 });
-const pod: Pod = { ...head('Pod', 'web', { namespace: 'default' }), spec: { nodeName: 'a', containers: [] } };
+const pod: Pod = {
+  ...baseObject('Pod', 'web', { namespace: 'default' }),
+  spec: { nodeName: 'a', containers: [] },
+};
 const fail = (why: string) => new ConfigError(why);
 
 t.test('a request proves the possession of its key', async (t) => {
@@ -30,10 +33,10 @@ t.test('trust bundles are selected by labels, and joined without repeats', async
   const long = pem(`${'A'.repeat(64)}\nAAAA`);
   const trustBundles = async () => [
     {
-      ...head('ClusterTrustBundle', 'a', { labels: { live: 'yes' } }),
+      ...baseObject('ClusterTrustBundle', 'a', { labels: { live: 'yes' } }),
       spec: { trustBundle: `note\n${long}` },
     },
-    { ...head('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + long } },
+    { ...baseObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + long } },
   ];
   const anchors = (more: object) =>
     trustAnchors({ path: 'ca', signerName: 'a/b', ...more }, { pod, fail, sources: { trustBundles } });
@@ -45,8 +48,8 @@ t.test('trust bundles are selected by labels, and joined without repeats', async
 
 t.test('a certificate is awaited, renewed with a new key, and kept if its renewal is denied', async (t) => {
   const [api, resource] = [new PodApi(), 'podcertificaterequests'];
-  api.put('nodes', head('Node', 'a'));
-  api.put('serviceaccounts', head('ServiceAccount', 'default', { namespace: 'default' }));
+  api.put('nodes', baseObject('Node', 'a'));
+  api.put('serviceaccounts', baseObject('ServiceAccount', 'default', { namespace: 'default' }));
   let nowMs = 0;
   const reasons: string[] = [];
   const certificates = new PodCertificates({
@@ -58,29 +61,29 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   const context = { pod, fail, sources: { certificates, trustBundles: async () => [] } };
   const files = async () => Object.fromEntries(await credentialFiles('v/0', source, context));
   const request = () => api.list(resource)[0] as PodCertificateRequest;
-  const cleanUp = () => api.remove(resource, `default/${request().metadata.name}`);
-  const respond = async (type: string) => {
+  const deleteRequest = () => api.remove(resource, `default/${request().metadata.name}`);
+  const completeRequest = async (type: string) => {
     const times = { beginRefreshAt: timestamp(nowMs + 60_000), notAfter: timestamp(nowMs + 90_000) };
     api.put(resource, {
       ...request(),
       status: { conditions: [{ type }], certificateChain: pem('AAAA'), ...times },
     });
-    return files().finally(cleanUp);
+    return files().finally(deleteRequest);
   };
   await t.rejects(files(), /not issued yet/);
-  cleanUp();
+  deleteRequest();
   await t.rejects(files(), /not issued yet/);
   t.has(request().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
-  const first = await respond('Issued');
+  const first = await completeRequest('Issued');
   t.equal(first.both, first.key + pem('AAAA'));
   t.same([await files(), api.list(resource)], [first, []]);
   nowMs += 60_000;
   t.same(await files(), first);
-  const second = await respond('Issued');
+  const second = await completeRequest('Issued');
   t.not(second.key, first.key);
   nowMs += 60_000;
   await files();
-  t.same(await respond('Denied'), second);
+  t.same(await completeRequest('Denied'), second);
   nowMs += 60_000;
   t.same([await files(), api.list(resource)], [second, []]);
   t.same(reasons, ['CertificateOverdueForRefresh', 'CertificateExpired']);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { endLogWriter } from '../../src/runtime/log-writer.js';
+import { stopLogWriter } from '../../src/runtime/log-writer.js';
 import { freshDirectory, openProcessRuntime, world } from '../cluster.js';
 
 t.test(
@@ -12,7 +12,7 @@ t.test(
     const runtime = await openProcessRuntime(directory);
     t.teardown(async () => {
       await runtime.RemovePodSandbox('uid');
-      await endLogWriter(world, `${directory}/node`);
+      await stopLogWriter(world, `${directory}/node`);
       await world.disk.remove(directory);
     });
     const pod = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };

@@ -1,7 +1,7 @@
 import type { Container, PodSpec, Volume } from '@kubelab/api';
 import type { PodApi } from '../pod-api.js';
 
-interface Place {
+interface FixtureOptions {
   /** A folder that exists. */
   readonly directory: string;
   /** The port of an HTTP server on 127.0.0.1. */
@@ -19,9 +19,9 @@ const fieldRef = () => ({ fieldPath: 'metadata.name' });
  * Returns pods by name that together have an object of every supported type of the schema, so that a kubelet
  * has a reason to read every field. Stores the objects that they refer to.
  */
-export function everyFieldPods(api: PodApi, place: Place): Record<string, PodSpec> {
-  putSources(api, place);
-  const volumes = volumesOf(place);
+export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<string, PodSpec> {
+  putReferencedObjects(api, options);
+  const volumes = volumesOf(options);
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
   const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }];
   const profiles = () => ({
@@ -37,7 +37,7 @@ export function everyFieldPods(api: PodApi, place: Place): Record<string, PodSpe
       securityContext: { fsGroup: 2000, ...profiles() },
       dnsConfig: { options: [{ name: 'ndots' }] },
       hostAliases: [{ ip: '127.0.0.1' }],
-      containers: [{ ...mainContainer(place), volumeMounts }, ...probedContainers(place)],
+      containers: [{ ...mainContainer(options), volumeMounts }, ...probedContainers(options)],
       ephemeralContainers: [{ name: 'debug', image, command: sleep }],
     },
     gated: {
@@ -60,7 +60,7 @@ export function everyFieldPods(api: PodApi, place: Place): Record<string, PodSpe
   };
 }
 
-function mainContainer({ isResized }: Place): Container {
+function mainContainer({ isResized }: FixtureOptions): Container {
   const key = () => ({ name: 'source', key: 'absent', optional: true });
   return {
     name: 'main',
@@ -89,7 +89,7 @@ function mainContainer({ isResized }: Place): Container {
   };
 }
 
-function probedContainers({ port }: Place): Container[] {
+function probedContainers({ port }: FixtureOptions): Container[] {
   const httpGet = { port: 'web', httpHeaders: [{ name: 'A', value: 'b' }] };
   const ports = [{ name: 'web', containerPort: port }];
   const failing = { exec: { command: ['false'] }, failureThreshold: 1 };
@@ -113,7 +113,7 @@ function probedContainers({ port }: Place): Container[] {
   ];
 }
 
-function volumesOf({ directory }: Place): Volume[] {
+function volumesOf({ directory }: FixtureOptions): Volume[] {
   const downwardAPI = () => ({ items: [{ path: 'name', fieldRef: fieldRef() }] });
   const labelSelector = { matchExpressions: [{ key: 'a', operator: 'NotIn', values: ['b'] }] };
   const sources = [
@@ -136,7 +136,7 @@ function volumesOf({ directory }: Place): Volume[] {
   ];
 }
 
-function putSources(api: PodApi, { directory }: Place): void {
+function putReferencedObjects(api: PodApi, { directory }: FixtureOptions): void {
   const put = (resource: string, kind: string, more: object, name = 'source') => {
     const metadata = ['PersistentVolume', 'Node'].includes(kind) ? { name } : { name, namespace: 'default' };
     api.put(resource, { apiVersion: 'v1', kind, metadata, ...more });

@@ -12,7 +12,7 @@ const states = {
 type Run = `${string} ${number} ${keyof typeof states}` | `${string} ${number} exited ${number}`;
 
 /** A run as text: `main 2 exited 1` is the third run of `main`, which exited with exit code 1. */
-function runOf(text: Run): ContainerStatus {
+function parseRun(text: Run): ContainerStatus {
   const [name = '', attempt = '', state = '', exitCode = '0'] = text.split(' ');
   return {
     id: text,
@@ -33,7 +33,7 @@ function runOf(text: Run): ContainerStatus {
 const sidecar = (name: string): Container => ({ name, restartPolicy: 'Always' });
 const named = (...names: string[]): Container[] => names.map((name) => ({ name }));
 
-const textOf = (action: PodAction): string => {
+const formatAction = (action: PodAction): string => {
   if (action.do === 'complete') return 'complete';
   const named = `${action.do} ${action.container.name}`;
   if (action.do === 'remove') return `${named} ${action.run.attempt}`;
@@ -45,15 +45,19 @@ const textOf = (action: PodAction): string => {
 /**
  * Returns the plan as text: `start main 1 after 0`, `check main`, `remove main 0`, `finish main`, `complete`.
  */
-function planned(spec: Partial<PodSpec>, runs: readonly Run[], notStarted: readonly string[] = []): string[] {
+function planAsText(
+  spec: Partial<PodSpec>,
+  runs: readonly Run[],
+  notStarted: readonly string[] = [],
+): string[] {
   const metadata = { name: 'p', uid: 'u' };
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: named('main'), ...spec } };
   const views = new Map<string, ContainerView>();
-  for (const run of runs.map(runOf).sort((a, b) => b.attempt - a.attempt)) {
+  for (const run of runs.map(parseRun).sort((a, b) => b.attempt - a.attempt)) {
     const started = !notStarted.includes(run.name);
     views.set(run.name, { runs: [...(views.get(run.name)?.runs ?? []), run], started, ready: started });
   }
-  return planPod(pod, views).map(textOf);
+  return planPod(pod, views).map(formatAction);
 }
 
 t.test('the plan of a pod follows from its spec and the runs of its containers', async (t) => {
@@ -118,7 +122,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['finish debug', 'check main'],
     ],
   ];
-  for (const [name, spec, runs, plan] of rows) t.same(planned(spec, runs), plan, name);
-  const starting = planned(init, ['one 0 exited', 'side 0 running'], ['side']);
+  for (const [name, spec, runs, plan] of rows) t.same(planAsText(spec, runs), plan, name);
+  const starting = planAsText(init, ['one 0 exited', 'side 0 running'], ['side']);
   t.same(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

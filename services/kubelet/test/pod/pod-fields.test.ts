@@ -18,7 +18,7 @@ import { PodManager } from '../../src/pod/manager.js';
 import { podDns } from '../../src/pod/sources/dns.js';
 import { PodCertificates } from '../../src/pod/sources/pod-certificates.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
-import { catalogue, freshDirectory, log, openProcessRuntime, PodApi, world } from '../cluster.js';
+import { freshDirectory, log, openProcessRuntime, PodApi, world, writeImageCatalogue } from '../cluster.js';
 import { writeOciLayout } from '../runtime-suite/oci-layout.js';
 import { everyFieldPods } from './every-field-pods.js';
 
@@ -33,7 +33,7 @@ const scheduler = 'services/scheduler/src';
 const admission = 'services/apiserver/src/admission/plugins';
 
 /** Fields that another component implements, including their subfields, and the file that reads them. */
-const elsewhere: Readonly<Record<string, string>> = {
+const handledElsewhere: Readonly<Record<string, string>> = {
   'PodSpec.affinity': `${scheduler}/framework/pod-info.ts`,
   'PodSpec.automountServiceAccountToken': `${admission}/token-volume.ts`,
   'PodSpec.preemptionPolicy': `${scheduler}/plugins/default-preemption.ts`,
@@ -60,7 +60,7 @@ const withoutEffect = [
 const container = (more: Partial<Container>): Partial<PodSpec> => ({
   containers: [{ name: 'main', image: 'busybox', command: ['true'], ...more }],
 });
-const mounted = (source: object): Partial<PodSpec> => ({
+const withVolume = (source: object): Partial<PodSpec> => ({
   volumes: [{ name: 'v', ...source }],
   ...container({ volumeMounts: [{ name: 'v', mountPath: '/v' }] }),
 });
@@ -75,7 +75,7 @@ const supportedVolumes = [
   'projected',
   'secret',
 ];
-const otherVolumes = [...objectType(`${core}Volume`).keys()].filter(
+const unsupportedVolumes = [...objectType(`${core}Volume`).keys()].filter(
   (name) => name !== 'name' && !supportedVolumes.includes(name),
 );
 
@@ -108,13 +108,13 @@ const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
     'block devices',
   ],
   ...Object.fromEntries(
-    otherVolumes.map((name) => [`Volume.${name}`, [mounted({ [name]: {} }), `supported: ${name}`]]),
+    unsupportedVolumes.map((name) => [`Volume.${name}`, [withVolume({ [name]: {} }), `supported: ${name}`]]),
   ),
 };
 
 /** Values that are refused, of fields that otherwise work. */
 const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
-  [mounted({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
+  [withVolume({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
 ];
 
 const unenforcedValues: typeof refusedValues = [
@@ -143,24 +143,25 @@ function fieldsBelow(type: FieldType, found = new Set<string>()): Set<string> {
       if (isAlphaField(type.name, field)) continue; // No version stores it.
       const name = fieldName(type.name, field.name);
       found.add(name);
-      if (!(name in elsewhere) && !(name in refused) && !(name in unenforced)) fieldsBelow(field.type, found);
+      if (!(name in handledElsewhere) && !(name in refused) && !(name in unenforced))
+        fieldsBelow(field.type, found);
     }
   return found;
 }
 
 /** Adds the fields that are read by name to `reads`. Copying or serializing an object reads none of them. */
-function observed<T>(value: T, type: FieldType, reads: Set<string>): T {
+function trackReads<T>(value: T, type: FieldType, reads: Set<string>): T {
   if (typeof value !== 'object' || value === null) return value;
   if (type.is === 'list' && Array.isArray(value))
     return Object.assign(
       value,
-      value.map((item) => observed(item, type.of, reads)),
+      value.map((item) => trackReads(item, type.of, reads)),
     );
   if (type.is !== 'object') return value;
   const fields = objectType(type.name);
   for (const [name, inner] of Object.entries(value)) {
     const field = fields.get(name);
-    if (field !== undefined) Reflect.set(value, name, observed(inner, field.type, reads));
+    if (field !== undefined) Reflect.set(value, name, trackReads(inner, field.type, reads));
   }
   // Spread and JSON.stringify ask for the descriptor of each key before they get its value.
   const enumerated = new Set<string | symbol>();
@@ -179,7 +180,7 @@ function observed<T>(value: T, type: FieldType, reads: Set<string>): T {
 /** Starts a pod manager with the process runtime, which is given the pods themselves instead of copies. */
 async function startManager(t: Test) {
   const directory = freshDirectory();
-  await catalogue(world, `${directory}/images`);
+  await writeImageCatalogue(world, `${directory}/images`);
   const runtime = await openProcessRuntime(directory);
   const run = world.random.id(8).replaceAll('_', '-');
   const api = new PodApi();
@@ -228,7 +229,11 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   const type = { is: 'object', name: `${core}PodSpec` } as const;
   const all = fieldsBelow(type);
   t.ok(all.size > 250, 'the schema is found');
-  const listed = [...Object.keys(elsewhere), ...Object.keys({ ...refused, ...unenforced }), ...withoutEffect];
+  const listed = [
+    ...Object.keys(handledElsewhere),
+    ...Object.keys({ ...refused, ...unenforced }),
+    ...withoutEffect,
+  ];
   t.same(
     listed.filter((name) => !all.has(name)),
     [],
@@ -246,7 +251,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
     for (const [name, spec] of Object.entries(
       everyFieldPods(api, { directory, port, isResized: round % 2 === 1 }),
     ))
-      await reconcile(name, observed(spec, type, reads));
+      await reconcile(name, trackReads(spec, type, reads));
     await world.timers.sleep(20);
   }
   t.same(unread(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
@@ -258,7 +263,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
 });
 
 t.test('the components that carry out other fields read them', async (t) => {
-  for (const [field, path] of Object.entries(elsewhere)) {
+  for (const [field, path] of Object.entries(handledElsewhere)) {
     const source = await readFile(new URL(`../../../../../${path}`, import.meta.url), 'utf8');
     const code = source.replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
     t.match(code, new RegExp(`\\b${field.split('.')[1]}\\b`), `${path} reads ${field}`);
@@ -267,8 +272,8 @@ t.test('the components that carry out other fields read them', async (t) => {
 
 t.test('a pod with a field that is not supported gets a warning, and does not start', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [at, [spec, text]] of [...Object.values(refused), ...refusedValues].entries()) {
-    const name = `refused-${at}`;
+  for (const [index, [spec, text]] of [...Object.values(refused), ...refusedValues].entries()) {
+    const name = `refused-${index}`;
     await reconcile(name, { containers: [], ...container({}), ...spec });
     const found = events.get(name) ?? [];
     const isRefused = found.some((event) => event.startsWith('Warning') && event.includes(text));
@@ -278,9 +283,9 @@ t.test('a pod with a field that is not supported gets a warning, and does not st
 
 t.test('a pod with a setting that is not enforced starts with a warning', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [at, [spec, text]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
-    await reconcile(`warned-${at}`, { containers: [], ...container({}), ...spec });
-    t.match(events.get(`warned-${at}`)?.join(), new RegExp(`Warning NotEnforced .*${text}.*Started`));
+  for (const [index, [spec, text]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
+    await reconcile(`warned-${index}`, { containers: [], ...container({}), ...spec });
+    t.match(events.get(`warned-${index}`)?.join(), new RegExp(`Warning NotEnforced .*${text}.*Started`));
   }
 });
 

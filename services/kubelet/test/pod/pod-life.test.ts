@@ -5,11 +5,11 @@ import { virtualKubelet } from '../virtual-kubelet.js';
 /**
  * Tests the kubelet's rules for a single pod in virtual time: what it starts, stops and reports, and when.
  */
-const hollow = (key: string, value: string, container?: string) => ({
+const hollowAnnotation = (key: string, value: string, container?: string) => ({
   [`${container === undefined ? '' : `${container}.`}hollow.kubelab.dev/${key}`]: value,
 });
-const bad = { exitCode: 1, output: 'no', timedOut: false };
-const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
+const failedExec = { exitCode: 1, output: 'no', timedOut: false };
+const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 const container = (more: object = {}) => ({ name: 'main', image: 'web', ...more });
@@ -22,13 +22,16 @@ t.test('init containers run in sequence and sidecars keep running; then the othe
     { name: 'side', image: 'x', restartPolicy: 'Always', startupProbe: { ...exec('up'), periodSeconds: 2 } },
     { name: 'two', image: 'x' },
   ];
-  let ups = 0;
+  let probeCount = 0;
   kubelet.runtime.commands.set('up', () => {
-    ups += 1;
-    return ups > 1 ? { exitCode: 0, output: '', timedOut: false } : bad;
+    probeCount += 1;
+    return probeCount > 1 ? { exitCode: 0, output: '', timedOut: false } : failedExec;
   });
-  const ends = { ...hollow('run-duration', '2s', 'one'), ...hollow('run-duration', '3s', 'two') };
-  kubelet.add('web', { initContainers }, ends);
+  const runDurations = {
+    ...hollowAnnotation('run-duration', '2s', 'one'),
+    ...hollowAnnotation('run-duration', '3s', 'two'),
+  };
+  kubelet.add('web', { initContainers }, runDurations);
   await kubelet.pass(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'Initialized'), {
     status: 'False',
@@ -40,10 +43,10 @@ t.test('init containers run in sequence and sidecars keep running; then the othe
     starts.map((line) => line.split(' ')[2]),
     ['one_0', 'side_0', 'two_0', 'main_0'],
   );
-  const at = (name: string) => Number(starts.find((line) => line.includes(name))?.split(' ')[0]);
-  t.ok(at('side') - at('one') >= 2_000);
-  t.ok(at('two') - at('side') >= 2_000, 'the next init container waits for the startup probe');
-  t.ok(at('main') - at('two') >= 3_000);
+  const startMsOf = (name: string) => Number(starts.find((line) => line.includes(name))?.split(' ')[0]);
+  t.ok(startMsOf('side') - startMsOf('one') >= 2_000);
+  t.ok(startMsOf('two') - startMsOf('side') >= 2_000, 'the next init container waits for the startup probe');
+  t.ok(startMsOf('main') - startMsOf('two') >= 3_000);
   t.equal(kubelet.pod('web')?.status?.phase, 'Running');
   kubelet.stop();
 });
@@ -51,7 +54,10 @@ t.test('init containers run in sequence and sidecars keep running; then the othe
 t.test('a failed init container restarts with back-off; with Never the pod fails', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = [{ name: 'setup', image: 'x' }];
-  const fails = { ...hollow('run-duration', '1s', 'setup'), ...hollow('exit-code', '1', 'setup') };
+  const fails = {
+    ...hollowAnnotation('run-duration', '1s', 'setup'),
+    ...hollowAnnotation('exit-code', '1', 'setup'),
+  };
   kubelet.add('again', { initContainers }, fails);
   kubelet.add('never', { initContainers, restartPolicy: 'Never' }, fails);
   await kubelet.pass(20_000);
@@ -75,11 +81,15 @@ t.test('restart policies by the exit code of a container', async (t) => {
   ] as const;
   for (const [restartPolicy, code, phase, restartCount] of cases) {
     const kubelet = virtualKubelet();
-    kubelet.add('p', { restartPolicy }, { ...hollow('run-duration', '2s'), ...hollow('exit-code', code) });
+    kubelet.add(
+      'p',
+      { restartPolicy },
+      { ...hollowAnnotation('run-duration', '2s'), ...hollowAnnotation('exit-code', code) },
+    );
     await kubelet.pass(3_000);
     const name = `${restartPolicy}, exit code ${code}`;
     t.equal(kubelet.pod('p')?.status?.phase, phase, name);
-    t.equal(main(kubelet.pod('p'))?.restartCount, restartCount, name);
+    t.equal(mainStatus(kubelet.pod('p'))?.restartCount, restartCount, name);
     kubelet.stop();
   }
 });
@@ -87,7 +97,10 @@ t.test('restart policies by the exit code of a container', async (t) => {
 t.test('sidecars stop after the containers in reverse order, within one grace period', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = ['a', 'b'].map((name) => ({ name, image: 'x', restartPolicy: 'Always' }));
-  const slow = { ...hollow('stop-delay', '4s', 'main'), ...hollow('stop-delay', '3s', 'b') };
+  const slow = {
+    ...hollowAnnotation('stop-delay', '4s', 'main'),
+    ...hollowAnnotation('stop-delay', '3s', 'b'),
+  };
   kubelet.add('web', { initContainers }, slow);
   await kubelet.pass(2_000);
   kubelet.runtime.calls.length = 0;
@@ -114,7 +127,11 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
 t.test('a job with a sidecar is complete when its container has exited', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = [{ name: 'side', image: 'x', restartPolicy: 'Always' }];
-  kubelet.add('job', { initContainers, restartPolicy: 'Never' }, hollow('run-duration', '2s', 'main'));
+  kubelet.add(
+    'job',
+    { initContainers, restartPolicy: 'Never' },
+    hollowAnnotation('run-duration', '2s', 'main'),
+  );
   await kubelet.pass(5_000);
   t.equal(kubelet.pod('job')?.status?.phase, 'Succeeded');
   t.match(kubelet.pod('job')?.status?.initContainerStatuses, [
@@ -129,8 +146,8 @@ t.test('probes: thresholds, startup before others, a grace period of their own',
   const kubelet = virtualKubelet();
   let live = true;
   let ready = false;
-  kubelet.runtime.commands.set('live', () => (live ? { ...bad, exitCode: 0 } : bad));
-  kubelet.runtime.commands.set('ready', () => (ready ? { ...bad, exitCode: 0 } : bad));
+  kubelet.runtime.commands.set('live', () => (live ? { ...failedExec, exitCode: 0 } : failedExec));
+  kubelet.runtime.commands.set('ready', () => (ready ? { ...failedExec, exitCode: 0 } : failedExec));
   const livenessProbe = {
     ...exec('live'),
     periodSeconds: 5,
@@ -146,9 +163,9 @@ t.test('probes: thresholds, startup before others, a grace period of their own',
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   live = false;
   await kubelet.pass(5_500);
-  t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'one failure is below the threshold');
+  t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'one failure is below the threshold');
   await kubelet.pass(6_000);
-  t.equal(main(kubelet.pod('web'))?.restartCount, 1);
+  t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 1);
   t.ok(kubelet.runtime.calls.some((line) => line.endsWith('stop main_0 7000')));
   const events = kubelet.events();
   t.ok(events.includes('Unhealthy: Liveness probe failed: no'));
@@ -178,19 +195,19 @@ t.test('a pod is Ready only if its readiness gates are true', async (t) => {
 
 t.test('preStop uses up the grace period, but at least two seconds are left', async (t) => {
   const kubelet = virtualKubelet();
-  const sleeps = (seconds: number) => ({
+  const withPreStopSleep = (seconds: number) => ({
     containers: [container({ lifecycle: { preStop: { sleep: { seconds } } } })],
   });
-  kubelet.add('short', sleeps(3));
-  kubelet.add('long', sleeps(60));
+  kubelet.add('short', withPreStopSleep(3));
+  kubelet.add('long', withPreStopSleep(60));
   await kubelet.pass(1_000);
   kubelet.remove('short', 10);
   kubelet.remove('long', 10);
   await kubelet.pass(15_000);
-  const graces = kubelet.runtime.calls
+  const gracePeriods = kubelet.runtime.calls
     .filter((line) => line.includes(' stop '))
     .map((line) => line.split(' ')[3]);
-  t.same(graces, ['7000', '2000']);
+  t.same(gracePeriods, ['7000', '2000']);
   kubelet.stop();
 });
 
@@ -208,7 +225,7 @@ t.test('activeDeadlineSeconds terminates a pod permanently', async (t) => {
 
 t.test('an ephemeral container is added to a running pod, and runs once', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', {}, hollow('run-duration', '3s', 'debug'));
+  kubelet.add('web', {}, hollowAnnotation('run-duration', '3s', 'debug'));
   await kubelet.pass(1_000);
   kubelet.change('web', { ephemeralContainers: [{ name: 'debug', image: 'busybox' }] });
   await kubelet.pass(1_000);
@@ -238,7 +255,7 @@ t.test('events of a container start, in order', async (t) => {
 
 t.test('an evicted pod terminates immediately with the reason, and is not started again', async (t) => {
   const kubelet = virtualKubelet();
-  kubelet.add('web', {}, hollow('stop-delay', '20s'));
+  kubelet.add('web', {}, hollowAnnotation('stop-delay', '20s'));
   await kubelet.pass(1_000);
   kubelet.evict('web', 'The node was low on resource: memory.');
   await kubelet.pass(30_000);
@@ -291,14 +308,14 @@ t.test('a rule restarts all containers in their order, also across a restart of 
     'job',
     { restartPolicy: 'Never', initContainers: [container({ name: 'init' }), sidecar], containers },
     {
-      ...hollow('run-duration', '2s', 'init'),
-      ...hollow('failures', '1', 'side'),
-      ...hollow('run-duration', '5s', 'main'),
-      ...hollow('run-duration', '100ms', 'short'),
+      ...hollowAnnotation('run-duration', '2s', 'init'),
+      ...hollowAnnotation('failures', '1', 'side'),
+      ...hollowAnnotation('run-duration', '5s', 'main'),
+      ...hollowAnnotation('run-duration', '100ms', 'short'),
     },
   );
   await kubelet.pass(4_000);
-  t.match(main(kubelet.pod('job')), {
+  t.match(mainStatus(kubelet.pod('job')), {
     state: { waiting: { reason: 'RestartingAllContainers' } },
     lastState: { terminated: { exitCode: 137 } },
   });
@@ -322,10 +339,13 @@ t.test('restarts of all containers have a back-off', async (t) => {
   kubelet.add(
     'job',
     { restartPolicy: 'Never', containers: [container(restartAll('In', 1))] },
-    hollow('failures', '99'),
+    hollowAnnotation('failures', '99'),
   );
   await kubelet.pass(25_000);
-  t.match(main(kubelet.pod('job')), { restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } } });
+  t.match(mainStatus(kubelet.pod('job')), {
+    restartCount: 2,
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+  });
   kubelet.stop();
 });
 
@@ -336,12 +356,12 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
       containers: [container({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
     });
     await kubelet.pass(1_000);
-    kubelet.runtime.commands.set('ready', () => bad);
+    kubelet.runtime.commands.set('ready', () => failedExec);
     kubelet.restart();
     await kubelet.pass(1_000);
-    t.equal(main(kubelet.pod('web'))?.ready, version === newestVersion);
+    t.equal(mainStatus(kubelet.pod('web'))?.ready, version === newestVersion);
     await kubelet.pass(5_000);
-    t.equal(main(kubelet.pod('web'))?.ready, false);
+    t.equal(mainStatus(kubelet.pod('web'))?.ready, false);
     kubelet.stop();
   }
 });
@@ -379,7 +399,7 @@ t.test('a pod reports that its image is being unpacked', async (t) => {
   runtime.ImageStatus = () => world.timers.sleep(20_000).then(() => image);
   kubelet.add('web', {});
   await kubelet.pass(3_000);
-  t.equal(main(kubelet.pod('web'))?.state?.waiting?.reason, 'ContainerCreating');
+  t.equal(mainStatus(kubelet.pod('web'))?.state?.waiting?.reason, 'ContainerCreating');
   await kubelet.pass(19_000);
   t.equal(kubelet.pod('web')?.status?.phase, 'Running');
   t.equal(kubelet.events().filter((line) => line.includes('Unpacking image')).length, 1);

@@ -53,7 +53,7 @@ t.test('container starts are counted and measured', async (t) => {
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
   await eventually('synced', () => kubelet.loop.synced);
-  const value = (name: string) =>
+  const metricValue = (name: string) =>
     Number(
       kubelet.metrics
         .text()
@@ -61,15 +61,15 @@ t.test('container starts are counted and measured', async (t) => {
         .find((line) => line.startsWith(`${name} `))
         ?.split(' ')[1],
     );
-  await eventually('looked', () => value('kubelet_pleg_relist_duration_seconds_count') > 0);
+  await eventually('looked', () => metricValue('kubelet_pleg_relist_duration_seconds_count') > 0);
   const initContainers = [{ name: 'init', image: 'busybox', command: ['true'] }];
   api.putPod(shellPod('counted', 'exec sleep 30', { initContainers }));
   const started = 'kubelet_started_containers_total{container_type=';
-  await eventually('main is counted', () => value(`${started}"container"}`) === 1);
-  t.equal(value(`${started}"init_container"}`), 1);
-  t.equal(value('kubelet_started_pods_total'), 1);
-  await eventually('told', () => value('kubelet_pod_start_duration_seconds_count') === 1);
-  t.ok(value('kubelet_pod_worker_duration_seconds_count{operation_type="sync"}') > 0);
+  await eventually('main is counted', () => metricValue(`${started}"container"}`) === 1);
+  t.equal(metricValue(`${started}"init_container"}`), 1);
+  t.equal(metricValue('kubelet_started_pods_total'), 1);
+  await eventually('told', () => metricValue('kubelet_pod_start_duration_seconds_count') === 1);
+  t.ok(metricValue('kubelet_pod_worker_duration_seconds_count{operation_type="sync"}') > 0);
 });
 
 t.test('a restarted kubelet keeps the back-offs of the previous process', async (t) => {

@@ -10,7 +10,7 @@ const withRequests = (cpu: string, memory = '64Mi', more: object = {}) => ({
     { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...more },
   ],
 });
-const main = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
+const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 const node = { cpu: '2', memory: '1Gi' };
@@ -19,13 +19,13 @@ t.test('a resize with enough room is applied without a restart, and the status s
   const kubelet = virtualKubelet(node);
   kubelet.add('web', withRequests('500m'));
   await kubelet.pass(1_000);
-  t.match(main(kubelet.pod('web')), {
+  t.match(mainStatus(kubelet.pod('web')), {
     allocatedResources: { cpu: '500m', memory: '64Mi' },
     resources: { requests: { cpu: '500m', memory: '64Mi' }, limits: { memory: '64Mi' } },
   });
   kubelet.change('web', withRequests('1500m', '128Mi'));
   await kubelet.pass(1_000);
-  const reported = main(kubelet.pod('web'));
+  const reported = mainStatus(kubelet.pod('web'));
   t.match(reported, {
     restartCount: 0,
     allocatedResources: { cpu: '1500m', memory: '128Mi' },
@@ -52,12 +52,12 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
     reason: 'Infeasible',
     message: "Node didn't have enough capacity: cpu, requested: 3000, capacity: 2000",
   });
-  t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '500m' } });
+  t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '500m' } });
   t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
   kubelet.change('web', withRequests('600m'));
   await kubelet.pass(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'the condition is removed');
-  t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
+  t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
   kubelet.stop();
 });
 
@@ -75,7 +75,7 @@ t.test('resources that another pod uses make a resize Deferred until they are fr
   kubelet.remove('other', 1);
   await kubelet.pass(5_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined);
-  t.match(main(kubelet.pod('web')), { allocatedResources: { cpu: '1500m' }, restartCount: 0 });
+  t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '1500m' }, restartCount: 0 });
   kubelet.stop();
 });
 
@@ -89,10 +89,10 @@ t.test(
       await kubelet.pass(1_000);
       kubelet.change('web', withRequests('700m', '64Mi', { resizePolicy }));
       await kubelet.pass(1_000);
-      t.equal(main(kubelet.pod('web'))?.restartCount, 0, 'a CPU change needs no restart');
+      t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'a CPU change needs no restart');
       kubelet.change('web', withRequests('700m', '96Mi', { resizePolicy }));
       await kubelet.pass(1_000);
-      t.match(main(kubelet.pod('web')), {
+      t.match(mainStatus(kubelet.pod('web')), {
         restartCount: 1,
         state: { running: {} },
         resources: { limits: { memory: '96Mi' } },
@@ -116,7 +116,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
     reason: 'Error',
     message: 'no such cgroup',
   });
-  t.match(main(kubelet.pod('web')), {
+  t.match(mainStatus(kubelet.pod('web')), {
     allocatedResources: { cpu: '700m' },
     resources: { requests: { cpu: '500m' } },
   });

@@ -1,16 +1,16 @@
 import { rm } from 'node:fs/promises';
 import t from 'tap';
-import { endLogWriter, LogWriterProcess } from '../../src/runtime/log-writer.js';
+import { LogWriterProcess, stopLogWriter } from '../../src/runtime/log-writer.js';
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
-import { catalogue, freshDirectory, log, world } from '../cluster.js';
+import { freshDirectory, log, world, writeImageCatalogue } from '../cluster.js';
 
 t.test('a command that exited before its process was observed counts as run', async (t) => {
   const directory = freshDirectory();
   t.teardown(async () => {
-    await endLogWriter(world, `${directory}/node`);
+    await stopLogWriter(world, `${directory}/node`);
     await rm(directory, { recursive: true, force: true });
   });
-  await catalogue(world, `${directory}/images`);
+  await writeImageCatalogue(world, `${directory}/images`);
   const { spawn, interactive, isAlive, signal, run } = world.processes;
   const reference = async (pid: number) => {
     const process = await world.processes.reference(pid);

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { Starts } from '../../src/pod/starts.js';
+import { PendingOperations } from '../../src/pod/starts.js';
 
 t.test('close() waits for running work; later work neither starts nor settles', async (t) => {
-  const starts = new Starts();
+  const starts = new PendingOperations();
   const seen: string[] = [];
   let finish = () => {};
   const slow = starts.run(async () => {

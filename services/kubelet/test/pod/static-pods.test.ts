@@ -33,35 +33,35 @@ async function setUp() {
   const client = new Client(api);
   const pods = new Informer<Pod>(client, podKind, { world, log });
   const changes: string[] = [];
-  const changed = (of: string) => void changes.push(of);
+  const changed = (podKey: string) => void changes.push(podKey);
   const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, changed };
   const statics = new StaticPods(options);
-  const pass = async (ms: number) => {
+  const advance = async (ms: number) => {
     simulation.schedule(ms, () => {});
     await simulation.run({ untilMs: simulation.nowMs + ms });
   };
   /** Disk operations take virtual time too. */
-  const during = async (work: Promise<unknown>) => {
-    await pass(100);
+  const awaitDisk = async (work: Promise<unknown>) => {
+    await advance(100);
     await work;
   };
-  await during(world.disk.makeDirectory('/manifests'));
+  await awaitDisk(world.disk.makeDirectory('/manifests'));
   const write = (name: string, text: string) =>
-    during(world.disk.writeFileAtomic(`/manifests/${name}`, text));
-  const remove = (name: string) => during(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, statics, changes, pass, write, remove, warnings, disk: world.disk };
+    awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
+  const remove = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
+  return { options, api, pods, statics, changes, pass: advance, write, remove, warnings, disk: world.disk };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, statics, changes, pass, write } = await setUp();
+    const { api, pods, statics, changes, pass: advance, write } = await setUp();
     api.refuse = () => 503;
     pods.start();
     await write('web.yaml', manifest('one'));
     await write('notes.txt', 'not for us');
     statics.start();
-    await pass(3_000);
+    await advance(3_000);
     t.same(changes, [key]);
     const pod = statics.get(key);
     t.match(pod, {
@@ -73,7 +73,7 @@ t.test(
       },
     });
     api.refuse = undefined;
-    await pass(10_000);
+    await advance(10_000);
     t.match(api.pod(name)?.metadata, {
       annotations: {
         'kubernetes.io/config.mirror': pod?.metadata.uid,
@@ -91,18 +91,18 @@ t.test(
 );
 
 t.test('a deleted mirror pod is created again without a restart, with the status of its pod', async (t) => {
-  const { api, pods, statics, changes, pass, write } = await setUp();
+  const { api, pods, statics, changes, pass: advance, write } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
   statics.start();
-  await pass(5_000);
+  await advance(5_000);
   api.changePod(name, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
-  await pass(100);
+  await advance(100);
   t.equal(statics.get(key)?.status?.phase, 'Running');
   api.deletePod(name, 0);
-  await pass(100);
+  await advance(100);
   t.equal(statics.get(key)?.metadata.deletionTimestamp, undefined);
-  await pass(5_000);
+  await advance(5_000);
   t.ok(api.pod(name));
   t.equal(api.pod(name)?.metadata.deletionTimestamp, undefined);
   t.same(changes, [key], 'the static pod has not changed');
@@ -111,27 +111,27 @@ t.test('a deleted mirror pod is created again without a restart, with the status
 });
 
 t.test('a changed manifest is a new pod; a mirror pod without a manifest is deleted, not run', async (t) => {
-  const { api, pods, statics, changes, pass, write, remove } = await setUp();
+  const { api, pods, statics, changes, pass: advance, write, remove } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
   statics.start();
-  await pass(5_000);
+  await advance(5_000);
   const first = statics.get(key)?.metadata.uid;
   await write('web.yaml', manifest('two'));
-  await pass(5_000);
+  await advance(5_000);
   const second = statics.get(key);
   t.not(second?.metadata.uid, first);
   t.equal(api.pod(name)?.spec?.containers[0]?.image, 'two');
   await write('web.yaml', 'kind: [broken');
-  await pass(5_000);
+  await advance(5_000);
   t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
   await write('web.yaml', manifest('two'));
-  await pass(5_000);
+  await advance(5_000);
   t.equal(statics.get(key)?.metadata.uid, second?.metadata.uid, 'the same file is the same pod');
   await remove('web.yaml');
-  await pass(2_000);
+  await advance(2_000);
   t.equal(statics.get(key), undefined);
-  await pass(3_000);
+  await advance(3_000);
   t.equal(api.pod(name), undefined);
   t.equal(changes.length, 5);
   statics.stop();
@@ -142,14 +142,15 @@ t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
     const { api, pods, statics, changes, pass, write, warnings, disk } = await setUp();
-    const named = (pod: string, image = 'nginx') => manifest(image).replace('name: web', `name: ${pod}`);
+    const manifestNamed = (pod: string, image = 'nginx') =>
+      manifest(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
-    await write('a.yaml', named('a', 'busybox, command: [sleep, 999]'));
-    await write('b.yaml', named('b', 'busybox, ports: [{ containerPort: 70000 }]'));
-    await write('c.yaml', named('refused, namespace: absent'));
-    await write('upper.YAML', named('upper'));
-    await write('plain', named('plain'));
-    await write('.hidden.yaml', named('hidden'));
+    await write('a.yaml', manifestNamed('a', 'busybox, command: [sleep, 999]'));
+    await write('b.yaml', manifestNamed('b', 'busybox, ports: [{ containerPort: 70000 }]'));
+    await write('c.yaml', manifestNamed('refused, namespace: absent'));
+    await write('upper.YAML', manifestNamed('upper'));
+    await write('plain', manifestNamed('plain'));
+    await write('.hidden.yaml', manifestNamed('hidden'));
     await write('web.bak', manifest('old'));
     await write('web.yaml', manifest('new'));
     api.refuse = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);

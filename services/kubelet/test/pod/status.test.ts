@@ -3,12 +3,12 @@ import t from 'tap';
 import { goDuration } from '../../src/pod/spec.js';
 import { type ContainerView, podStatus, statusPatch } from '../../src/pod/status/status.js';
 import type { ContainerStatus } from '../../src/runtime/cri.js';
-import { secondAddress } from '../../src/runtime/second-family.js';
+import { podIpv6Address } from '../../src/runtime/second-family.js';
 
 /** Golden statuses: the output of `kubectl get pod -o yaml` for each state of a pod. */
 const second = 1_000;
-const at = (seconds: number) => `2026-01-02T03:04:${String(seconds).padStart(2, '0')}Z`;
-const ms = (seconds: number) => Date.parse(at(seconds));
+const timestampAt = (seconds: number) => `2026-01-02T03:04:${String(seconds).padStart(2, '0')}Z`;
+const msAt = (seconds: number) => Date.parse(timestampAt(seconds));
 
 function pod(spec: { policy?: string; init?: readonly Container[]; names?: readonly string[] } = {}): Pod {
   const { policy = 'Always', init = [], names = ['c'] } = spec;
@@ -18,7 +18,7 @@ function pod(spec: { policy?: string; init?: readonly Container[]; names?: reado
     kind: 'Pod',
     metadata: { name: 'p', namespace: 'default', uid: 'u' },
     spec: { restartPolicy: policy, containers, initContainers: [...init] },
-    status: { qosClass: 'BestEffort', startTime: at(0) },
+    status: { qosClass: 'BestEffort', startTime: timestampAt(0) },
   };
 }
 
@@ -30,9 +30,9 @@ function run(name: string, attempt: number, exitCode?: number): ContainerStatus 
     attempt,
     image: 'busybox',
     state: exitCode === undefined ? 'CONTAINER_RUNNING' : 'CONTAINER_EXITED',
-    createdAtMs: ms(1),
-    startedAtMs: ms(1 + attempt * 10),
-    finishedAtMs: exitCode === undefined ? 0 : ms(2 + attempt * 10),
+    createdAtMs: msAt(1),
+    startedAtMs: msAt(1 + attempt * 10),
+    finishedAtMs: exitCode === undefined ? 0 : msAt(2 + attempt * 10),
     exitCode: exitCode ?? 0,
     reason: exitCode === undefined ? '' : exitCode === 0 ? 'Completed' : 'Error',
     message: '',
@@ -40,9 +40,9 @@ function run(name: string, attempt: number, exitCode?: number): ContainerStatus 
   };
 }
 
-const up: Partial<ContainerView> = { started: true, ready: true };
+const startedAndReady: Partial<ContainerView> = { started: true, ready: true };
 function status(
-  of: Pod,
+  inputPod: Pod,
   views: Readonly<Record<string, Partial<ContainerView>>>,
   more: object = {},
 ): PodStatus {
@@ -52,28 +52,33 @@ function status(
       { runs: [], started: false, ready: false, ...view },
     ]),
   );
-  return podStatus(of, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: ms(30), ...more });
+  return podStatus(inputPod, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: msAt(30), ...more });
 }
 
 /** Formats one line per condition: `Ready=False ContainersNotReady: containers with unready status: [c]`. */
-const lines = ({ conditions = [] }: PodStatus) =>
+const conditionLines = ({ conditions = [] }: PodStatus) =>
   conditions.map(({ type, status: value, reason, message }) =>
     [`${type}=${value}`, reason, message === undefined ? undefined : `(${message})`]
       .filter((part) => part !== undefined)
       .join(' '),
   );
-const healthy = [
+const healthyConditions = [
   'PodReadyToStartContainers=True',
   'Initialized=True',
   'Ready=True',
   'ContainersReady=True',
   'PodScheduled=True',
 ];
-const unready = (...names: string[]) => {
+const unreadyConditions = (...names: string[]) => {
   const why = `ContainersNotReady (containers with unready status: [${names.join(' ')}])`;
-  return [...healthy.slice(0, 2), `Ready=False ${why}`, `ContainersReady=False ${why}`, 'PodScheduled=True'];
+  return [
+    ...healthyConditions.slice(0, 2),
+    `Ready=False ${why}`,
+    `ContainersReady=False ${why}`,
+    'PodScheduled=True',
+  ];
 };
-const over = (reason: string) => [
+const finishedConditions = (reason: string) => [
   'PodReadyToStartContainers=False',
   reason === 'PodCompleted' ? 'Initialized=True PodCompleted' : 'Initialized=True',
   `Ready=False ${reason}`,
@@ -84,8 +89,8 @@ const terminated = (name: string, attempt: number, exitCode: number) => ({
   terminated: {
     exitCode,
     reason: exitCode === 0 ? 'Completed' : 'Error',
-    startedAt: at(1 + attempt * 10),
-    finishedAt: at(2 + attempt * 10),
+    startedAt: timestampAt(1 + attempt * 10),
+    finishedAt: timestampAt(2 + attempt * 10),
     containerID: `kubelab://u_${name}_${attempt}`,
   },
 });
@@ -93,7 +98,7 @@ const terminated = (name: string, attempt: number, exitCode: number) => ({
 t.test('the status of a pod before any container has started', async (t) => {
   const result = status(pod(), {});
   t.equal(result.phase, 'Pending');
-  t.same(lines(result), unready('c'));
+  t.same(conditionLines(result), unreadyConditions('c'));
   t.same(result.containerStatuses, [
     {
       name: 'c',
@@ -116,23 +121,23 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
     ['10.0.0.2', [{ ip: '10.0.0.2' }, { ip: 'fd00:1::2' }], [{ ip: '10.0.0.1' }, { ip: 'fd00:1::1' }]],
   );
   const second = { nodeIp: 'fd00:1::1', podCidr: 'fd00:1::/64' };
-  t.equal(secondAddress('10.64.1.17', '10.64.1.0/24', second), 'fd00:1::11');
+  t.equal(podIpv6Address('10.64.1.17', '10.64.1.0/24', second), 'fd00:1::11');
 });
 
 t.test('the status of a running pod', async (t) => {
-  const result = status(pod(), { c: { ...up, runs: [run('c', 0)] } });
+  const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
   t.same(result, {
     qosClass: 'BestEffort',
     phase: 'Running',
-    conditions: healthy.map((line) => {
+    conditions: healthyConditions.map((line) => {
       const [type = '', value = ''] = line.split('=');
-      return { type, status: value, lastTransitionTime: at(30) };
+      return { type, status: value, lastTransitionTime: timestampAt(30) };
     }),
     hostIP: '10.0.0.1',
     hostIPs: [{ ip: '10.0.0.1' }],
     podIP: '10.0.0.2',
     podIPs: [{ ip: '10.0.0.2' }],
-    startTime: at(0),
+    startTime: timestampAt(0),
     containerStatuses: [
       {
         name: 'c',
@@ -142,7 +147,7 @@ t.test('the status of a running pod', async (t) => {
         ready: true,
         started: true,
         restartCount: 0,
-        state: { running: { startedAt: at(1) } },
+        state: { running: { startedAt: timestampAt(1) } },
         lastState: {},
       },
     ],
@@ -150,11 +155,11 @@ t.test('the status of a running pod', async (t) => {
 });
 
 t.test('after a restart, the previous run is lastState', async (t) => {
-  const result = status(pod(), { c: { ...up, runs: [run('c', 1), run('c', 0, 1)] } });
+  const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 1), run('c', 0, 1)] } });
   t.match(result.containerStatuses?.[0], {
     ready: true,
     restartCount: 1,
-    state: { running: { startedAt: at(11) } },
+    state: { running: { startedAt: timestampAt(11) } },
     lastState: terminated('c', 0, 1),
   });
 });
@@ -164,7 +169,7 @@ t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const waiting = { reason: 'CrashLoopBackOff', message };
   const result = status(pod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
   t.equal(result.phase, 'Running');
-  t.same(lines(result), unready('c'));
+  t.same(conditionLines(result), unreadyConditions('c'));
   t.match(result.containerStatuses?.[0], {
     ready: false,
     started: false,
@@ -179,7 +184,7 @@ t.test('the status of a container whose image is missing', async (t) => {
     const waiting = { reason, message: 'why' };
     const result = status(pod(), { c: { waiting } });
     t.equal(result.phase, 'Pending', reason);
-    t.same(lines(result), unready('c'));
+    t.same(conditionLines(result), unreadyConditions('c'));
     t.same(result.containerStatuses?.[0]?.state, { waiting });
     t.same(result.containerStatuses?.[0]?.lastState, {});
   }
@@ -187,18 +192,18 @@ t.test('the status of a container whose image is missing', async (t) => {
 
 t.test('the status of exited containers depends on the restart policy', async (t) => {
   const table = [
-    ['Never', 0, 'Succeeded', over('PodCompleted')],
-    ['OnFailure', 0, 'Succeeded', over('PodCompleted')],
-    ['Never', 3, 'Failed', over('PodFailed')],
+    ['Never', 0, 'Succeeded', finishedConditions('PodCompleted')],
+    ['OnFailure', 0, 'Succeeded', finishedConditions('PodCompleted')],
+    ['Never', 3, 'Failed', finishedConditions('PodFailed')],
     // Killed from outside, possibly for memory. The runtime cannot know this, so the reason is not OOMKilled.
-    ['Never', 137, 'Failed', over('PodFailed')],
-    ['OnFailure', 3, 'Running', unready('c')],
-    ['Always', 0, 'Running', unready('c')],
+    ['Never', 137, 'Failed', finishedConditions('PodFailed')],
+    ['OnFailure', 3, 'Running', unreadyConditions('c')],
+    ['Always', 0, 'Running', unreadyConditions('c')],
   ] as const;
   for (const [policy, exitCode, phase, conditions] of table) {
     const result = status(pod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
     t.equal(result.phase, phase, `${policy} ${exitCode}`);
-    t.same(lines(result), conditions, `${policy} ${exitCode}`);
+    t.same(conditionLines(result), conditions, `${policy} ${exitCode}`);
     t.same(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
     t.equal(result.containerStatuses?.[0]?.ready, false);
   }
@@ -206,9 +211,12 @@ t.test('the status of exited containers depends on the restart policy', async (t
 
 t.test('one of two containers has exited', async (t) => {
   const both = pod({ policy: 'Never', names: ['a', 'b'] });
-  const result = status(both, { a: { runs: [run('a', 0, 1)] }, b: { ...up, runs: [run('b', 0)] } });
+  const result = status(both, {
+    a: { runs: [run('a', 0, 1)] },
+    b: { ...startedAndReady, runs: [run('b', 0)] },
+  });
   t.equal(result.phase, 'Running');
-  t.same(lines(result), unready('a'));
+  t.same(conditionLines(result), unreadyConditions('a'));
 });
 
 t.test('init containers run first', async (t) => {
@@ -222,7 +230,7 @@ t.test('init containers run first', async (t) => {
   });
   t.equal(result.phase, 'Pending');
   t.equal(
-    lines(result)[1],
+    conditionLines(result)[1],
     'Initialized=False ContainersNotInitialized (containers with incomplete status: [j])',
   );
   t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
@@ -233,12 +241,15 @@ t.test('init containers run first', async (t) => {
 
 t.test('a sidecar that exits later makes the pod unready, not uninitialized', async (t) => {
   const init = [{ name: 's', image: 'busybox', restartPolicy: 'Always' }];
-  const c = { ...up, runs: [run('c', 0)] };
-  t.same(lines(status(pod({ init }), { s: { ...up, runs: [run('s', 0)] }, c })), healthy);
+  const c = { ...startedAndReady, runs: [run('c', 0)] };
+  t.same(
+    conditionLines(status(pod({ init }), { s: { ...startedAndReady, runs: [run('s', 0)] }, c })),
+    healthyConditions,
+  );
   for (const policy of ['Always', 'Never']) {
     const result = status(pod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
     t.equal(result.phase, 'Running', policy);
-    t.same(lines(result), unready('s'), policy);
+    t.same(conditionLines(result), unreadyConditions('s'), policy);
   }
 });
 
@@ -246,17 +257,22 @@ t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
   const result = status(pod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
-  t.same(lines(result), over('PodFailed'));
+  t.same(conditionLines(result), finishedConditions('PodFailed'));
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
   const first = status(pod(), { c: { runs: [run('c', 0)], started: true } });
   const known = { ...pod(), status: first };
-  const result = status(known, { c: { ...up, runs: [run('c', 0)] } }, { nowMs: ms(40) });
+  const result = status(known, { c: { ...startedAndReady, runs: [run('c', 0)] } }, { nowMs: msAt(40) });
   const times = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
-  t.match(times, { Initialized: at(30), PodScheduled: at(30), Ready: at(40), ContainersReady: at(40) });
+  t.match(times, {
+    Initialized: timestampAt(30),
+    PodScheduled: timestampAt(30),
+    Ready: timestampAt(40),
+    ContainersReady: timestampAt(40),
+  });
 });
 
 t.test('status changes by others are kept, and outdated ones of the kubelet are removed', async (t) => {
@@ -269,7 +285,7 @@ t.test('status changes by others are kept, and outdated ones of the kubelet are 
   const known = {
     status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
   };
-  const result = status(pod(), { c: { ...up, runs: [run('c', 0)] } });
+  const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
   const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(result) });
   const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
   t.same(podIPs, result.podIPs);

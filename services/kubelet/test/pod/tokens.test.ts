@@ -11,7 +11,7 @@ const pod: Pod = {
 };
 
 /** Issues tokens with the requested lifetime and counts them. */
-function server(nowMs: () => number) {
+function fakeTokenApi(nowMs: () => number) {
   const requests: { path: string; body: Record<string, Record<string, unknown>> }[] = [];
   let broken = false;
   const transport: ApiTransport = {
@@ -41,7 +41,7 @@ function server(nowMs: () => number) {
 async function setUp() {
   let nowMs = 1_700_000_000_000;
   const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs };
-  const api = server(clock.nowMs);
+  const api = fakeTokenApi(clock.nowMs);
   const tokens = new ServiceAccountTokens({ clock }, api.client);
   const pass = async (seconds: number) => {
     nowMs += seconds * 1000;
@@ -50,7 +50,7 @@ async function setUp() {
 }
 
 t.test('a token is requested once, bound to the pod, and renewed after 80% of its life', async (t) => {
-  const { api, tokens, pass } = await setUp();
+  const { api, tokens, pass: advance } = await setUp();
   const source = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
   t.equal(await tokens.get(pod, source), 'token-1');
@@ -67,9 +67,9 @@ t.test('a token is requested once, bound to the pod, and renewed after 80% of it
     },
   });
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
-  await pass(799);
+  await advance(799);
   t.equal(await tokens.get(pod, source), 'token-1');
-  await pass(1);
+  await advance(1);
   t.equal(tokens.refreshInMs('pod-uid'), 0);
   t.equal(await tokens.get(pod, source), 'token-2');
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
@@ -92,17 +92,17 @@ t.test('a long-lived token is renewed after a day', async (t) => {
 });
 
 t.test('a token that cannot be renewed is used until it expires', async (t) => {
-  const { api, tokens, pass } = await setUp();
+  const { api, tokens, pass: advance } = await setUp();
   const source = { expirationSeconds: 1000 };
   await tokens.get(pod, source);
   api.break(true);
-  await pass(900);
+  await advance(900);
   t.equal(await tokens.get(pod, source), 'token-1');
   t.equal(api.requests.length, 2);
   t.equal(tokens.refreshInMs('pod-uid'), 10_000, 'the renewal is retried after 10 s');
   t.equal(await tokens.get(pod, source), 'token-1');
   t.equal(api.requests.length, 2, 'the renewal is not retried on every call');
-  await pass(101);
+  await advance(101);
   await t.rejects(tokens.get(pod, source), ApiError);
   api.break(false);
   t.equal(await tokens.get(pod, source), 'token-4');

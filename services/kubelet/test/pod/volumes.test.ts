@@ -25,7 +25,7 @@ const world = createRealWorld({ host: 'volumes-test' });
 const bytes = (text: string) => new TextEncoder().encode(text);
 
 /** The sources of a pod's values, which the test can change. */
-class Sources implements EnvSources {
+class FakeSources implements EnvSources {
   readonly objects = new Map<string, Record<string, Uint8Array>>();
   readonly claims = new Map<string, object>();
   readonly volumes = new Map<string, object>();
@@ -49,7 +49,7 @@ class Sources implements EnvSources {
 async function setUp(t: { teardown(run: () => unknown): void }) {
   const directory = await mkdtemp(`${tmpdir()}/kubelab-volumes-`);
   t.teardown(() => rm(directory, { recursive: true, force: true }));
-  const sources = new Sources();
+  const sources = new FakeSources();
   const sandbox = {
     id: 'u',
     uid: 'u',
@@ -82,24 +82,24 @@ t.test('a ConfigMap volume has a link for each key, and is replaced as a whole',
     size: bytes('1'),
     raw: new Uint8Array([0, 255]),
   });
-  const at = await mount(volume);
+  const volumePath = await mount(volume);
   t.same(
-    (await readdir(at)).filter((name) => !name.startsWith('..')),
+    (await readdir(volumePath)).filter((name) => !name.startsWith('..')),
     ['color', 'raw', 'size'],
   );
-  t.equal(await readlink(`${at}/color`), '..data/color');
-  t.same([...(await readFile(`${at}/raw`))], [0, 255]);
-  const first = await readlink(`${at}/..data`);
+  t.equal(await readlink(`${volumePath}/color`), '..data/color');
+  t.same([...(await readFile(`${volumePath}/raw`))], [0, 255]);
+  const first = await readlink(`${volumePath}/..data`);
   await mount(volume);
-  t.equal(await readlink(`${at}/..data`), first, 'nothing changed, nothing is touched');
+  t.equal(await readlink(`${volumePath}/..data`), first, 'nothing changed, nothing is touched');
   sources.objects.set('configmap/app', { color: bytes('blue') });
   await mount(volume);
-  t.equal(await readFile(`${at}/color`, 'utf8'), 'blue');
-  t.not(await readlink(`${at}/..data`), first);
+  t.equal(await readFile(`${volumePath}/color`, 'utf8'), 'blue');
+  t.not(await readlink(`${volumePath}/..data`), first);
   t.same(
-    (await readdir(at)).length,
+    (await readdir(volumePath)).length,
     3,
-    `the previous version and the removed keys are gone: ${await readdir(at)}`,
+    `the previous version and the removed keys are gone: ${await readdir(volumePath)}`,
   );
 });
 
@@ -120,17 +120,17 @@ t.test('a link that a container left in a volume does not cause deletions elsewh
 
 t.test('volumes can be mounted inside a ConfigMap volume, also after it has changed', async (t) => {
   const { directory, sources, sandbox } = await setUp(t);
-  const at = (name: string, mountPath: string, subPath?: string) => ({
+  const volumeMount = (name: string, mountPath: string, subPath?: string) => ({
     name,
     mountPath,
     ...(subPath === undefined ? {} : { subPath }),
   });
   const volumeMounts = [
-    at('config', '/etc/app/'),
-    at('cache', '/etc/app/var/cache'),
-    at('more', '/etc/app/more.conf', 'sky'),
-    at('more', '/etc/app/sky', 'sky'),
-    at('cache', '/etc/application'),
+    volumeMount('config', '/etc/app/'),
+    volumeMount('cache', '/etc/app/var/cache'),
+    volumeMount('more', '/etc/app/more.conf', 'sky'),
+    volumeMount('more', '/etc/app/sky', 'sky'),
+    volumeMount('cache', '/etc/application'),
   ];
   const pod: Pod = {
     apiVersion: 'v1',
@@ -169,10 +169,10 @@ t.test('items select keys and set file modes; a missing key or source is an erro
     { key: 'user', path: 'a/name' },
     { key: 'password', path: 'a/word', mode: 0o400 },
   ];
-  const at = await mount({ name: 'v', secret: { secretName: 'db', items, defaultMode: 0o640 } });
-  const mode = async (path: string) => (await stat(`${at}/${path}`)).mode & 0o777;
+  const volumePath = await mount({ name: 'v', secret: { secretName: 'db', items, defaultMode: 0o640 } });
+  const mode = async (path: string) => (await stat(`${volumePath}/${path}`)).mode & 0o777;
   t.same([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
-  t.same(await readdir(`${at}/a`), ['name', 'word']);
+  t.same(await readdir(`${volumePath}/a`), ['name', 'word']);
   const all = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
   t.equal(await readFile(`${all}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
   const dotted = await mount({
@@ -180,7 +180,7 @@ t.test('items select keys and set file modes; a missing key or source is an erro
     secret: { secretName: 'db', items: [{ key: 'user', path: './a//b' }] },
   });
   t.equal(await readFile(`${dotted}/a/b`, 'utf8'), 'u');
-  const wrong = [
+  const invalidVolumes = [
     [{ configMap: { name: 'none' } }, 'configmap "none" not found'],
     [
       { secret: { secretName: 'db', items: [{ key: 'x', path: 'x' }] } },
@@ -189,7 +189,7 @@ t.test('items select keys and set file modes; a missing key or source is an erro
     [{ secret: { secretName: 'db', items: [{ key: 'user', path: '../x' }] } }, 'invalid path: "../x"'],
     [{ iscsi: { iqn: 'i', lun: 0, targetPortal: 'p' } }, 'this kind of volume is not supported'],
   ] as const;
-  for (const [volume, why] of wrong)
+  for (const [volume, why] of invalidVolumes)
     await t.rejects(mount({ name: 'w', ...structuredClone(volume) } as Volume), {
       name: 'ConfigError',
       message: new RegExp(`^MountVolume.SetUp failed for volume "w" : ${why}`),
@@ -221,8 +221,8 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
       },
     ],
   };
-  const at = await mount({ name: 'p', projected }, { app: 'web' });
-  const read = (name: string) => readFile(`${at}/${name}`, 'utf8');
+  const volumePath = await mount({ name: 'p', projected }, { app: 'web' });
+  const read = (name: string) => readFile(`${volumePath}/${name}`, 'utf8');
   t.same(await Promise.all(['ca.crt', 'token', 'labels', 'cpu', 'memory'].map(read)), [
     'CA',
     'token for vault',
@@ -230,7 +230,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
     '500',
     '8',
   ]);
-  t.equal((await stat(`${at}/token`)).mode & 0o777, 0o644);
+  t.equal((await stat(`${volumePath}/token`)).mode & 0o777, 0o644);
   await mount({ name: 'p', projected }, { tier: 'db', app: 'other' });
   t.equal(await read('labels'), 'app="other"\ntier="db"', 'sorted by key');
 });
@@ -238,9 +238,9 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
 t.test('hostPath types', async (t) => {
   const { directory, mount } = await setUp(t);
   await writeFile(`${directory}/file`, '');
-  const at = (path: string, type?: string) =>
+  const mountHostPath = (path: string, type?: string) =>
     mount({ name: 'h', hostPath: { path: `${directory}/${path}`, ...(type === undefined ? {} : { type }) } });
-  t.equal(await at('absent'), `${directory}/absent`, 'without a type the path is not checked');
+  t.equal(await mountHostPath('absent'), `${directory}/absent`, 'without a type the path is not checked');
   const refused = [
     ['absent', 'Directory', 'is not a directory'],
     ['file', 'Directory', 'is not a directory'],
@@ -250,16 +250,20 @@ t.test('hostPath types', async (t) => {
     ['file', 'Nonsense', 'is not of a known type'],
   ] as const;
   for (const [path, type, why] of refused)
-    await t.rejects(at(path, type), { message: new RegExp(`hostPath type check failed: .*${why}`) }, type);
-  await t.rejects(at('file/below', 'DirectoryOrCreate'), {
+    await t.rejects(
+      mountHostPath(path, type),
+      { message: new RegExp(`hostPath type check failed: .*${why}`) },
+      type,
+    );
+  await t.rejects(mountHostPath('file/below', 'DirectoryOrCreate'), {
     name: 'ConfigError',
     message: /ENOTDIR.* mkdir /,
   });
   const belowProc = { name: 'h', hostPath: { path: '/proc/kubelab/data', type: 'DirectoryOrCreate' } };
   await t.rejects(mount(belowProc), { name: 'ConfigError', message: / mkdir / });
-  await at('made/deep', 'DirectoryOrCreate');
+  await mountHostPath('made/deep', 'DirectoryOrCreate');
   t.ok((await stat(`${directory}/made/deep`)).isDirectory());
-  await at('touched', 'FileOrCreate');
+  await mountHostPath('touched', 'FileOrCreate');
   t.ok((await stat(`${directory}/touched`)).isFile());
 });
 
@@ -380,28 +384,28 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
     name: 'c',
     volumeMounts: [{ name: 'v', mountPath: '/m', ...more }],
   });
-  const of = (more: object, volume: object = { emptyDir: {} }) =>
+  const mountsFor = (more: object, volume: object = { emptyDir: {} }) =>
     mountsOf(mount(more), [{ name: 'v', ...volume }], new Map([['v', '/host']]), { POD: 'web' });
   for (const volume of [{ configMap: {} }, { secret: {} }, { downwardAPI: {} }, { projected: {} }])
     t.match(
-      of({ readOnly: false }, volume),
+      mountsFor({ readOnly: false }, volume),
       [{ readonly: true }],
       'volumes that the kubelet fills are always read-only',
     );
-  t.same(of({}), [{ containerPath: '/m', hostPath: '/host' }]);
-  t.same(of({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);
-  t.same(of({ subPathExpr: '$(POD)/x' }), [{ containerPath: '/m', hostPath: '/host/web/x' }]);
-  t.throws(() => of({ subPathExpr: '$(POD)/$(NONE)' }), { message: 'missing value for NONE' });
-  t.match(of({ mountPath: 'relative' }), [{ containerPath: '/relative' }]);
-  t.match(of({}, { persistentVolumeClaim: { readOnly: true } }), [{ readonly: true }]);
-  t.match(of({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
+  t.same(mountsFor({}), [{ containerPath: '/m', hostPath: '/host' }]);
+  t.same(mountsFor({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);
+  t.same(mountsFor({ subPathExpr: '$(POD)/x' }), [{ containerPath: '/m', hostPath: '/host/web/x' }]);
+  t.throws(() => mountsFor({ subPathExpr: '$(POD)/$(NONE)' }), { message: 'missing value for NONE' });
+  t.match(mountsFor({ mountPath: 'relative' }), [{ containerPath: '/relative' }]);
+  t.match(mountsFor({}, { persistentVolumeClaim: { readOnly: true } }), [{ readonly: true }]);
+  t.match(mountsFor({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
   const ifPossible = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
   for (const recursiveReadOnlyMounts of [true, false]) {
     const [found] = mountsOf(ifPossible, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
     t.equal(found?.recursiveReadOnly === true, recursiveReadOnlyMounts);
   }
   for (const subPath of ['../x', 'a/../../x', '/etc'])
-    t.throws(() => of({ subPath }), { name: 'ConfigError' });
+    t.throws(() => mountsFor({ subPath }), { name: 'ConfigError' });
 });
 
 t.test('termination messages of containers', async (t) => {
@@ -409,10 +413,10 @@ t.test('termination messages of containers', async (t) => {
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
   const never = { restartPolicy: 'Never' };
-  const falls = { terminationMessagePolicy: 'FallbackToLogsOnError' };
-  api.putPod(shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', never, falls));
-  api.putPod(shellPod('logs', 'echo one; echo two; exit 4', never, falls));
-  api.putPod(shellPod('fine', 'echo one', never, falls));
+  const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
+  api.putPod(shellPod('writes', 'echo bye > /dev/termination-log; echo log; exit 3', never, fallbackToLogs));
+  api.putPod(shellPod('logs', 'echo one; echo two; exit 4', never, fallbackToLogs));
+  api.putPod(shellPod('fine', 'echo one', never, fallbackToLogs));
   api.putPod(shellPod('own', 'echo mine > /tmp/why', never, { terminationMessagePath: '/tmp/why' }));
   const finished = (name: string) =>
     eventually(`${name} ended`, () => main(api.pod(name))?.state?.terminated);

@@ -2,7 +2,9 @@ import { readFileSync } from 'node:fs';
 import { writeOciLayout } from './oci-layout.js';
 
 /** `security.capability` with cap_net_bind_service=ep: revision 2 and the effective flag, then the sets. */
-const bindsLowPorts = Buffer.from(Uint32Array.of(0x02000001, 1 << 10, 0, 0, 0).buffer).toString('latin1');
+const netBindServiceXattr = Buffer.from(Uint32Array.of(0x02000001, 1 << 10, 0, 0, 0).buffer).toString(
+  'latin1',
+);
 
 /**
  * Writes an image that is shaped like public ones: it has a USER with a group, a VOLUME with a file in it, a
@@ -23,7 +25,7 @@ export function writeAppImage(directory: string): void {
     {
       name: 'bin/able-cat',
       text: readFileSync('/bin/cat', 'latin1'),
-      pax: { 'SCHILY.xattr.security.capability': bindsLowPorts },
+      pax: { 'SCHILY.xattr.security.capability': netBindServiceXattr },
     },
   ];
   writeOciLayout(directory, {

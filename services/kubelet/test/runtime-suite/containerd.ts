@@ -7,17 +7,19 @@ import { writeAppImage } from './app-image.js';
 import { writeOciLayout } from './oci-layout.js';
 
 const startWaitMs = 30_000;
-const plugins = '/usr/lib/cni';
+const cniPluginDirectory = '/usr/lib/cni';
 const busybox = '/bin/busybox';
 /** Programs that the test needs, with their Debian packages. */
-const needed = {
+const requiredPackages = {
   '/usr/bin/containerd': 'containerd',
-  [`${plugins}/ptp`]: 'containernetworking-plugins',
+  [`${cniPluginDirectory}/ptp`]: 'containernetworking-plugins',
   [busybox]: 'busybox-static',
 };
 
 export function missingForContainerd(): string[] {
-  const packages = Object.entries(needed).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
+  const packages = Object.entries(requiredPackages).flatMap(([path, name]) =>
+    existsSync(path) ? [] : [name],
+  );
   if (missingPrograms('runc') !== undefined) packages.push('runc');
   return process.getuid?.() === 0 ? packages : ['root', ...packages];
 }
@@ -38,25 +40,25 @@ export interface Containerd {
  * Starts a dedicated containerd, whose pods get addresses of `podCidr`, with the images of the suite.
  */
 export async function startContainerd(directory: string, podCidr: string): Promise<Containerd> {
-  const at = (name: string) => join(directory, name);
-  const socket = at('containerd.sock');
-  mkdirSync(at('cni'), { recursive: true });
-  const ipam = { type: 'host-local', dataDir: at('ipam'), ranges: [[{ subnet: podCidr }]] };
+  const pathTo = (name: string) => join(directory, name);
+  const socket = pathTo('containerd.sock');
+  mkdirSync(pathTo('cni'), { recursive: true });
+  const ipam = { type: 'host-local', dataDir: pathTo('ipam'), ranges: [[{ subnet: podCidr }]] };
   const network = { type: 'ptp', ipam: { ...ipam, routes: [{ dst: '0.0.0.0/0' }] } };
   // Docker makes the machine drop forwarded packets; the plugin `firewall` allows those of pods.
-  const list = { cniVersion: '0.4.0', name: 'kubelab', plugins: [network, { type: 'firewall' }] };
-  writeFileSync(at('cni/10-kubelab.conflist'), JSON.stringify(list));
+  const cniConfig = { cniVersion: '0.4.0', name: 'kubelab', plugins: [network, { type: 'firewall' }] };
+  writeFileSync(pathTo('cni/10-kubelab.conflist'), JSON.stringify(cniConfig));
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
   const config = [
-    `version = 2\nroot = "${at('root')}"\nstate = "${at('state')}"`,
+    `version = 2\nroot = "${pathTo('root')}"\nstate = "${pathTo('state')}"`,
     `[grpc]\naddress = "${socket}"`,
     `[${cri}]\nsandbox_image = "docker.io/library/pause:latest"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
     // The defaults of containerd 2.
     'enable_unprivileged_ports = true\nenable_unprivileged_icmp = true',
-    `[${cri}.cni]\nbin_dir = "${plugins}"\nconf_dir = "${at('cni')}"`,
+    `[${cri}.cni]\nbin_dir = "${cniPluginDirectory}"\nconf_dir = "${pathTo('cni')}"`,
   ];
-  writeFileSync(at('config.toml'), `${config.join('\n')}\n`);
-  const daemon = spawn('containerd', ['--config', at('config.toml'), '--log-level', 'warn'], {
+  writeFileSync(pathTo('config.toml'), `${config.join('\n')}\n`);
+  const daemon = spawn('containerd', ['--config', pathTo('config.toml'), '--log-level', 'warn'], {
     stdio: 'ignore',
   });
   const exited = new Promise((resolve) => daemon.once('exit', resolve));

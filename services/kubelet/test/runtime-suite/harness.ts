@@ -6,8 +6,8 @@ import type { OciRuntimeName } from '@kubelab/topology';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { logTail } from '../../src/log/reader.js';
 import type { CommandStreams, ContainerRuntime } from '../../src/runtime/cri.js';
-import { endLogWriter } from '../../src/runtime/log-writer.js';
-import { endNamespaceNode } from '../../src/runtime/namespace/end-node.js';
+import { stopLogWriter } from '../../src/runtime/log-writer.js';
+import { tearDownNamespaceNode } from '../../src/runtime/namespace/end-node.js';
 import { NamespaceRuntime } from '../../src/runtime/namespace/runtime.js';
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
@@ -21,7 +21,7 @@ const networkOf = (runtime: RuntimeUnderTest, octet: number) =>
     ? { podCidr: `127.95.${octet}.0/24`, nodeIp: '127.0.0.1' }
     : { podCidr: `10.95.${octet}.0/24`, nodeIp: `10.95.${octet}.1` };
 /** containerd needs much more CPU time for each container than the other runtimes. */
-const waitMs = 90_000;
+const timeoutMs = 90_000;
 const restartBackoffMs = 600;
 
 export type RuntimeUnderTest = 'process' | 'namespace' | 'cri';
@@ -77,11 +77,11 @@ export class Node {
 
   readonly #octet: number;
 
-  private constructor(of: Pick<Node, 'name' | 'directory' | 'api' | 'kubelet'>, octet: number) {
-    this.name = of.name;
-    this.directory = of.directory;
-    this.api = of.api;
-    this.kubelet = of.kubelet;
+  private constructor(fields: Pick<Node, 'name' | 'directory' | 'api' | 'kubelet'>, octet: number) {
+    this.name = fields.name;
+    this.directory = fields.directory;
+    this.api = fields.api;
+    this.kubelet = fields.kubelet;
     this.#octet = octet;
   }
 
@@ -98,7 +98,7 @@ export class Node {
     }
     if (name !== 'process') writeAppImage(`${directory}/images/app`);
     const octet = 1 + world.random.int(250);
-    const open = (at: string) => openers[name](at, octet, ociRuntime);
+    const open = (nodeDirectory: string) => openers[name](nodeDirectory, octet, ociRuntime);
     const kubelet = await startKubeletOn(open, directory, api, restartBackoffMs);
     return new Node({ name, directory, api, kubelet }, octet);
   }
@@ -131,7 +131,7 @@ export class Node {
   /** Restarts the kubelet as if its process had exited. */
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
-    const open = (at: string) => openers[this.name](at, this.#octet, ociRuntime);
+    const open = (nodeDirectory: string) => openers[this.name](nodeDirectory, this.#octet, ociRuntime);
     this.kubelet = await startKubeletOn(open, this.directory, this.api, restartBackoffMs);
   }
 
@@ -142,8 +142,8 @@ export class Node {
     }
     await this.kubelet.stop();
     await world.timers.sleep(500); // Gives workers time to finish their current pod.
-    await endNamespaceNode(world, `${this.directory}/node`);
-    await endLogWriter(world, `${this.directory}/node`);
+    await tearDownNamespaceNode(world, `${this.directory}/node`);
+    await stopLogWriter(world, `${this.directory}/node`);
     await world.disk.remove(this.directory);
   }
 }
@@ -213,7 +213,7 @@ export class TestPod {
     for (;;) {
       const found = check();
       if (found !== undefined && found !== false) return found;
-      if (world.clock.monotonicMs() - startedMs > waitMs) {
+      if (world.clock.monotonicMs() - startedMs > timeoutMs) {
         const { status } = this.pod ?? {};
         assert.fail(`${this.name}: never ${what}; ${JSON.stringify(status)}; ${this.events().join('; ')}`);
       }
@@ -238,7 +238,7 @@ export class TestPod {
     for (;;) {
       const log = await this.log(container);
       if (typeof text === 'string' ? log.includes(text) : text.test(log)) return log;
-      if (world.clock.monotonicMs() - startedMs > waitMs)
+      if (world.clock.monotonicMs() - startedMs > timeoutMs)
         assert.fail(`${this.name}: no ${String(text)} in the log: ${log}; ${this.events().join('; ')}`);
       await world.timers.sleep(20);
     }

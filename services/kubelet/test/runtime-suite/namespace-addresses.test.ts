@@ -5,37 +5,37 @@ import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight
 import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
-import { endHosts, networkOf, startMachine } from './network-lab.js';
+import { killHosts, networkOf, startMachine } from './network-lab.js';
 import { runScript } from './run-script.js';
 
 /** Lists the addresses, routes and firewall rules of a machine. */
-const everything = `ip -o addr show scope global; ip route show table all; nft list ruleset
+const listNetworkScript = `ip -o addr show scope global; ip route show table all; nft list ruleset
   iptables -S 2>/dev/null; iptables -t nat -S 2>/dev/null; :`;
 
 const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
 else {
   t.test('stopping an old cluster does not affect a new one with the same addresses', async (t) => {
-    t.teardown(endHosts);
+    t.teardown(killHosts);
     const machine = await startMachine('machine');
     // Linux adds link-local addresses a moment after the interface.
     const linkLocal = /^.*\bfe80::.*\n?/gm;
-    const list = async () => (await runScript(machine.world, everything)).replace(linkLocal, '');
+    const list = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocal, '');
     const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
     await setUpPodNetwork(machine.world, network);
     for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])
       await runScript(machine.world, `nft add table ${table}`);
-    const during = await list();
-    t.match(during, /kl-00000001-out/);
+    const whileRunning = await list();
+    t.match(whileRunning, /kl-00000001-out/);
     // Clean up an old cluster whose data folder has survived a crash of the machine.
     await removePodNetwork(machine.world, { ...network, name: 'kl-0000000f' });
-    t.equal(await list(), during);
+    t.equal(await list(), whileRunning);
     await removePodNetwork(machine.world, network);
     t.notMatch(await list(), /kl-|10\.94|10\.95|fd00/);
   });
 
   t.test('the masquerade rule is restored after nft flush ruleset', async (t) => {
-    t.teardown(endHosts);
+    t.teardown(killHosts);
     const machine = await startMachine('machine');
     const { log } = silentTelemetry(world, 'kubelet', 'test');
     const reconciler = new MasqueradeReconciler({

@@ -22,14 +22,14 @@ import { Node, script, TestPod, world } from './harness.js';
 import { tarArchive } from './tar-archive.js';
 
 const missing = await missingForNamespaces(world);
-const base = tarArchive([
+const baseLayer = tarArchive([
   { name: 'large', text: 'x'.repeat(1_100_000) },
   { name: 'data/owned', text: 'a', pax: { uid: '70', 'SCHILY.xattr.user.a': 'b' } },
   { name: 'hard-link', type: '1', target: 'large' },
   { name: 'data/link', type: '2', target: '/large' },
   { name: 'deleted' },
 ]);
-const top = (text: string): Buffer => tarArchive([{ name: 'app', text }, { name: '.wh.deleted' }]);
+const topLayer = (text: string): Buffer => tarArchive([{ name: 'app', text }, { name: '.wh.deleted' }]);
 
 async function setUp(t: Test, cacheParent: string) {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-stores-'));
@@ -65,7 +65,7 @@ async function setUp(t: Test, cacheParent: string) {
     await Promise.allSettled([image]);
     return { warning: await cache.close(), root: (await image)?.rootfs ?? '' };
   };
-  build([base, top('one')]);
+  build([baseLayer, topLayer('one')]);
   return { build, run, trees: join(directory, 'layers-1/unpacked') };
 }
 
@@ -81,8 +81,8 @@ function test(
 }
 
 /** Makes it impossible to unpack the base layer. */
-const removeBase = (store: ImageStore): void => rmSync(store.blobPath(digestOf(base)));
-const factsOf = (root: string) => [
+const removeBase = (store: ImageStore): void => rmSync(store.blobPath(digestOf(baseLayer)));
+const inspectRootfs = (root: string) => [
   readFileSync(`${root}/app`, 'utf8'),
   statSync(`${root}/data/owned`).uid,
   existsSync(`${root}/deleted`),
@@ -94,18 +94,18 @@ for (const parent of [tmpdir(), '/dev/shm']) {
     async (t, { build, run, trees }) => {
       await run();
       const again = await run(removeBase);
-      build([base, top('two')]);
+      build([baseLayer, topLayer('two')]);
       const changed = await run(removeBase);
       t.strictSame([again.warning, changed.warning], [undefined, undefined]);
-      build([base, top('six')], [base, top('one')].map(digestOf));
+      build([baseLayer, topLayer('six')], [baseLayer, topLayer('one')].map(digestOf));
       await t.rejects(run(), /does not match the image configuration/);
       rmSync(trees, { recursive: true });
       t.strictSame(
-        factsOf(again.root),
+        inspectRootfs(again.root),
         ['one', 70, false],
         'a cache eviction does not affect the image store',
       );
-      t.strictSame(factsOf(changed.root), ['two', 70, false]);
+      t.strictSame(inspectRootfs(changed.root), ['two', 70, false]);
     },
     parent,
   );
@@ -130,7 +130,7 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
     execFileSync('sh', ['-ec', change], { cwd: `${trees}/${entry}/rootfs` });
     const { root, warning } = await run();
     t.match(warning, /discarded: its files, owners or attributes have changed/, name);
-    t.strictSame(factsOf(root), ['one', 70, false]);
+    t.strictSame(inspectRootfs(root), ['one', 70, false]);
   }
   t.equal((await run(removeBase)).warning, undefined);
 });
@@ -140,7 +140,7 @@ test('stored blobs are verified, also those of earlier releases, which have no c
   run,
 }) => {
   const damage = (store: ImageStore) =>
-    writeFileSync(store.blobPath(digestOf(base)), Buffer.from(base).fill('y', 600, 601));
+    writeFileSync(store.blobPath(digestOf(baseLayer)), Buffer.from(baseLayer).fill('y', 600, 601));
   const downgrade = (store: ImageStore) => rmSync(`${store.directory}/checksums`, { recursive: true });
   await t.rejects(run(damage), /its blob is damaged/);
   await t.rejects(
@@ -150,8 +150,8 @@ test('stored blobs are verified, also those of earlier releases, which have no c
     }),
     /its blob is damaged/,
   );
-  t.strictSame(factsOf((await run(downgrade)).root), ['one', 70, false]);
-  build([gzipSync(base)]);
+  t.strictSame(inspectRootfs((await run(downgrade)).root), ['one', 70, false]);
+  build([gzipSync(baseLayer)]);
   await t.rejects(run(), /does not match the image configuration/, 'the digest of gzip data is no diff ID');
 });
 

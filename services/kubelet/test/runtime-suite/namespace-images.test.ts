@@ -20,10 +20,10 @@ import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
 import { world } from './harness.js';
-import { type Member, tarArchive } from './tar-archive.js';
+import { type TarMember, tarArchive } from './tar-archive.js';
 
-const never = async () => false;
-const layer = (...members: readonly Member[]) => gzipSync(tarArchive(members));
+const diskNeverFull = async () => false;
+const layer = (...members: readonly TarMember[]) => gzipSync(tarArchive(members));
 
 t.test('all nodes of a machine share images', async (t) => {
   const missing = await missingForNamespaces(world);
@@ -42,8 +42,9 @@ t.test('all nodes of a machine share images', async (t) => {
     egressSocket: undefined,
   };
   const options = { world, imageDirectory: join(directory, 'none'), imageStore, registries, toolsDirectory };
-  const node = () => new NamespaceImages({ ...options, nodePath: process.execPath, architecture: 'amd64' });
-  const [nodeA, nodeB] = [node(), node()];
+  const createNodeImages = () =>
+    new NamespaceImages({ ...options, nodePath: process.execPath, architecture: 'amd64' });
+  const [nodeA, nodeB] = [createNodeImages(), createNodeImages()];
   const base = layer(
     { name: 'data', text: randomBytes(1_500_000).toString('latin1') },
     { name: 'etc/', type: '5' },
@@ -55,7 +56,7 @@ t.test('all nodes of a machine share images', async (t) => {
   ]);
   registry.addImage('other', 'latest', [base, layer({ name: 'etc/.wh.name' })]);
   const [app, other] = [`${registry.host}/app`, `${registry.host}/other`];
-  const unpacked = () =>
+  const countUnpacked = () =>
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
@@ -78,7 +79,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.equal(inode(first?.rootfs), inode(second.rootfs));
     t.same(readdirSync(`${second.rootfs}/etc`), []);
     t.equal(readFileSync(`${first?.rootfs}/etc/name`, 'utf8'), 'app');
-    t.equal(unpacked(), 3, 'the base, and two images');
+    t.equal(countUnpacked(), 3, 'the base, and two images');
   });
 
   await t.test('layers are unpacked while others are still being fetched', async (t) => {
@@ -86,14 +87,14 @@ t.test('all nodes of a machine share images', async (t) => {
     const lower = layer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
     const upper = layer({ name: 'upper', text: last.toString('latin1') });
     registry.addImage('slow', 'latest', [lower, upper]);
-    const before = unpacked();
+    const before = countUnpacked();
     registry.instead = ({ url }, response) => {
       if (!url?.endsWith(digestOf(upper))) return false;
-      const look = setInterval(() => {
-        if (unpacked() <= before) return;
-        clearInterval(look);
+      const poll = setInterval(() => {
+        if (countUnpacked() <= before) return;
+        clearInterval(poll);
         // The lower layer belongs to no image yet, but to a pull.
-        void nodeB.collect(never).then(() => response.end(upper));
+        void nodeB.collect(diskNeverFull).then(() => response.end(upper));
       }, 20);
       return true;
     };
@@ -102,8 +103,8 @@ t.test('all nodes of a machine share images', async (t) => {
     t.same(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
-    await nodeB.collect(never);
-    t.equal(unpacked(), before);
+    await nodeB.collect(diskNeverFull);
+    t.equal(countUnpacked(), before);
   });
 
   await t.test('files are kept while a container or an image needs them', async (t) => {
@@ -114,12 +115,12 @@ t.test('all nodes of a machine share images', async (t) => {
     const store = new ImageStore(world, imageStore);
     await store.remove(`${app}:latest`);
     await store.collect();
-    await nodeB.collect(never);
+    await nodeB.collect(diskNeverFull);
     t.ok(existsSync(rootfs), 'a container still uses the rootfs');
     rmSync(container, { recursive: true });
-    await nodeB.collect(never);
+    await nodeB.collect(diskNeverFull);
     t.notOk(existsSync(rootfs));
-    t.equal(unpacked(), 2, 'the other image and its base');
+    t.equal(countUnpacked(), 2, 'the other image and its base');
   });
 
   await t.test('a full disk removes unused images, but not those that were loaded from files', async (t) => {
@@ -136,7 +137,7 @@ t.test('all nodes of a machine share images', async (t) => {
     if (image !== undefined)
       await store.put({ ...image, ...old, name: 'docker.io/library/gone:1', manifest: gone });
     t.equal(await nodeA.present('gone:1'), undefined);
-    await nodeA.collect(never);
+    await nodeA.collect(diskNeverFull);
     t.equal((await store.list()).length, 3);
     await nodeA.collect(async () => true);
     t.same(
@@ -152,7 +153,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certs, 'docker.io'), { recursive: true });
     const [closed, open] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
-    const hub = (answerMs = 6_000) =>
+    const dockerHubImages = (answerMs = 6_000) =>
       new NamespaceImages({
         ...options,
         imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
@@ -160,7 +161,7 @@ t.test('all nodes of a machine share images', async (t) => {
         nodePath: process.execPath,
         architecture: 'amd64',
       });
-    const pull = (name: string) => hub().pull(name, undefined);
+    const pull = (name: string) => dockerHubImages().pull(name, undefined);
     const { digest } = registry.addImage('library/busybox', '1.36', [layer({ name: 'real' })]);
     registry.addImage('library/node', '18', [layer({ name: 'node' })]);
 
@@ -181,7 +182,7 @@ t.test('all nodes of a machine share images', async (t) => {
     await t.rejects(pull('busybox:2'), /access denied/);
 
     registry.instead = () => true; // The registry stops responding.
-    const waiting = hub(300);
+    const waiting = dockerHubImages(300);
     const unresponsive = { unreachable: /did not respond within 0.3 s/ };
     t.match(
       await waiting.pull('busybox:1.36', undefined),
@@ -199,15 +200,15 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('an image with missing layers is pulled again', async (t) => {
-    const torn = `${registry.host}/torn`;
+    const incomplete = `${registry.host}/torn`;
     const files = layer({ name: 'a' });
     registry.addImage('torn', 'latest', [files]);
-    const { rootfs = '' } = await nodeA.pull(torn, undefined);
+    const { rootfs = '' } = await nodeA.pull(incomplete, undefined);
     rmSync(new ImageStore(world, imageStore).blobPath(digestOf(files)));
-    t.ok(await nodeA.present(torn), 'the image is still unpacked');
+    t.ok(await nodeA.present(incomplete), 'the image is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
-    t.equal(await nodeA.present(torn), undefined);
-    t.same(await nodeA.pull(torn, undefined), await nodeB.present(torn));
+    t.equal(await nodeA.present(incomplete), undefined);
+    t.same(await nodeA.pull(incomplete, undefined), await nodeB.present(incomplete));
   });
 
   await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {
@@ -217,10 +218,10 @@ t.test('all nodes of a machine share images', async (t) => {
     const store = new ImageStore(world, imageStore);
     const { manifest } = (await store.find(`${broken}:latest`)) ?? {};
     writeFileSync(store.blobPath(manifest?.digest ?? ''), '');
-    const half = join(imageStore, 'unpacked', `${'f'.repeat(64)}.new`);
-    mkdirSync(join(half, 'rootfs'), { recursive: true }); // As a killed kubelet leaves it.
-    await nodeB.collect(never);
+    const partialUnpack = join(imageStore, 'unpacked', `${'f'.repeat(64)}.new`);
+    mkdirSync(join(partialUnpack, 'rootfs'), { recursive: true }); // As a killed kubelet leaves it.
+    await nodeB.collect(diskNeverFull);
     t.notOk(existsSync(rootfs));
-    t.notOk(existsSync(half));
+    t.notOk(existsSync(partialUnpack));
   });
 });

@@ -25,14 +25,14 @@ import {
   textWithin,
 } from '../../src/runtime/namespace/image/within.adapter.js';
 import { world } from './harness.js';
-import { type Member, tarArchive } from './tar-archive.js';
+import { type TarMember, tarArchive } from './tar-archive.js';
 
 const missing = await missingForNamespaces(world);
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-layers-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 /** Represents the machine's own files. */
 const outside = join(directory, 'outside');
-let images = 0;
+let imageCount = 0;
 
 interface Budget {
   readonly entries?: number;
@@ -40,19 +40,19 @@ interface Budget {
 }
 
 /** Unpacks an image with these layers and returns its folder. */
-async function unpacked(
-  layers: readonly (readonly Member[])[],
+async function unpack(
+  layers: readonly (readonly TarMember[])[],
   { entries = 100, bytes = 10_000 }: Budget = {},
 ) {
-  images += 1;
-  const root = join(directory, `image-${images}`);
+  imageCount += 1;
+  const root = join(directory, `image-${imageCount}`);
   mkdirSync(root);
   const toolsDirectory = await copyTools(world, join(directory, 'tools'));
   const budget = { entries, bytes };
-  for (const [at, members] of layers.entries()) {
+  for (const [index, members] of layers.entries()) {
     const archive = tarArchive(members);
-    const blob = at % 2 === 0 ? gzipSync(archive) : archive;
-    const blobPath = join(directory, `blob-${images}-${at}`);
+    const blob = index % 2 === 0 ? gzipSync(archive) : archive;
+    const blobPath = join(directory, `blob-${imageCount}-${index}`);
     writeFileSync(blobPath, blob);
     const digestOf = (data: Buffer) => `sha256:${createHash('sha256').update(data).digest('hex')}`;
     const layer = { blobPath, digest: digestOf(blob), diffId: digestOf(archive), sizeBytes: blob.length };
@@ -61,17 +61,17 @@ async function unpacked(
   return { root, text: (path: string) => readFileSync(join(root, path), 'utf8') };
 }
 
-function whereAllowed(name: string, run: (t: Test) => Promise<void>): void {
+function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
     if (missing.length > 0) t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
     else await run(t);
   });
 }
 
-whereAllowed('an image writes nothing outside of itself, whatever its links say', async (t) => {
+testWithNamespaces('an image writes nothing outside of itself, whatever its links say', async (t) => {
   mkdirSync(outside);
   writeFileSync(join(outside, 'file'), 'the machine’s');
-  const { root, text } = await unpacked([
+  const { root, text } = await unpack([
     [
       { name: 'absolute', type: '2', target: outside },
       { name: 'upwards', type: '2', target: `${'../'.repeat(20)}${outside.slice(1)}` },
@@ -94,23 +94,23 @@ whereAllowed('an image writes nothing outside of itself, whatever its links say'
   t.notOk(existsSync(join(root, outside, 'same-layer')), 'removed by the opaque whiteout');
   t.equal(text('to-file'), 'a file of its own');
   await t.rejects(
-    unpacked([[{ name: 'stolen', type: '1', target: join(outside, 'file') }]]),
+    unpack([[{ name: 'stolen', type: '1', target: join(outside, 'file') }]]),
     /No such file/,
     'a hard link to a file of the machine',
   );
-  await t.rejects(unpacked([[{ name: '../escaped', text: 'x' }]]), /points outside the layer/);
-  await t.rejects(unpacked([[{ name: '.kubelab/bin/tar', text: 'x' }]]), /reserved/);
+  await t.rejects(unpack([[{ name: '../escaped', text: 'x' }]]), /points outside the layer/);
+  await t.rejects(unpack([[{ name: '.kubelab/bin/tar', text: 'x' }]]), /reserved/);
   await t.rejects(
-    unpacked([[{ name: 'here', type: '2', target: '.' }], [{ name: 'here/.kubelab/bin/tar', text: 'x' }]]),
+    unpack([[{ name: 'here', type: '2', target: '.' }], [{ name: 'here/.kubelab/bin/tar', text: 'x' }]]),
     /here\/\.kubelab\/bin\/tar: Cannot open/,
   );
 });
 
-whereAllowed(
+testWithNamespaces(
   'device nodes are left out; pipes, hard links, modes and file capabilities are kept',
   async (t) => {
     const capability = '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
-    const { root, text } = await unpacked([
+    const { root, text } = await unpack([
       [
         { name: 'disk', type: '4' },
         { name: 'null', type: '3' },
@@ -139,9 +139,9 @@ whereAllowed(
   },
 );
 
-whereAllowed('an upper layer replaces entries of another type, and applies whiteouts', async (t) => {
+testWithNamespaces('an upper layer replaces entries of another type, and applies whiteouts', async (t) => {
   const umlaut = Buffer.from('größe\n').toString('latin1');
-  const { root, text } = await unpacked([
+  const { root, text } = await unpack([
     [
       { name: 'folder/a', text: 'x' },
       { name: 'linked/a', text: 'x' },
@@ -175,10 +175,10 @@ whereAllowed('an upper layer replaces entries of another type, and applies white
   t.same(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout affects only lower layers');
 });
 
-whereAllowed('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
+testWithNamespaces('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
   const umask = process.umask(0o077);
   t.teardown(() => void process.umask(umask));
-  const { root } = await unpacked([
+  const { root } = await unpack([
     [
       { name: 'implied/\xff/setuid', text: 'x', mode: 0o4755 },
       { name: 'owned/', type: '5', mode: 0o2750, pax: { uid: '70', gid: '71', 'SCHILY.xattr.user.a': 'b' } },
@@ -210,24 +210,27 @@ t.test('the error explains a file owner outside the mapped id range', async (t) 
   t.match(error.message, /app\/x belongs to 100001:5, .* at least 100001 ids in \/etc\/subuid/);
 });
 
-whereAllowed('an image is refused if it exceeds the limits or does not match its digests', async (t) => {
-  const file = { name: 'a', text: 'x'.repeat(600) };
-  await t.rejects(unpacked([[file, { name: 'b' }], [{ name: 'c' }]], { entries: 2 }), /too many files/);
-  await t.rejects(unpacked([[file], [file]], { bytes: 1000 }), /too large when unpacked/);
-  const described = { name: 'a', pax: { comment: 'x'.repeat(2000) } };
-  await t.rejects(unpacked([[described]], { bytes: 1000 }), /too large when unpacked/);
-  const blobPath = join(directory, 'blob-other');
-  writeFileSync(blobPath, tarArchive([file]));
-  const toolsDirectory = await copyTools(world, join(directory, 'tools'));
-  const options = { toolsDirectory, budget: { entries: 9, bytes: 9999 } };
-  const digest = `sha256:${'0'.repeat(64)}`;
-  mkdirSync(join(directory, 'other'));
-  const apply = (layer: { digest: string; diffId?: string }) =>
-    applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
-  await t.rejects(apply({ digest }), /its blob is damaged/);
-  const real = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
-  await t.rejects(apply({ digest: real, diffId: digest }), /does not match the image configuration/);
-});
+testWithNamespaces(
+  'an image is refused if it exceeds the limits or does not match its digests',
+  async (t) => {
+    const file = { name: 'a', text: 'x'.repeat(600) };
+    await t.rejects(unpack([[file, { name: 'b' }], [{ name: 'c' }]], { entries: 2 }), /too many files/);
+    await t.rejects(unpack([[file], [file]], { bytes: 1000 }), /too large when unpacked/);
+    const withLargeHeader = { name: 'a', pax: { comment: 'x'.repeat(2000) } };
+    await t.rejects(unpack([[withLargeHeader]], { bytes: 1000 }), /too large when unpacked/);
+    const blobPath = join(directory, 'blob-other');
+    writeFileSync(blobPath, tarArchive([file]));
+    const toolsDirectory = await copyTools(world, join(directory, 'tools'));
+    const options = { toolsDirectory, budget: { entries: 9, bytes: 9999 } };
+    const digest = `sha256:${'0'.repeat(64)}`;
+    mkdirSync(join(directory, 'other'));
+    const apply = (layer: { digest: string; diffId?: string }) =>
+      applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
+    await t.rejects(apply({ digest }), /its blob is damaged/);
+    const real = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
+    await t.rejects(apply({ digest: real, diffId: digest }), /does not match the image configuration/);
+  },
+);
 
 t.test('paths inside an image are resolved as in the container', async (t) => {
   const root = join(directory, 'tree');
@@ -237,11 +240,12 @@ t.test('paths inside an image are resolved as in the container', async (t) => {
     'sh',
     root,
   ]);
-  const at = async (path: string) => (await pathWithin(root, path))?.toString().slice(root.length);
-  t.equal(await at('/a/etc/file'), '/etc/file');
-  t.equal(await at('/a/b/up/none/x'), '/etc/none/x');
-  t.equal(await at('../../a'), '/a');
-  t.equal(await at('loop/x'), undefined);
+  const resolveInImage = async (path: string) =>
+    (await pathWithin(root, path))?.toString().slice(root.length);
+  t.equal(await resolveInImage('/a/etc/file'), '/etc/file');
+  t.equal(await resolveInImage('/a/b/up/none/x'), '/etc/none/x');
+  t.equal(await resolveInImage('../../a'), '/a');
+  t.equal(await resolveInImage('loop/x'), undefined);
   t.equal(await textWithin(root, '/a/etc/file'), 'text\n');
   t.equal(await textWithin(root, '/etc/passwd'), '', 'a device of the machine is not read');
   t.equal(await textWithin(root, '/etc/group'), '', 'a pipe does not block the read');

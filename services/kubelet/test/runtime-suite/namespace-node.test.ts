@@ -27,13 +27,13 @@ import { recordedProcess } from '../../src/runtime/recorded.js';
 import { Node, script, TestPod, world } from './harness.js';
 import { forwardPackets } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
-import { withoutCgroups } from './without-cgroups.js';
+import { skipCgroupTests } from './without-cgroups.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
 /** Lists what a node has created on this machine, as the machine reports it. */
-function traces(directory: string) {
+function hostResourcesOf(directory: string) {
   const { bridge, cgroup } = nodeNames(`${directory}/node`);
   const commandOf = (pid: string) => {
     try {
@@ -59,7 +59,7 @@ function traces(directory: string) {
 }
 
 /** Returns the pid of a process with a network namespace of its own. */
-async function emptyNetwork(t: Test): Promise<number> {
+async function createNetworkNamespace(t: Test): Promise<number> {
   const child = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep 60']);
   t.teardown(() => child.kill());
   await once(child.stdout, 'data');
@@ -67,7 +67,7 @@ async function emptyNetwork(t: Test): Promise<number> {
   return child.pid;
 }
 
-const none = { processes: [], links: [], mounts: [], groups: [] };
+const noResources = { processes: [], links: [], mounts: [], groups: [] };
 
 t.test('a node of the namespace runtime', async (t) => {
   const missing = await missingForNamespaces(world);
@@ -105,22 +105,29 @@ t.test('a node of the namespace runtime', async (t) => {
       ],
     });
     const pod = create(node, 'oci', {
-      ...never,
+      ...neverRestart,
       containers: [{ name: 'main', image: 'docker.io/lab/tool:1.2' }],
     });
     const text = await pod.output();
     t.equal(text, 'new\nkept\n/app:\nfile\nkept\nimage /app\n0\nx\n');
     t.ok(pod.events().some((event) => event.endsWith('already present on machine')));
-    const other = create(node, 'oci-tag', { ...never, containers: [{ name: 'main', image: 'lab/tool:9' }] });
+    const other = create(node, 'oci-tag', {
+      ...neverRestart,
+      containers: [{ name: 'main', image: 'lab/tool:9' }],
+    });
     await other.until('not there', () => other.status()?.state?.waiting?.message?.includes('not found'));
     await node.dropPods();
   });
 
   await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
     // The machine, its neighbour and the pod are network namespaces, so nothing here concerns this machine.
-    const [machine, neighbour, pod] = [await emptyNetwork(t), await emptyNetwork(t), await emptyNetwork(t)];
-    const within = (pid: number, ...command: string[]) => [`--net=/proc/${pid}/ns/net`, ...command];
-    const there: World = {
+    const [machine, neighbour, pod] = [
+      await createNetworkNamespace(t),
+      await createNetworkNamespace(t),
+      await createNetworkNamespace(t),
+    ];
+    const nsenterArgs = (pid: number, ...command: string[]) => [`--net=/proc/${pid}/ns/net`, ...command];
+    const machineWorld: World = {
       ...world,
       processes: {
         ...world.processes,
@@ -128,7 +135,7 @@ t.test('a node of the namespace runtime', async (t) => {
           world.processes.run({
             ...options,
             command: 'nsenter',
-            args: within(machine, options.command, ...options.args),
+            args: nsenterArgs(machine, options.command, ...options.args),
           }),
       },
     };
@@ -136,31 +143,31 @@ t.test('a node of the namespace runtime', async (t) => {
       ip link add lan type veth peer name eth0 netns ${neighbour}
       ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
       nsenter --net=/proc/${neighbour}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
-    execFileSync('nsenter', within(machine, 'sh', '-ec', connect));
+    execFileSync('nsenter', nsenterArgs(machine, 'sh', '-ec', connect));
     const [up, down] = [1, 2].map((number) => ({
       name: `kl-test000${number}`,
       podCidr: `10.64.${number}.0/24`,
       serviceCidr: '10.96.0.0/16',
     }));
     assert.ok(up !== undefined && down !== undefined);
-    for (const network of [up, down]) await setUpPodNetwork(there, network);
-    await removePodNetwork(there, down);
-    const route = spawnSync('nsenter', within(machine, 'ip', 'route', 'get', '10.64.2.7'), {
+    for (const network of [up, down]) await setUpPodNetwork(machineWorld, network);
+    await removePodNetwork(machineWorld, down);
+    const route = spawnSync('nsenter', nsenterArgs(machine, 'ip', 'route', 'get', '10.64.2.7'), {
       encoding: 'utf8',
     });
     t.match(route.stderr, 'No route to host');
 
-    await attachPod(there, up, { pid: pod, address: '10.64.1.7' });
-    const greet = `require('net').createServer((client) => client.end(client.remoteAddress))
+    await attachPod(machineWorld, up, { pid: pod, address: '10.64.1.7' });
+    const serverScript = `require('net').createServer((client) => client.end(client.remoteAddress))
       .listen(80, '0.0.0.0', () => console.log('up'))`;
-    const server = spawn('nsenter', within(neighbour, process.execPath, '-e', greet));
+    const server = spawn('nsenter', nsenterArgs(neighbour, process.execPath, '-e', serverScript));
     t.teardown(() => server.kill());
     await once(server.stdout, 'data');
     const clientScript = `require('net').connect(80, '198.51.100.2').setTimeout(20000, process.exit)
       .on('error', ({ code }) => console.log(code)).pipe(process.stdout)`;
     const { stdout } = await promisify(execFile)(
       'nsenter',
-      within(pod, process.execPath, '-e', clientScript),
+      nsenterArgs(pod, process.execPath, '-e', clientScript),
     );
     t.equal(stdout, '198.51.100.1', 'the neighbour sees the address of the machine');
   });
@@ -203,9 +210,9 @@ t.test('a node of the namespace runtime', async (t) => {
 
   await t.test('a mountPath is resolved inside the container, also with links and ..', async (t) => {
     const up = '/..'.repeat(20);
-    const mounting = (name: string, ...volumeMounts: { mountPath: string; subPath?: string }[]) =>
+    const createPodWithMounts = (name: string, ...volumeMounts: { mountPath: string; subPath?: string }[]) =>
       create(node, name, {
-        ...never,
+        ...neverRestart,
         volumes: [
           {
             name: 'data',
@@ -219,13 +226,13 @@ t.test('a node of the namespace runtime', async (t) => {
         ],
       });
     // On many machines, /etc/localtime is an absolute link.
-    const pod = mounting(
+    const pod = createPodWithMounts(
       'paths',
       { mountPath: '/etc/localtime', subPath: 'name' },
       { mountPath: `${up}/inside` },
     );
     t.equal(await pod.output(), 'pathspaths');
-    const root = mounting('at-root', { mountPath: '/' });
+    const root = createPodWithMounts('at-root', { mountPath: '/' });
     await root.until('refused', () =>
       root.events().some((event) => event.includes('cannot be mounted at /')),
     );
@@ -242,20 +249,20 @@ t.test('a node of the namespace runtime', async (t) => {
       ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
     ];
     const data = { name: 'data', mountPath: '/data' };
-    const links = targets.map((target, at) => `ln -s /proc/self/${target}${outside} /data/${at}`);
+    const links = targets.map((target, index) => `ln -s /proc/self/${target}${outside} /data/${index}`);
     const pod = create(node, 'magic-links', {
-      ...never,
+      ...neverRestart,
       hostPID: true,
       volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
       initContainers: [
         { ...script(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [data] }), name: 'first' },
       ],
-      containers: targets.map((_, at) => ({
-        ...script('true', { volumeMounts: [data, { name: 'more', mountPath: `/data/${at}/new` }] }),
-        name: `link-${at}`,
+      containers: targets.map((_, index) => ({
+        ...script('true', { volumeMounts: [data, { name: 'more', mountPath: `/data/${index}/new` }] }),
+        name: `link-${index}`,
       })),
     });
-    for (const at of targets.keys()) await pod.terminated(`link-${at}`);
+    for (const index of targets.keys()) await pod.terminated(`link-${index}`);
     t.same(readdirSync(outside), []);
     await node.dropPods();
   });
@@ -267,7 +274,7 @@ t.test('a node of the namespace runtime', async (t) => {
         'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
       const securityContext = { capabilities: { add: ['SYS_PTRACE'] } };
       const pod = create(node, 'process-one', {
-        ...never,
+        ...neverRestart,
         shareProcessNamespace: true,
         containers: [script(inspection, { securityContext })],
       });
@@ -279,9 +286,9 @@ t.test('a node of the namespace runtime', async (t) => {
   await t.test(
     'a restarted kubelet finds running containers, and reports how the others exited',
     async (t) => {
-      const lives = create(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
-      const ends = create(node, 'ends', {
-        ...never,
+      const runningPod = create(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
+      const exitingPod = create(node, 'ends', {
+        ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script('echo up; until [ -e /data/end ]; do sleep 0.05; done; exit 3', {
@@ -289,20 +296,20 @@ t.test('a node of the namespace runtime', async (t) => {
           }),
         ],
       });
-      await lives.ready();
-      await ends.ready();
+      await runningPod.ready();
+      await exitingPod.ready();
       const before = await node.kubelet.runtime.ListContainers('uid-lives');
-      const startedAt = lives.status()?.state?.running?.startedAt;
+      const startedAt = runningPod.status()?.state?.running?.startedAt;
       await node.kubelet.stop();
       await world.disk.writeFileAtomic(`${node.directory}/node/pods/uid-ends/volumes/data/end`, '');
       while (!existsSync(`${node.directory}/node/pods/uid-ends/containers/main_0/exit`))
         await world.timers.sleep(25);
       await node.restart();
-      t.equal((await ends.terminated()).exitCode, 3);
+      t.equal((await exitingPod.terminated()).exitCode, 3);
       t.same(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the same run');
-      t.equal(lives.status()?.restartCount, 0);
-      t.equal(lives.status()?.state?.running?.startedAt, startedAt);
-      t.equal(await lives.exec('echo', 'reachable'), 'reachable\n');
+      t.equal(runningPod.status()?.restartCount, 0);
+      t.equal(runningPod.status()?.state?.running?.startedAt, startedAt);
+      t.equal(await runningPod.exec('echo', 'reachable'), 'reachable\n');
     },
   );
 
@@ -322,14 +329,14 @@ t.test('a node of the namespace runtime', async (t) => {
     for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1) await world.timers.sleep(25);
     t.notOk(await world.processes.isAlive(init));
     // The killed process stays a zombie until it is reaped, so look for one with another start time.
-    const another = async () => {
+    const findNewProcess = async () => {
       const recorded = await recordedProcess(world, `${folder}/init`);
       return recorded?.startToken === init.startToken ? undefined : recorded;
     };
-    let found = await another();
+    let found = await findNewProcess();
     for (let n = 0; n < 1_000 && found === undefined; n += 1) {
       await world.timers.sleep(25);
-      found = await another();
+      found = await findNewProcess();
     }
     t.ok(found, 'a new process runs');
     await pod.ready();
@@ -359,7 +366,7 @@ t.test('a node of the namespace runtime', async (t) => {
 
   await t.test('the error says why the limits of a cgroup cannot be set', async (t) => {
     const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
-    if (typeof groups === 'string') return withoutCgroups(t, groups);
+    if (typeof groups === 'string') return skipCgroupTests(t, groups);
     t.teardown(() => groups.removeAll());
     // The kernel refuses periods below a millisecond.
     await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
@@ -371,7 +378,7 @@ t.test('a node of the namespace runtime', async (t) => {
   await t.test(
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
-      await create(node, 'first', { ...never, containers: [script('exec sleep 300')] }).ready();
+      await create(node, 'first', { ...neverRestart, containers: [script('exec sleep 300')] }).ready();
       const init = await recordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,
@@ -405,10 +412,10 @@ t.test('a node of the namespace runtime', async (t) => {
   });
 
   await t.test('nothing is mounted on the machine, and nothing is left after the node stops', async (t) => {
-    const while_ = traces(node.directory);
-    t.same(while_.mounts, []);
-    t.ok(while_.processes.length > 0 && while_.links.length > 0);
+    const whileRunning = hostResourcesOf(node.directory);
+    t.same(whileRunning.mounts, []);
+    t.ok(whileRunning.processes.length > 0 && whileRunning.links.length > 0);
     await node.end();
-    t.same(traces(node.directory), none);
+    t.same(hostResourcesOf(node.directory), noResources);
   });
 });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
-import { type FilterTable, filterChange, filterTable } from '@kubelab/kube-proxy';
+import { type FilterTable, filterTable, tableChange } from '@kubelab/kube-proxy';
 import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
 import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
@@ -38,8 +38,8 @@ const nodes = [octet, octet + 1].map((number) => {
 });
 const prober = fileURLToPath(new URL('./prober.js', import.meta.url));
 /** A generous timeout for connections that should succeed, so that a busy machine does not fail the test. */
-const openMs = 20_000;
-const closedMs = 250;
+const allowedTimeoutMs = 20_000;
+const blockedTimeoutMs = 250;
 
 const namespaces: readonly Namespace[] = ['x', 'y', 'z'].map((name) => ({
   apiVersion: 'v1',
@@ -48,14 +48,14 @@ const namespaces: readonly Namespace[] = ['x', 'y', 'z'].map((name) => ({
 }));
 const names = namespaces.flatMap(({ metadata }) => ['a', 'b', 'c'].map((pod) => `${metadata.name}/${pod}`));
 
-const nodeOf = (at: number) => {
-  const node = nodes[at % nodes.length];
+const nodeOf = (podIndex: number) => {
+  const node = nodes[podIndex % nodes.length];
   assert.ok(node);
   return node;
 };
-const podOf = (key: string, at: number): Pod => {
+const podOf = (key: string, podIndex: number): Pod => {
   const [namespace = '', name = ''] = key.split('/');
-  const { name: nodeName, ip: hostIP } = nodeOf(at);
+  const { name: nodeName, ip: hostIP } = nodeOf(podIndex);
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -65,59 +65,59 @@ const podOf = (key: string, at: number): Pod => {
       nodeName,
       containers: [{ name: 'main', ports: [{ name: 'http', containerPort: name === 'c' ? 81 : 80 }] }],
     },
-    status: { podIP: hostIP.replace(/1$/, String(10 + at)), hostIP },
+    status: { podIP: hostIP.replace(/1$/, String(10 + podIndex)), hostIP },
   };
 };
 const pods = names.map(podOf);
 const addressOf = ({ status }: Pod) => status?.podIP ?? '';
 
-const isPod = (pod: string) => ({ podSelector: { matchLabels: { pod } } });
+const selectPod = (pod: string) => ({ podSelector: { matchLabels: { pod } } });
 const inNamespace = (ns: string) => ({ namespaceSelector: { matchLabels: { ns } } });
-const everything = { podSelector: {} };
+const allPods = { podSelector: {} };
 const policy = (spec: NetworkPolicySpec, namespace = 'x', name = 'policy'): NetworkPolicy => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name, namespace },
   spec,
 });
-const denyIngress = policy({ ...everything, policyTypes: ['Ingress'] }, 'x', 'deny-ingress');
-const denyEgress = policy({ ...everything, policyTypes: ['Egress'] }, 'y', 'deny-egress');
+const denyIngress = policy({ ...allPods, policyTypes: ['Ingress'] }, 'x', 'deny-ingress');
+const denyEgress = policy({ ...allPods, policyTypes: ['Egress'] }, 'y', 'deny-egress');
 
 /** Each set replaces the one before, as when users edit their policies. */
-const sets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
+const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
   'nothing enters x': [denyIngress],
   'nothing enters x or leaves y': [denyIngress, denyEgress],
   'two selectors in one peer': [
-    policy({ ...everything, ingress: [{ from: [{ ...inNamespace('y'), ...isPod('b') }] }] }),
+    policy({ ...allPods, ingress: [{ from: [{ ...inNamespace('y'), ...selectPod('b') }] }] }),
   ],
   'two peers, and a denial that changes nothing': [
     denyIngress,
-    policy({ ...everything, ingress: [{ from: [inNamespace('y'), isPod('b')] }] }),
+    policy({ ...allPods, ingress: [{ from: [inNamespace('y'), selectPod('b')] }] }),
   ],
   'all pods, on one port': [
-    policy({ ...everything, ingress: [{ from: [{ namespaceSelector: {} }], ports: [{ port: 81 }] }] }),
+    policy({ ...allPods, ingress: [{ from: [{ namespaceSelector: {} }], ports: [{ port: 81 }] }] }),
   ],
   'a named port, which differs between pods': [
-    policy({ ...everything, ingress: [{ ports: [{ port: 'http' }] }] }),
+    policy({ ...allPods, ingress: [{ ports: [{ port: 'http' }] }] }),
   ],
   'a named port of the targets of egress': [
     policy({
-      ...everything,
+      ...allPods,
       policyTypes: ['Egress'],
       egress: [{ to: [inNamespace('z')], ports: [{ port: 'http' }] }],
     }),
   ],
   'UDP only, and a range of TCP ports': [
-    policy({ podSelector: isPod('a').podSelector, ingress: [{ ports: [{ protocol: 'UDP' }] }] }),
+    policy({ podSelector: selectPod('a').podSelector, ingress: [{ ports: [{ protocol: 'UDP' }] }] }),
     policy(
-      { podSelector: isPod('b').podSelector, ingress: [{ ports: [{ port: 80, endPort: 81 }] }] },
+      { podSelector: selectPod('b').podSelector, ingress: [{ ports: [{ port: 80, endPort: 81 }] }] },
       'x',
       'b',
     ),
   ],
   'blocks of addresses with exceptions': [
     policy({
-      ...everything,
+      ...allPods,
       ingress: [
         {
           from: [
@@ -134,11 +134,11 @@ const sets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
     }),
   ],
   'both sides must allow it': [
-    policy({ ...everything, policyTypes: ['Egress'], egress: [{ to: [inNamespace('y')] }] }),
+    policy({ ...allPods, policyTypes: ['Egress'], egress: [{ to: [inNamespace('y')] }] }),
     policy(
       {
-        ...everything,
-        ingress: [{ from: [isPod('a')] }, { from: [{ ...inNamespace('x'), ...isPod('b') }] }],
+        ...allPods,
+        ingress: [{ from: [selectPod('a')] }, { from: [{ ...inNamespace('x'), ...selectPod('b') }] }],
       },
       'y',
     ),
@@ -180,9 +180,9 @@ t.test('packets between pods', async (t) => {
     for (const { network } of nodes) await removePodNetwork(world, network);
   });
   for (const { network } of nodes) await setUpPodNetwork(world, network);
-  const start = (address: string, at: number) =>
-    startPod(address, (pid) => attachPod(world, nodeOf(at).network, { pid, address }));
-  children.push(...(await Promise.all(pods.map((pod, at) => start(addressOf(pod), at)))));
+  const start = (address: string, podIndex: number) =>
+    startPod(address, (pid) => attachPod(world, nodeOf(podIndex).network, { pid, address }));
+  children.push(...(await Promise.all(pods.map((pod, podIndex) => start(addressOf(pod), podIndex)))));
 
   const applied = new Map<string, FilterTable>();
   const apply = async (index: PolicyIndex, isKnown = (_pod: Pod) => true) => {
@@ -190,19 +190,19 @@ t.test('packets between pods', async (t) => {
       const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
       const { podCidr } = network;
       const next = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
-      const { apply: change, cleanUp } = filterChange(table, applied.get(name), next);
+      const { apply: change, cleanUp } = tableChange(table, applied.get(name), next);
       if (change !== '') await nft(change);
       if (cleanUp !== '') await nft(cleanUp);
       applied.set(name, next);
     }
   };
 
-  for (const [title, policies] of Object.entries(sets))
+  for (const [title, policies] of Object.entries(policySets))
     await t.test(`pass exactly if the model allows them: ${title}`, async (t) => {
       const index = new PolicyIndex({ policies, pods, namespaces });
       await apply(index);
-      const wrong = await Promise.all(
-        pods.map(async (from, at) => {
+      const mismatches = await Promise.all(
+        pods.map(async (from, podIndex) => {
           const queries = pods.flatMap((to) =>
             (
               [
@@ -212,12 +212,12 @@ t.test('packets between pods', async (t) => {
               ] as const
             ).map(([protocol, port]) => {
               const isOpen = allowed(index, { from: { pod: from }, to: { pod: to }, protocol, port }).allowed;
-              const waitMs = isOpen ? openMs : closedMs;
-              const name = `${names[at]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
+              const waitMs = isOpen ? allowedTimeoutMs : blockedTimeoutMs;
+              const name = `${names[podIndex]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
               return { address: addressOf(to), port, protocol, waitMs, isOpen, name };
             }),
           );
-          const child = children[at];
+          const child = children[podIndex];
           assert.ok(child);
           const responses = await probe(child, queries);
           return queries.flatMap(({ name, isOpen }, n) =>
@@ -225,7 +225,7 @@ t.test('packets between pods', async (t) => {
           );
         }),
       );
-      t.same(wrong.flat(), []);
+      t.same(mismatches.flat(), []);
     });
 
   await t.test('the node reaches its pods, whatever the policies are', async (t) => {
@@ -244,9 +244,9 @@ t.test('packets between pods', async (t) => {
     const request = (waitMs: number) =>
       probe(child, [{ address: addressOf(second), port: 80, protocol: 'TCP', waitMs }]);
     await apply(index, (pod) => pod !== second);
-    t.same(await request(closedMs), [false]);
+    t.same(await request(blockedTimeoutMs), [false]);
     await apply(index);
-    t.same(await request(openMs), [true]);
+    t.same(await request(allowedTimeoutMs), [true]);
   });
 
   await t.test('faults between pods', async (t) => {

@@ -1,6 +1,6 @@
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { TableWatch } from '@kubelab/component';
-import { filterChange, filterTable, NodeServices } from '@kubelab/kube-proxy';
+import { filterTable, NodeServices, tableChange } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
@@ -12,9 +12,9 @@ import { world } from '../cluster.js';
 import type { ProbeRequest } from './network-host.js';
 import {
   connectHosts,
-  endHosts,
   type Host,
   ipv6Of,
+  killHosts,
   networkOf,
   node,
   service,
@@ -76,11 +76,11 @@ const ipv6: Addresses = {
   balancer: '2001:db8::2',
   cluster: 'fd00::/32',
 };
-const at = (address: string, port: number) =>
+const hostPort = (address: string, port: number) =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 
 /** Node 1 has the pods a and b, node 2 has c. `outside` is another machine. */
-async function sharedMachine(t: Test) {
+async function startSharedMachine(t: Test) {
   const machine = await startMachine('machine');
   const networks = [networkOf(1, serviceCidr), networkOf(2, serviceCidr)] as const;
   for (const network of networks) await setUpPodNetwork(machine.world, network);
@@ -135,26 +135,26 @@ async function sharedMachine(t: Test) {
   return { machine, networks, a, b, c, outside, apply, stop };
 }
 
-type Lab = Awaited<ReturnType<typeof sharedMachine>>;
+type Lab = Awaited<ReturnType<typeof startSharedMachine>>;
 
 /** The names and IPv4 addresses of the pods. */
-const [inA, inB, inC] = ['10.94.1.11', '10.94.1.12', '10.94.2.13'];
+const [ipA, ipB, ipC] = ['10.94.1.11', '10.94.1.12', '10.94.2.13'];
 const nodePorts = [
   { name: 'tcp', port: 80, nodePort: 30_080 },
   { name: 'udp', port: 80, nodePort: 30_080, protocol: 'UDP' as const },
 ];
 
 async function testSharedMachine(t: Test): Promise<void> {
-  const lab = await sharedMachine(t);
+  const lab = await startSharedMachine(t);
   for (const addresses of [ipv4, ipv6])
     await t.test(addresses.family, (inner) => testFamily(inner, lab, addresses));
   const { machine, b, apply, networks, stop } = lab;
 
   await t.test('rules that another program removes are restored', async (t) => {
-    await apply([service('web', { clusterIP: ipv4.service })], { web: [inA] });
+    await apply([service('web', { clusterIP: ipv4.service })], { web: [ipA] });
     await runScript(machine.world, 'nft flush ruleset');
-    const response = () => b.request(at(ipv4.service, 80), shortWait);
-    const expected = `${inA} ${inB}`;
+    const response = () => b.request(hostPort(ipv4.service, 80), shortWait);
+    const expected = `${ipA} ${ipB}`;
     for (let count = 0; count < 200 && (await response()) !== expected; count += 1)
       await world.timers.sleep(100);
     t.equal(await response(), expected);
@@ -172,37 +172,36 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   const { machine, a, b, c, outside, apply } = lab;
   const { family, of } = addresses;
   const web = service('web', { clusterIP: addresses.service, type: 'NodePort', ports: nodePorts });
-  const here = at(addresses.service, 80);
-  const [atNode1, atNode2] = ['10.94.1.1', '10.94.2.1'].map((address) => at(of(address), 30_080)) as [
-    string,
-    string,
-  ];
+  const serviceAddress = hostPort(addresses.service, 80);
+  const [nodePort1, nodePort2] = ['10.94.1.1', '10.94.2.1'].map((address) =>
+    hostPort(of(address), 30_080),
+  ) as [string, string];
 
   await t.test('all endpoints respond, and see the address of the client', async (t) => {
-    await apply([web], { web: [inA, inC] });
+    await apply([web], { web: [ipA, ipC] });
     for (const more of [{}, udp]) {
-      const both = (client: string) => [`${inA} ${client}`, `${inC} ${client}`];
-      t.equal(await untilResponds({ from: b, to: here }, both(of(inB)), more), 'all', 'a pod');
-      t.equal(await untilResponds({ from: outside, to: atNode1 }, both(addresses.outside), more), 'all');
-      t.equal(await untilResponds({ from: outside, to: atNode2 }, both(addresses.outside), more), 'all');
-      const [, client = ''] = (await machine.request(here, more)).split(' ');
+      const both = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
+      t.equal(await untilResponds({ from: b, to: serviceAddress }, both(of(ipB)), more), 'all', 'a pod');
+      t.equal(await untilResponds({ from: outside, to: nodePort1 }, both(addresses.outside), more), 'all');
+      t.equal(await untilResponds({ from: outside, to: nodePort2 }, both(addresses.outside), more), 'all');
+      const [, client = ''] = (await machine.request(serviceAddress, more)).split(' ');
       t.ok([of('10.94.1.1'), of('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
   });
 
   await t.test('a pod reaches itself through its Service, with the address of its node', async (t) => {
-    await apply([web], { web: [inA] });
-    t.equal(await a.request(here), `${inA} ${of('10.94.1.1')}`);
-    t.equal(await a.request(here, udp), `${inA} ${of('10.94.1.1')}`);
+    await apply([web], { web: [ipA] });
+    t.equal(await a.request(serviceAddress), `${ipA} ${of('10.94.1.1')}`);
+    t.equal(await a.request(serviceAddress, udp), `${ipA} ${of('10.94.1.1')}`);
   });
 
   await t.test('an address without endpoints refuses connections immediately', async (t) => {
     await apply([web], {});
     for (const from of [b, machine]) {
-      t.equal(await from.request(here), 'ECONNREFUSED');
-      t.equal(await from.request(here, udp), 'ECONNREFUSED');
+      t.equal(await from.request(serviceAddress), 'ECONNREFUSED');
+      t.equal(await from.request(serviceAddress, udp), 'ECONNREFUSED');
     }
-    t.equal(await outside.request(atNode1), 'ECONNREFUSED');
+    t.equal(await outside.request(nodePort1), 'ECONNREFUSED');
   });
 
   await t.test('traffic policy Local: each node has its own rules', async (t) => {
@@ -211,32 +210,32 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
-    await apply([local], { web: [inC] });
-    t.equal(await c.request(here), `${inC} ${of('10.94.2.1')}`);
-    t.equal(await b.request(here, shortWait), 'no answer');
-    t.equal(await outside.request(atNode2), `${inC} ${addresses.outside}`);
-    t.equal(await outside.request(atNode1, shortWait), 'no answer');
-    t.equal(await b.request(atNode1), `${inC} ${of(inB)}`, 'pods of the node reach all endpoints');
+    await apply([local], { web: [ipC] });
+    t.equal(await c.request(serviceAddress), `${ipC} ${of('10.94.2.1')}`);
+    t.equal(await b.request(serviceAddress, shortWait), 'no answer');
+    t.equal(await outside.request(nodePort2), `${ipC} ${addresses.outside}`);
+    t.equal(await outside.request(nodePort1, shortWait), 'no answer');
+    t.equal(await b.request(nodePort1), `${ipC} ${of(ipB)}`, 'pods of the node reach all endpoints');
   });
 
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
     const sticky = service('web', { ...web.spec, sessionAffinity: 'ClientIP' });
-    await apply([sticky], { web: [inA, inC] });
-    const first = await b.request(here);
-    for (let count = 0; count < 12; count += 1) t.equal(await b.request(here), first);
-    const other = first.startsWith(inA) ? inC : inA;
+    await apply([sticky], { web: [ipA, ipC] });
+    const first = await b.request(serviceAddress);
+    for (let count = 0; count < 12; count += 1) t.equal(await b.request(serviceAddress), first);
+    const other = first.startsWith(ipA) ? ipC : ipA;
     await apply([sticky], { web: [other] });
-    t.equal(await b.request(here), `${other} ${of(inB)}`);
+    t.equal(await b.request(serviceAddress), `${other} ${of(ipB)}`);
   });
 
   await t.test('a UDP client that keeps its port leaves a removed endpoint', async (t) => {
     const skip = missingPrograms('conntrack');
     if (skip !== undefined) return void t.pass(t.name, { skip });
-    const same = { ...udp, localPort: 4_444 };
-    await apply([web], { web: [inA] });
-    t.equal(await b.request(here, same), `${inA} ${of(inB)}`);
-    await apply([web], { web: [inC] });
-    t.equal(await b.request(here, same), `${inC} ${of(inB)}`);
+    const fixedPort = { ...udp, localPort: 4_444 };
+    await apply([web], { web: [ipA] });
+    t.equal(await b.request(serviceAddress, fixedPort), `${ipA} ${of(ipB)}`);
+    await apply([web], { web: [ipC] });
+    t.equal(await b.request(serviceAddress, fixedPort), `${ipC} ${of(ipB)}`);
   });
 
   await t.test('loadBalancerSourceRanges and externalIPs', async (t) => {
@@ -250,20 +249,20 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       },
       { loadBalancer: { ingress: [{ ip: addresses.balancer }] } },
     );
-    await apply([balancer], { web: [inA] });
-    t.equal(await outside.request(at(addresses.external, 80)), `${inA} ${addresses.outside}`);
-    t.equal(await outside.request(at(addresses.balancer, 80), shortWait), 'no answer');
-    t.equal(await b.request(at(addresses.balancer, 80)), `${inA} ${of(inB)}`);
+    await apply([balancer], { web: [ipA] });
+    t.equal(await outside.request(hostPort(addresses.external, 80)), `${ipA} ${addresses.outside}`);
+    t.equal(await outside.request(hostPort(addresses.balancer, 80), shortWait), 'no answer');
+    t.equal(await b.request(hostPort(addresses.balancer, 80)), `${ipA} ${of(ipB)}`);
   });
 
   await t.test('NetworkPolicies apply to the endpoint behind a Service', async (t) => {
-    await apply([web], { web: [inA] });
-    const pods = [inA, inB, inC].map(
+    await apply([web], { web: [ipA] });
+    const pods = [ipA, ipB, ipC].map(
       (podIP, index): Pod => ({
         apiVersion: 'v1',
         kind: 'Pod',
         metadata: { name: `pod-${index}`, namespace: 'default', labels: { at: String(index) } },
-        spec: { nodeName: podIP === inC ? 'node-2' : 'node-1', containers: [] },
+        spec: { nodeName: podIP === ipC ? 'node-2' : 'node-1', containers: [] },
         status: { podIP, podIPs: [{ ip: podIP }, { ip: ipv6Of(podIP) }] },
       }),
     );
@@ -284,12 +283,12 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
     const table = `${family === 'IPv6' ? 'ip6' : 'ip'} ${filterTableName('10.94.1.0')}`;
-    const { apply: commands } = filterChange(table, undefined, next);
+    const { apply: commands } = tableChange(table, undefined, next);
     await runScript(machine.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
-    t.equal(await c.request(here), `${inA} ${of(inC)}`);
-    t.equal(await b.request(here, shortWait), 'no answer');
-    t.equal(await outside.request(atNode1, shortWait), 'no answer');
-    t.match(await machine.request(here), inA, 'the node reaches its pods');
+    t.equal(await c.request(serviceAddress), `${ipA} ${of(ipC)}`);
+    t.equal(await b.request(serviceAddress, shortWait), 'no answer');
+    t.equal(await outside.request(nodePort1, shortWait), 'no answer');
+    t.match(await machine.request(serviceAddress), ipA, 'the node reaches its pods');
   });
 }
 
@@ -327,30 +326,30 @@ async function testTwoMachines(t: Test): Promise<void> {
       },
       { node: node(1), hostPorts: [] },
     );
-  await apply('Cluster', [inC]);
+  await apply('Cluster', [ipC]);
   t.equal(
     await outside.request('203.0.113.1:30080'),
-    `${inC} 198.18.0.1`,
+    `${ipC} 198.18.0.1`,
     'responses return through the node',
   );
-  t.equal(await a.request('10.95.0.1:80'), `${inC} ${inA}`, 'pods keep their address');
-  await apply('Local', [inA, inC]);
-  t.equal(await untilResponds({ from: outside, to: '203.0.113.1:30080' }, [`${inA} 203.0.113.2`]), 'all');
-  await apply('Local', [inC]);
+  t.equal(await a.request('10.95.0.1:80'), `${ipC} ${ipA}`, 'pods keep their address');
+  await apply('Local', [ipA, ipC]);
+  t.equal(await untilResponds({ from: outside, to: '203.0.113.1:30080' }, [`${ipA} 203.0.113.2`]), 'all');
+  await apply('Local', [ipC]);
   t.equal(await outside.request('203.0.113.1:30080', shortWait), 'no answer');
-  await apply('Cluster', [inC]);
-  await testOwnConnections(t, nodeA);
+  await apply('Cluster', [ipC]);
+  await testConnectionsFromNode(t, nodeA);
 }
 
 /** A node always reaches its own pods. `c`, which is on another node, is isolated here. */
-async function testOwnConnections(t: Test, one: Host): Promise<void> {
-  await runScript(one.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).
+async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
+  await runScript(host.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).
   const c: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'c', namespace: 'default' },
     spec: { nodeName: 'node-2', containers: [] },
-    status: { podIP: inC },
+    status: { podIP: ipC },
   };
   const isolate = async (cidr: string) => {
     const policy: NetworkPolicy = {
@@ -366,20 +365,20 @@ async function testOwnConnections(t: Test, one: Host): Promise<void> {
       checksOtherNodes: true,
       isLocal: () => false,
     });
-    const { apply: commands } = filterChange('ip kubelab_10.94.1.0', undefined, next);
-    await runScript(one.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
+    const { apply: commands } = tableChange('ip kubelab_10.94.1.0', undefined, next);
+    await runScript(host.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
   };
-  t.equal(await one.request('10.95.0.1:80'), `${inC} 198.18.0.1`);
+  t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`);
   await isolate('198.18.0.2/32');
-  t.equal(await one.request('10.95.0.1:80', shortWait), 'no answer', 'a policy isolates the pod');
+  t.equal(await host.request('10.95.0.1:80', shortWait), 'no answer', 'a policy isolates the pod');
   await isolate('198.18.0.1/32');
-  t.equal(await one.request('10.95.0.1:80'), `${inC} 198.18.0.1`, "a policy allows the node's address");
+  t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`, "a policy allows the node's address");
 }
 
 const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
 else {
-  t.teardown(endHosts);
+  t.teardown(killHosts);
   t.test('Services of two nodes that share the network of a machine', testSharedMachine);
   t.test('Services of nodes that run on separate machines', testTwoMachines);
 }

@@ -25,50 +25,50 @@ if (process.send !== undefined) {
     socket.write(`${name} ${socket.remoteAddress?.replace('::ffff:', '')}`);
     socket.pipe(socket);
   });
-  const datagrams = createSocket('udp6');
-  datagrams.on('message', (_data, { address, port }) =>
-    datagrams.send(`${name} ${address.replace('::ffff:', '')}`, port, address),
+  const udpServer = createSocket('udp6');
+  udpServer.on('message', (_data, { address, port }) =>
+    udpServer.send(`${name} ${address.replace('::ffff:', '')}`, port, address),
   );
   process.on('message', async (query: ProbeRequest) => {
-    process.send?.(await (query.protocol === 'TCP' ? byTcp : byUdp)(query));
+    process.send?.(await (query.protocol === 'TCP' ? probeTcp : probeUdp)(query));
   });
   process.on('disconnect', () => process.exit(0));
-  server.listen(servedPort, () => datagrams.bind(servedPort, () => process.send?.('listening')));
+  server.listen(servedPort, () => udpServer.bind(servedPort, () => process.send?.('listening')));
 }
 
 /** Resolves with the first data, the code of an error, or `no answer`. */
-function byTcp({ address: host, port, waitMs }: ProbeRequest): Promise<string> {
+function probeTcp({ address: host, port, waitMs }: ProbeRequest): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
-    const end = (response: string) => {
+    const finish = (response: string) => {
       clearTimeout(timer);
       socket.destroy();
       resolve(response);
     };
-    const timer = setTimeout(() => end('no answer'), waitMs);
-    socket.on('data', (data) => end(String(data)));
-    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => end(code));
+    const timer = setTimeout(() => finish('no answer'), waitMs);
+    socket.on('data', (data) => finish(String(data)));
+    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => finish(code));
   });
 }
 
-function byUdp({ address, port, waitMs, localPort = 0 }: ProbeRequest): Promise<string> {
+function probeUdp({ address, port, waitMs, localPort = 0 }: ProbeRequest): Promise<string> {
   return new Promise((resolve) => {
     const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4');
     const send = () => socket.send('ask', () => undefined);
-    const end = (response: string) => {
+    const finish = (response: string) => {
       clearTimeout(timer);
-      clearInterval(again);
+      clearInterval(resendTimer);
       socket.close();
       resolve(response);
     };
-    let again: NodeJS.Timeout | undefined;
-    const timer = setTimeout(() => end('no answer'), waitMs);
-    socket.on('message', (data) => end(String(data)));
-    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => end(code));
+    let resendTimer: NodeJS.Timeout | undefined;
+    const timer = setTimeout(() => finish('no answer'), waitMs);
+    socket.on('message', (data) => finish(String(data)));
+    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => finish(code));
     socket.bind(localPort, () =>
       // Only a connected socket learns that a datagram was refused.
       socket.connect(port, address, () => {
-        again = setInterval(send, repeatMs); // UDP has no retransmission of its own.
+        resendTimer = setInterval(send, repeatMs); // UDP has no retransmission of its own.
         send();
       }),
     );

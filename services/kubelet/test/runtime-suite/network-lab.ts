@@ -26,7 +26,7 @@ export interface Host {
 
 const children: ChildProcess[] = [];
 
-export function endHosts(): void {
+export function killHosts(): void {
   for (const child of children) child.kill('SIGKILL');
 }
 
@@ -38,18 +38,18 @@ export async function startHost(name: string): Promise<Host> {
   await once(child, 'message');
   const { pid } = child;
   assert.ok(pid !== undefined);
-  const enter = [`--net=/proc/${pid}/ns/net`, '--'];
+  const nsenterArgs = [`--net=/proc/${pid}/ns/net`, '--'];
   const run: World['processes']['run'] = (options) =>
     world.processes.run({
       ...options,
       command: 'nsenter',
-      args: [...enter, options.command, ...options.args],
+      args: [...nsenterArgs, options.command, ...options.args],
     });
   const spawnInside: World['processes']['spawn'] = (options) =>
     world.processes.spawn({
       ...options,
       command: 'nsenter',
-      args: [...enter, options.command, ...options.args],
+      args: [...nsenterArgs, options.command, ...options.args],
     });
   const request = async (to: string, more: Partial<ProbeRequest> = {}) => {
     const [, address = '', port = ''] = /^\[?([^\]]*)\]?:(\d+)$/.exec(to) ?? [];
@@ -68,7 +68,7 @@ export async function connectHosts(
 ): Promise<void> {
   const device = `c${host.pid % 10_000}-${other.pid % 10_000}`;
   // With `nodad`, an IPv6 address can be used immediately.
-  const end = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
+  const configureVeth = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
     for address; do
       case $address in
         *:*) ip addr add "$address" dev "$device" nodad ;;
@@ -79,8 +79,8 @@ export async function connectHosts(
     device,
     String(other.pid),
   ]);
-  await runScript(host.world, end, [device, ...hostAddresses]);
-  await runScript(other.world, end, [device, ...otherAddresses]);
+  await runScript(host.world, configureVeth, [device, ...hostAddresses]);
+  await runScript(other.world, configureVeth, [device, ...otherAddresses]);
 }
 
 export const node = (number: number): Node & { readonly spec: { readonly podCIDR: string } } => ({
@@ -101,8 +101,8 @@ export const networkOf = (number: number, serviceCidr: string): PodNetwork => ({
 
 /** The IPv6 address of the pod or node that has this IPv4 address. */
 export function ipv6Of(address: string): string {
-  const [, , number, last] = address.split('.');
-  return `fd00:0:0:${number}::${last}`;
+  const [, , number, lastOctet] = address.split('.');
+  return `fd00:0:0:${number}::${lastOctet}`;
 }
 
 /** Lets a network namespace forward packets. In a container, only a new /proc can be written. */
@@ -117,8 +117,8 @@ export async function startMachine(name: string): Promise<Host> {
 }
 
 /** The pod's name is its address. */
-export async function startPod(machine: Host, network: PodNetwork, last: number): Promise<Host> {
-  const address = network.podCidr.replace(/0\/24$/, String(last));
+export async function startPod(machine: Host, network: PodNetwork, lastOctet: number): Promise<Host> {
+  const address = network.podCidr.replace(/0\/24$/, String(lastOctet));
   const pod = await startHost(address);
   await attachPod(machine.world, network, { pid: pod.pid, address, ipv6: ipv6Of(address) });
   return pod;

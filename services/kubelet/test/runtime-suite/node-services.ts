@@ -3,11 +3,11 @@ import { readdir, readFile } from 'node:fs/promises';
 import type { Behaviour } from './behaviour.js';
 import { script, TestPod, uniqueName, world } from './harness.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
 /** Tests of what the node provides to a pod: memory volumes, names, logs, other containers' processes. */
-export const nodeServices: readonly Behaviour[] = [
+export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',
     not: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
@@ -15,7 +15,7 @@ export const nodeServices: readonly Behaviour[] = [
       const prefix = uniqueName('sized');
       const createPod = (name: string, emptyDir: object, limits: Record<string, string>) =>
         create(node, `${prefix}-${name}`, {
-          ...never,
+          ...neverRestart,
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
           volumes: [{ name: 'data', emptyDir: { medium: 'Memory', ...emptyDir } }],
           containers: [
@@ -42,7 +42,7 @@ export const nodeServices: readonly Behaviour[] = [
     run: async (node) => {
       const createPod = (name: string, spec: object) =>
         create(node, name, {
-          ...never,
+          ...neverRestart,
           subdomain: 'db',
           containers: [script('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
           ...spec,
@@ -71,8 +71,8 @@ export const nodeServices: readonly Behaviour[] = [
         '/var/log/pods': '/var/log/pods',
         '/containers': '/var/log/containers',
       };
-      const mounts = Object.entries(paths).map(([mountPath, path], at) => ({
-        name: `v${at}`,
+      const mounts = Object.entries(paths).map(([mountPath, path], index) => ({
+        name: `v${index}`,
         mountPath,
         path,
       }));
@@ -114,10 +114,10 @@ export const nodeServices: readonly Behaviour[] = [
   },
 ];
 
-async function eventually(holds: () => Promise<boolean>): Promise<void> {
+async function eventually(condition: () => Promise<boolean>): Promise<void> {
   const untilMs = world.clock.monotonicMs() + 30_000;
-  while (!(await holds())) {
-    assert.ok(world.clock.monotonicMs() < untilMs, `never: ${holds}`);
+  while (!(await condition())) {
+    assert.ok(world.clock.monotonicMs() < untilMs, `never: ${condition}`);
     await world.timers.sleep(100);
   }
 }

@@ -13,7 +13,7 @@ import {
 import { arch, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { type Member, tarArchive } from './tar-archive.js';
+import { type TarMember, tarArchive } from './tar-archive.js';
 
 interface Layer {
   /** Maps paths in the layer to text. A name that begins with `.wh.` is a whiteout. */
@@ -22,7 +22,7 @@ interface Layer {
   /** Programs of this machine, which are included with their libraries. */
   readonly programs?: readonly string[];
   /** The exact entries of the archive, instead of all the above. */
-  readonly members?: readonly Member[];
+  readonly members?: readonly TarMember[];
 }
 
 /**
@@ -33,22 +33,22 @@ export function writeOciLayout(
   options: { readonly tag: string; readonly config: object; readonly layers: readonly Layer[] },
 ): void {
   mkdirSync(join(directory, 'blobs/sha256'), { recursive: true });
-  const blob = (data: Buffer | string, mediaType: string) => {
+  const writeBlob = (data: Buffer | string, mediaType: string) => {
     const hex = createHash('sha256').update(data).digest('hex');
     writeFileSync(join(directory, 'blobs/sha256', hex), data);
     return { mediaType, digest: `sha256:${hex}`, size: data.length };
   };
-  const archives = options.layers.map(packed);
+  const archives = options.layers.map(packLayer);
   const layers = archives.map((data) =>
-    blob(gzipSync(data, { level: 1 }), 'application/vnd.oci.image.layer.v1.tar+gzip'),
+    writeBlob(gzipSync(data, { level: 1 }), 'application/vnd.oci.image.layer.v1.tar+gzip'),
   );
   const diffIds = archives.map((data) => `sha256:${createHash('sha256').update(data).digest('hex')}`);
   const platform = { architecture: arch() === 'x64' ? 'amd64' : arch(), os: 'linux' };
-  const config = blob(
+  const config = writeBlob(
     JSON.stringify({ ...platform, config: options.config, rootfs: { type: 'layers', diff_ids: diffIds } }),
     'application/vnd.oci.image.config.v1+json',
   );
-  const manifest = blob(
+  const manifest = writeBlob(
     JSON.stringify({ schemaVersion: 2, config, layers }),
     'application/vnd.oci.image.manifest.v1+json',
   );
@@ -58,22 +58,23 @@ export function writeOciLayout(
   writeFileSync(join(directory, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }));
 }
 
-function packed({ files = {}, links = {}, programs = [], members }: Layer): Buffer {
+function packLayer({ files = {}, links = {}, programs = [], members }: Layer): Buffer {
   if (members !== undefined) return tarArchive(members);
   const root = mkdtempSync(join(tmpdir(), 'kubelab-layer-'));
   try {
     chmodSync(root, 0o755);
-    const put = (path: string) => {
+    const preparePath = (path: string) => {
       mkdirSync(dirname(join(root, path)), { recursive: true });
       return join(root, path);
     };
-    for (const [path, text] of Object.entries(files)) writeFileSync(put(path), text);
-    for (const [path, target] of Object.entries(links)) symlinkSync(target, put(path));
+    for (const [path, text] of Object.entries(files)) writeFileSync(preparePath(path), text);
+    for (const [path, target] of Object.entries(links)) symlinkSync(target, preparePath(path));
     for (const program of programs) {
       // For a static program, ldd lists no libraries.
       const { stdout: listed } = spawnSync('ldd', [program], { encoding: 'utf8' });
       const libraries = [...listed.matchAll(/(\/\S+) \(0x/g)].map(([, path = '']) => path);
-      for (const path of [program, ...libraries]) cpSync(path, put(path), { dereference: true, mode: 0 });
+      for (const path of [program, ...libraries])
+        cpSync(path, preparePath(path), { dereference: true, mode: 0 });
     }
     if (programs.length > 0 && statSync(root).isDirectory())
       mkdirSync(join(root, 'tmp'), { recursive: true });

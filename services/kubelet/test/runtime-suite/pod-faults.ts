@@ -8,8 +8,8 @@ import { world } from '../cluster.js';
 import type { Probe } from './prober.js';
 import { runScript } from './run-script.js';
 
-const openMs = 30_000;
-const closedMs = 200;
+const allowedTimeoutMs = 30_000;
+const blockedTimeoutMs = 200;
 
 export interface PodNetworks {
   /** Begins with x/a, x/b, x/c and y/a, which alternate between two nodes. */
@@ -18,7 +18,7 @@ export interface PodNetworks {
   probe(from: Pod, probes: readonly Probe[]): Promise<readonly boolean[]>;
 }
 
-function faultsOf({ name, podCidr }: PodNetworks['nodes'][number], pods: readonly Pod[]): PodFaults {
+function createPodFaults({ name, podCidr }: PodNetworks['nodes'][number], pods: readonly Pod[]): PodFaults {
   const node: Node = {
     apiVersion: 'v1',
     kind: 'Node',
@@ -26,16 +26,16 @@ function faultsOf({ name, podCidr }: PodNetworks['nodes'][number], pods: readonl
     spec: { podCIDR: podCidr },
     status: { conditions: [{ type: packetFilterCondition, status: 'True' }] },
   };
-  const nothing = () => undefined;
+  const noop = () => undefined;
   return new PodFaults({
     world,
     telemetry: silentTelemetry(world, 'kube-proxy', name),
     nodeName: name,
-    nodes: { get: () => node, handle: nothing },
+    nodes: { get: () => node, handle: noop },
     followPods: () => ({
-      start: nothing,
-      stop: nothing,
-      handle: nothing,
+      start: noop,
+      stop: noop,
+      handle: noop,
       list: () => [...pods],
       synced: true,
       whenSynced: async () => undefined,
@@ -48,66 +48,66 @@ function faultsOf({ name, podCidr }: PodNetworks['nodes'][number], pods: readonl
 export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks): Promise<void> {
   const [a, b, c, other] = pods;
   assert.ok(a && b && c && other);
-  const proxies = nodes.map((node) => faultsOf(node, pods));
+  const proxies = nodes.map((node) => createPodFaults(node, pods));
   t.teardown(() => Promise.all(proxies.map((proxy) => proxy.stop())));
-  const set = (...faults: Parameters<PodFaults['set']>[0]) =>
+  const setFaults = (...faults: Parameters<PodFaults['set']>[0]) =>
     Promise.all(proxies.map((proxy) => proxy.set(faults)));
-  const request = (from: Pod, targets: readonly Pod[], how: Partial<Probe>) =>
+  const request = (from: Pod, targets: readonly Pod[], options: Partial<Probe>) =>
     probe(
       from,
       targets.map(({ status }) => ({
         address: status?.podIP ?? '',
         port: 80,
         protocol: 'TCP',
-        waitMs: openMs,
-        ...how,
+        waitMs: allowedTimeoutMs,
+        ...options,
       })),
     );
   const between = { from: { namespace: 'x', name: 'a' }, to: { namespace: 'x' } };
   t.same(await request(a, [b, c], { isKept: true }), [true, true]);
 
   const delayMs = 150;
-  const third = { ...between, delayMs: delayMs / 3 };
-  await set(
-    { id: 'd1', fault: { kind: 'podDelay', ...third } },
-    { id: 'd2', fault: { kind: 'podDelay', ...third } },
-    { id: 'd3', fault: { kind: 'podLink', ...third } },
+  const thirdOfDelay = { ...between, delayMs: delayMs / 3 };
+  await setFaults(
+    { id: 'd1', fault: { kind: 'podDelay', ...thirdOfDelay } },
+    { id: 'd2', fault: { kind: 'podDelay', ...thirdOfDelay } },
+    { id: 'd3', fault: { kind: 'podLink', ...thirdOfDelay } },
   );
   t.same(
     proxies.flatMap((proxy) => proxy.list()[0]?.warnings),
     [],
   );
-  for (const [target, how] of [
+  for (const [target, options] of [
     [b, { isKept: true }],
     [c, {}],
     [b, { protocol: 'UDP' }],
   ] as const) {
     const startedMs = performance.now();
-    t.same(await request(a, [target], how), [true]);
+    t.same(await request(a, [target], options), [true]);
     t.ok(
       performance.now() - startedMs > 1.5 * delayMs,
-      `delays add up in both directions: ${JSON.stringify(how)}`,
+      `delays add up in both directions: ${JSON.stringify(options)}`,
     );
   }
 
-  await set({ id: 'f2', fault: { kind: 'podPartition', ...between } });
+  await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...between } });
   t.same(await request(a, [other], {}), [true], 'a partition spares other pods');
   t.same(await request(b, [c], {}), [true], 'pods on the same side still connect');
-  t.same(await request(b, [a], { protocol: 'UDP', waitMs: closedMs }), [false]);
+  t.same(await request(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
   t.same(
-    await request(a, [b, c], { isKept: true, waitMs: closedMs }),
+    await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }),
     [false, false],
     'established connections stop',
   );
-  await set();
+  await setFaults();
   t.same(await request(a, [b, c], { isKept: true }), [true, true], 'the connections resume after healing');
 
-  await set({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
+  await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
   t.same(await request(b, [a], { isKept: true }), [true], 'one way: the other side connects');
-  t.same(await request(a, [b, c], { isKept: true, waitMs: closedMs }), [false, false]);
+  t.same(await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
 
-  await set();
-  const left = await runScript(world, 'nft list tables; ip -o link; ip rule', []);
+  await setFaults();
+  const kernelState = await runScript(world, 'nft list tables; ip -o link; ip rule', []);
   for (const name of nodes.flatMap(({ podCidr }) => Object.values(faultNames(podCidr))))
-    t.notOk(left.includes(name), 'healing leaves nothing in the kernel');
+    t.notOk(kernelState.includes(name), 'healing leaves nothing in the kernel');
 }

@@ -36,7 +36,7 @@ if (process.send !== undefined) {
     process.send?.(
       await Promise.all(
         probes.map((probe) =>
-          (probe.isKept ? byPersistentTcp : probe.protocol === 'TCP' ? byTcp : byUdp)(probe),
+          (probe.isKept ? probePersistentTcp : probe.protocol === 'TCP' ? probeTcp : probeUdp)(probe),
         ),
       ),
     );
@@ -47,32 +47,32 @@ if (process.send !== undefined) {
 
 const connections = new Map<string, Socket>();
 
-function byPersistentTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
+function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
   const socket: Socket = connections.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
   connections.set(host, socket);
   return new Promise((resolve) => {
-    const end = (isOpen: boolean) => {
+    const finish = (isOpen: boolean) => {
       clearTimeout(timer);
       socket.off('data', read);
       resolve(isOpen);
     };
-    const read = () => socket.bytesRead === socket.bytesWritten && end(true);
-    const timer = setTimeout(() => end(false), waitMs);
+    const read = () => socket.bytesRead === socket.bytesWritten && finish(true);
+    const timer = setTimeout(() => finish(false), waitMs);
     socket.on('data', read).write('ping');
   });
 }
 
-function byTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
+function probeTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
-    const end = (isOpen: boolean) => {
+    const finish = (isOpen: boolean) => {
       clearTimeout(timer);
       socket.destroy();
       resolve(isOpen);
     };
-    const timer = setTimeout(() => end(false), waitMs);
-    socket.on('connect', () => end(true));
-    socket.on('error', () => end(false));
+    const timer = setTimeout(() => finish(false), waitMs);
+    socket.on('connect', () => finish(true));
+    socket.on('error', () => finish(false));
   });
 }
 
@@ -82,20 +82,20 @@ function byTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
  */
 let udpClientPort = 10_000;
 
-function byUdp({ address, port, waitMs }: Probe): Promise<boolean> {
+function probeUdp({ address, port, waitMs }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     const send = () => socket.send('ping', port, address, () => undefined);
-    const end = (isOpen: boolean) => {
+    const finish = (isOpen: boolean) => {
       clearTimeout(timer);
-      clearInterval(again);
+      clearInterval(resendTimer);
       socket.close();
       resolve(isOpen);
     };
-    const again = setInterval(send, repeatMs); // UDP has no retransmission of its own.
-    const timer = setTimeout(() => end(false), waitMs);
-    socket.on('message', () => end(true));
-    socket.on('error', () => end(false));
+    const resendTimer = setInterval(send, repeatMs); // UDP has no retransmission of its own.
+    const timer = setTimeout(() => finish(false), waitMs);
+    socket.on('message', () => finish(true));
+    socket.on('error', () => finish(false));
     socket.bind(udpClientPort, send);
     udpClientPort += 1;
   });

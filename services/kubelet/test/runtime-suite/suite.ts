@@ -10,7 +10,7 @@ import { confinement } from './behaviours/confinement.js';
 import { files } from './behaviours/files.js';
 import { imageSettings } from './behaviours/image-settings.js';
 import { isolation } from './behaviours/isolation.js';
-import { life } from './behaviours/life.js';
+import { lifecycleBehaviours } from './behaviours/life.js';
 import { limits } from './behaviours/limits.js';
 import { owners } from './behaviours/owners.js';
 import { processes } from './behaviours/processes.js';
@@ -18,16 +18,16 @@ import { settings } from './behaviours/settings.js';
 import { usage } from './behaviours/usage.js';
 import { hasContainerd } from './containerd.js';
 import { Node, type RuntimeUnderTest, world } from './harness.js';
-import { nodeServices } from './node-services.js';
-import { withoutCgroups } from './without-cgroups.js';
+import { nodeFacilities } from './node-services.js';
+import { skipCgroupTests } from './without-cgroups.js';
 
 export const behaviours: readonly Behaviour[] = [
-  ...life,
+  ...lifecycleBehaviours,
   ...files,
   ...processes,
   ...imageSettings,
   ...owners,
-  ...nodeServices,
+  ...nodeFacilities,
   ...settings,
   ...isolation,
   ...confinement,
@@ -36,7 +36,7 @@ export const behaviours: readonly Behaviour[] = [
   ...centralLogs,
 ];
 /** The number of concurrent cases. Most cases spend most of their time waiting. */
-const together = 6;
+const concurrency = 6;
 
 /** Tests all behaviours with one runtime on one node, several at a time. */
 export async function runSuite(
@@ -49,13 +49,13 @@ export async function runSuite(
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
   process.once('SIGTERM', () => void node.end().finally(() => process.exit(1)));
   const { unlimited } = node;
-  if (unlimited !== undefined) withoutCgroups(t, unlimited);
+  if (unlimited !== undefined) skipCgroupTests(t, unlimited);
   const supported = behaviours.filter(
     (behaviour) =>
       behaviour.not?.[runtime] === undefined && (unlimited === undefined || !limits.includes(behaviour)),
   );
   const waiting = [...supported];
-  const work = async () => {
+  const runWorker = async () => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const caseNode = node.forOneCase();
       try {
@@ -67,7 +67,7 @@ export async function runSuite(
       }
     }
   };
-  await Promise.all(Array.from({ length: together }, work));
+  await Promise.all(Array.from({ length: concurrency }, runWorker));
 }
 
 export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise<void> {

@@ -1,4 +1,4 @@
-export interface Member {
+export interface TarMember {
   readonly name: string;
   /**
    * The type in tar's format: `0` file, `1` hard link, `2` link, `3` and `4` devices, `5` folder, `6` pipe.
@@ -17,17 +17,17 @@ export interface Member {
  * Creates an archive with exactly these members, some of which `tar` itself would
  * reject. Strings are bytes (Latin-1).
  */
-export function tarArchive(members: readonly Member[]): Buffer {
+export function tarArchive(members: readonly TarMember[]): Buffer {
   const blocks = members.flatMap((member) => [
     ...(member.pax === undefined
       ? []
-      : block({ name: 'pax', type: 'x', text: Object.entries(member.pax).map(paxRecord).join('') })),
-    ...block(member),
+      : encodeMember({ name: 'pax', type: 'x', text: Object.entries(member.pax).map(paxRecord).join('') })),
+    ...encodeMember(member),
   ]);
   return Buffer.concat([...blocks, Buffer.alloc(1024)]);
 }
 
-function block({ name, type = '0', text = '', target = '', mode = 0o755, size }: Member): Buffer[] {
+function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, size }: TarMember): Buffer[] {
   const data = Buffer.from(text, 'latin1');
   const header = Buffer.alloc(512);
   const octal = (value: number, digits: number) => `${value.toString(8).padStart(digits, '0')}\0`;
@@ -45,7 +45,7 @@ function block({ name, type = '0', text = '', target = '', mode = 0o755, size }:
     [329, octal(1, 7)],
     [337, octal(3, 7)],
   ];
-  for (const [at, value] of fields) header.write(value, at, 'latin1');
+  for (const [offset, value] of fields) header.write(value, offset, 'latin1');
   const sum = header.reduce((total, byte) => total + byte, 0);
   header.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148, 'latin1');
   return [header, data, Buffer.alloc((512 - (data.length % 512)) % 512)];

@@ -13,7 +13,7 @@ type Handlers = { readonly [Name in keyof Calls]?: (request: RequestOf<Name>) =>
  */
 export async function serveCri(socket: string, handlers: Handlers): Promise<() => void> {
   let items: ResponseOf<'listPodSandbox'>['items'] = [];
-  const all: Handlers = {
+  const mergedHandlers: Handlers = {
     runPodSandbox: ({ config }) => {
       const { metadata, labels, annotations } = config ?? {};
       items = [{ id: 'remote', state: 'SANDBOX_READY', metadata, labels, annotations }];
@@ -24,7 +24,7 @@ export async function serveCri(socket: string, handlers: Handlers): Promise<() =
     createContainer: () => ({ containerId: 'c' }),
     ...handlers,
   };
-  const nothing = Object.fromEntries(Object.keys(calls).map((name) => [name, () => ({})]));
-  const server = await serveGrpc(socket, exchangeOf(calls, { ...nothing, ...all }));
+  const emptyHandlers = Object.fromEntries(Object.keys(calls).map((name) => [name, () => ({})]));
+  const server = await serveGrpc(socket, exchangeOf(calls, { ...emptyHandlers, ...mergedHandlers }));
   return () => void server.close();
 }

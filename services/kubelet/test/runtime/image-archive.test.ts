@@ -1,15 +1,16 @@
 import { readTar, type TarEntry, TarError } from '@kubelab/registry';
 import t from 'tap';
-import { type Member, tarArchive } from '../runtime-suite/tar-archive.js';
+import { type TarMember, tarArchive } from '../runtime-suite/tar-archive.js';
 
-async function* inPieces(archive: Buffer, bytes: number) {
-  for (let at = 0; at < archive.length; at += bytes) yield archive.subarray(at, at + bytes);
+async function* inChunks(archive: Buffer, bytes: number) {
+  for (let offset = 0; offset < archive.length; offset += bytes)
+    yield archive.subarray(offset, offset + bytes);
 }
 
-async function entriesOf(archive: Buffer, pieceBytes = 1000) {
+async function entriesOf(archive: Buffer, chunkBytes = 1000) {
   const entries: TarEntry[] = [];
   const data: Buffer[] = [];
-  for await (const item of readTar(inPieces(archive, pieceBytes)))
+  for await (const item of readTar(inChunks(archive, chunkBytes)))
     if (Buffer.isBuffer(item)) data.push(item);
     else entries.push(item);
   return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...data]) };
@@ -25,8 +26,8 @@ t.test('entries of an archive are found, however the stream is split', async (t)
     { name: 'again', type: '1', target: 'etc/passwd' },
     { name: 'run', type: '2', target: '/../../tmp' },
   ]);
-  for (const pieceBytes of [1, 511, 512, 4096, archive.length]) {
-    const { entries, passed } = await entriesOf(archive, pieceBytes);
+  for (const chunkBytes of [1, 511, 512, 4096, archive.length]) {
+    const { entries, passed } = await entriesOf(archive, chunkBytes);
     t.same(
       entries.map(({ path, type, sizeBytes }) => [path, type, sizeBytes]),
       [
@@ -62,7 +63,7 @@ t.test('endless bytes after the end of an archive are refused', async (t) => {
 });
 
 t.test('invalid archives are rejected', async (t) => {
-  const table: [string, readonly Member[], RegExp][] = [
+  const table: [string, readonly TarMember[], RegExp][] = [
     ['a name above the layer', [{ name: '../x' }], /"..\/x" points outside the layer/],
     ['a pax path above the layer', [{ name: 'x', pax: { path: 'a/../../x' } }], /points outside the layer/],
     ['a hard link above the layer', [{ name: 'x', type: '1', target: '../x' }], /points outside the layer/],

@@ -6,7 +6,7 @@ import { main } from '../cluster.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
 const image = (name: string, more: object = {}) => ({ containers: [{ name: 'main', image: name, ...more }] });
-const waiting = (of: VirtualKubelet, name: string) => main(of.pod(name))?.state?.waiting;
+const waitingState = (kubelet: VirtualKubelet, name: string) => main(kubelet.pod(name))?.state?.waiting;
 
 /** A kubelet whose runtime has no image before `pull` has succeeded. */
 function setUp(pull: (image: string, auth: AuthConfig | undefined) => Promise<void>) {
@@ -35,7 +35,7 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   kubelet.add('slow', image('web'));
   kubelet.add('gone', image('other'));
   await kubelet.pass(20_000);
-  t.same(waiting(kubelet, 'slow'), {
+  t.same(waitingState(kubelet, 'slow'), {
     reason: 'ContainerCreating',
     message: 'Still pulling image "web": 45.1 of 150.0 MB',
   });
@@ -73,7 +73,7 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
   await kubelet.pass(3_000);
   t.match(main(kubelet.pod('pinned')), { ready: true, imageID: /^kubelab:..busybox$/ });
   t.ok(main(kubelet.pod('never'))?.ready);
-  t.match(waiting(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
+  t.match(waitingState(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
   const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
   t.same(events.sort(), [
     'ImageNotUpdated: Using the present image "busybox:stored", because its registry cannot be reached: no such host',
@@ -99,16 +99,16 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
       metadata: { name, namespace: 'default' },
       data: secret(name),
     });
-  const of = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
-  kubelet.add('app', { ...image('r.io/app'), ...of('old', 'new', 'absent') });
+  const withPullSecrets = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
+  kubelet.add('app', { ...image('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
   await kubelet.pass(3_000);
   t.ok(main(kubelet.pod('app'))?.ready);
   t.same(pulls, ['old', 'new']);
   t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
-  kubelet.add('public', { ...image('other.io/app'), ...of('new') });
+  kubelet.add('public', { ...image('other.io/app'), ...withPullSecrets('new') });
   await kubelet.pass(500);
   t.equal(pulls.at(-1), undefined, 'secrets of other registries are not sent');
-  kubelet.add('refused', { ...image('r.io/other'), ...of('old', 'old') });
+  kubelet.add('refused', { ...image('r.io/other'), ...withPullSecrets('old', 'old') });
   await kubelet.pass(500);
   t.ok(
     kubelet.events().includes('Failed: Failed to pull image "r.io/other": denied'),
@@ -126,7 +126,7 @@ t.test(
     });
     kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
     await kubelet.pass(5_000);
-    t.same(waiting(kubelet, 'a'), {
+    t.same(waitingState(kubelet, 'a'), {
       reason: 'ImagePullBackOff',
       message: 'Back-off pulling image "web": ErrImagePull: no such host',
     });
@@ -151,12 +151,12 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
   kubelet.add('name', image('Web:latest'));
   kubelet.add('damaged', image('web'));
   await kubelet.pass(1_000);
-  t.match(waiting(kubelet, 'name'), {
+  t.match(waitingState(kubelet, 'name'), {
     reason: 'InvalidImageName',
     message:
       /^Failed to apply default image tag "Web:latest": couldn't parse image name "Web:latest": .*lowercase$/,
   });
-  t.match(waiting(kubelet, 'damaged'), { reason: 'ImageInspectError', message: /is damaged/ });
+  t.match(waitingState(kubelet, 'damaged'), { reason: 'ImageInspectError', message: /is damaged/ });
   t.same(pulls, []);
   kubelet.stop();
 });

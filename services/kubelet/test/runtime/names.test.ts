@@ -7,7 +7,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { DnsConfig, PodSandbox } from '../../src/runtime/cri.js';
 import { podFiles } from '../../src/runtime/namespace/pod-files.js';
-import { PodNames } from '../../src/runtime/process/names.js';
+import { PodDnsSetup } from '../../src/runtime/process/names.js';
 
 const world = createRealWorld({ host: 'names-test' });
 const run = promisify(execFile);
@@ -35,7 +35,7 @@ function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
 }
 
 t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', async (t) => {
-  const names = new PodNames(world, servers);
+  const names = new PodDnsSetup(world, servers);
   const { KUBELAB_DNS = '{}' } = names.variables(sandbox('/x', dnsConfig));
   t.match(JSON.parse(KUBELAB_DNS), { servers: ['10.96.0.10', '127.0.0.1:10053'], options: ['ndots:5'] });
   t.same(names.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
@@ -52,12 +52,12 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 });
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
-  const names = new PodNames(world, { service: [], endpoints: [] });
+  const names = new PodDnsSetup(world, { service: [], endpoints: [] });
   t.same(await names.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
-  const names = new PodNames(world, servers);
+  const names = new PodDnsSetup(world, servers);
   const pod = sandbox(t.testdir({}), dnsConfig);
   await names.prepare(pod);
   const [program = '', ...args] = await names.command(pod, ['cat', '/etc/resolv.conf']);
@@ -72,12 +72,12 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
 });
 
 /** Starts a DNS server that resolves one name, to 127.0.0.77. */
-async function startServer(t: { teardown(after: () => void): void }, known: string): Promise<string> {
+async function startServer(t: { teardown(after: () => void): void }, knownName: string): Promise<string> {
   const socket = createSocket('udp4');
   socket.on('message', (message, { port, address }) => {
     const end = message.indexOf(0, 12) + 5;
     const labels = message.toString('latin1', 12, end - 5).replace(/[^\w-]/g, '.');
-    const isFound = labels.slice(1) === known && message.readUInt16BE(end - 4) === 1;
+    const isFound = labels.slice(1) === knownName && message.readUInt16BE(end - 4) === 1;
     const head = Buffer.from(message.subarray(0, end));
     head.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
     head.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);

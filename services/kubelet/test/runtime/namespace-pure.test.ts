@@ -2,20 +2,20 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
-import { isSingle } from '../../src/machine/user-ids.adapter.js';
+import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { linuxContainer, linuxSandbox } from '../../src/pod/containers/linux-config.js';
 import { privateFiles } from '../../src/runtime/namespace/host/host-layout.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
 import { nodeNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
 import { identityOf } from '../../src/runtime/namespace/user.js';
-import { firstIdOf, refusalOfUserNamespace } from '../../src/runtime/namespace/user-namespace.js';
+import { firstHostIdOf, refusalOfUserNamespace } from '../../src/runtime/namespace/user-namespace.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
 const container = { name: 'main', image: 'busybox' };
 
 t.test('container resources are converted to cgroup settings', async (t) => {
-  const of = (resources: object) =>
+  const cgroupSettings = (resources: object) =>
     linuxContainer(shellPod('p', 'true'), { ...container, resources }).resources;
   const table: [object, object][] = [
     [{}, { cpuQuota: 0, cpuShares: 2, memoryLimitInBytes: 0 }],
@@ -27,7 +27,8 @@ t.test('container resources are converted to cgroup settings', async (t) => {
     [{ limits: { cpu: '1m' } }, { cpuQuota: 1_000, cpuShares: 2 }],
     [{ requests: { cpu: '1000' } }, { cpuShares: 262_144 }],
   ];
-  for (const [resources, expected] of table) t.match(of(resources), expected, JSON.stringify(resources));
+  for (const [resources, expected] of table)
+    t.match(cgroupSettings(resources), expected, JSON.stringify(resources));
 });
 
 t.test("a pod's cgroup gets the sum of the CPU requests, and no container's limit", async (t) => {
@@ -50,22 +51,26 @@ t.test('the privileges of a container have precedence over those of the pod', as
 
 t.test('references select a manifest of an OCI layout', async (t) => {
   const name = 'org.opencontainers.image.ref.name';
-  const of = (digest: string, ref?: string, architecture = 'amd64') => ({
+  const manifest = (digest: string, ref?: string, architecture = 'amd64') => ({
     digest,
     size: 1,
     platform: { os: 'linux', architecture },
     ...(ref === undefined ? {} : { annotations: { [name]: ref } }),
   });
-  const digestOf = (manifests: ReturnType<typeof of>[], reference: string) =>
+  const digestOf = (manifests: ReturnType<typeof manifest>[], reference: string) =>
     chooseManifest({ manifests }, reference, 'amd64')?.digest;
-  t.equal(digestOf([of('a', '1'), of('b', '2')], 'tool:2'), 'b');
-  t.equal(digestOf([of('a', 'docker.io/library/tool:2')], 'tool:2'), 'a', 'the whole name');
-  t.equal(digestOf([of('a', '1')], 'tool:2'), undefined);
-  t.equal(digestOf([of('a')], 'tool:2'), 'a', 'a layout of one image without a name');
-  t.equal(digestOf([of('a', '1'), of('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
-  t.equal(digestOf([of('a', '1', 'arm64'), of('b', '1')], 'tool:1'), 'b');
-  t.equal(digestOf([of('sha256:a')], 'tool@sha256:b'), undefined, 'the digest counts, also without tags');
-  t.equal(digestOf([of('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
+  t.equal(digestOf([manifest('a', '1'), manifest('b', '2')], 'tool:2'), 'b');
+  t.equal(digestOf([manifest('a', 'docker.io/library/tool:2')], 'tool:2'), 'a', 'the whole name');
+  t.equal(digestOf([manifest('a', '1')], 'tool:2'), undefined);
+  t.equal(digestOf([manifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
+  t.equal(digestOf([manifest('a', '1'), manifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
+  t.equal(digestOf([manifest('a', '1', 'arm64'), manifest('b', '1')], 'tool:1'), 'b');
+  t.equal(
+    digestOf([manifest('sha256:a')], 'tool@sha256:b'),
+    undefined,
+    'the digest counts, also without tags',
+  );
+  t.equal(digestOf([manifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
   t.same(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
 });
 
@@ -98,25 +103,35 @@ t.test('the user of a container is resolved from passwd and group in its image',
       group: 'nginx:x:102:\nssl:x:103:postgres,nginx\nlogs:x:104:nginx\n',
     },
   });
-  const of = (securityContext: object, imageUser = 'nginx') => {
+  const resolveUser = (securityContext: object, imageUser = 'nginx') => {
     const { securityContext: context } = linuxContainer(
       shellPod('p', 'true', { securityContext }),
       container,
     );
     return identityOf(world, { context, imageUser, rootfs, container: 'main' });
   };
-  t.match(await of({ supplementalGroups: [9, 103] }), { uid: 101, gid: 102, groups: [102, 9, 103, 104] });
-  t.same((await of({ supplementalGroupsPolicy: 'Strict', supplementalGroups: [9] })).groups, [102, 9]);
-  await t.rejects(of({ runAsNonRoot: true }), /non-numeric user \(nginx\), cannot verify user is non-root/);
-  t.match(await of({ runAsNonRoot: true }, '101'), { uid: 101 });
-  t.match(await of({ runAsNonRoot: true, runAsUser: 5 }), { uid: 5, groups: [0] });
+  t.match(await resolveUser({ supplementalGroups: [9, 103] }), {
+    uid: 101,
+    gid: 102,
+    groups: [102, 9, 103, 104],
+  });
+  t.same(
+    (await resolveUser({ supplementalGroupsPolicy: 'Strict', supplementalGroups: [9] })).groups,
+    [102, 9],
+  );
+  await t.rejects(
+    resolveUser({ runAsNonRoot: true }),
+    /non-numeric user \(nginx\), cannot verify user is non-root/,
+  );
+  t.match(await resolveUser({ runAsNonRoot: true }, '101'), { uid: 101 });
+  t.match(await resolveUser({ runAsNonRoot: true, runAsUser: 5 }), { uid: 5, groups: [0] });
 });
 
 t.test('a user namespace with a single id is recognised', async (t) => {
-  t.equal(isSingle('         0       1001          1\n'), true);
-  t.equal(isSingle('         0       1001          1\n         1     100000      65536\n'), false);
-  t.equal(isSingle('         0          0 4294967295\n'), false);
-  t.equal(isSingle(''), false, 'not on Linux');
+  t.equal(mapsSingleId('         0       1001          1\n'), true);
+  t.equal(mapsSingleId('         0       1001          1\n         1     100000      65536\n'), false);
+  t.equal(mapsSingleId('         0          0 4294967295\n'), false);
+  t.equal(mapsSingleId(''), false, 'not on Linux');
 });
 
 t.test('a user namespace needs 65,536 ids for each pod; its address selects the range', async (t) => {
@@ -134,31 +149,39 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     hostNetwork,
     linux: linuxSandbox(pod(more)),
   });
-  const all = 2 ** 32 - 1;
-  t.equal(refusalOfUserNamespace(config({}), all), undefined);
+  const allIds = 2 ** 32 - 1;
+  t.equal(refusalOfUserNamespace(config({}), allIds), undefined);
   t.match(refusalOfUserNamespace(config({}), 65_537), /needs 65536 user ids .* with 65537/);
   t.equal(refusalOfUserNamespace(config({ hostUsers: true }), 1), undefined);
-  t.match(refusalOfUserNamespace(config({ hostPID: true }), all), /cannot be combined/);
-  t.match(refusalOfUserNamespace(config({}, true), all), /cannot be combined/);
-  t.equal(firstIdOf({ ...config({}), ip: '10.244.1.2' }), 258 * 65_536);
-  t.equal(firstIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
+  t.match(refusalOfUserNamespace(config({ hostPID: true }), allIds), /cannot be combined/);
+  t.match(refusalOfUserNamespace(config({}, true), allIds), /cannot be combined/);
+  t.equal(firstHostIdOf({ ...config({}), ip: '10.244.1.2' }), 258 * 65_536);
+  t.equal(firstHostIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });
 
 t.test('an ordinary user has a copy of /etc without its private files', async (t) => {
-  const to = freshDirectory();
-  mkdirSync(to);
-  t.teardown(() => rmSync(to, { recursive: true, force: true }));
+  const target = freshDirectory();
+  mkdirSync(target);
+  t.teardown(() => rmSync(target, { recursive: true, force: true }));
   const copy = readFileSync(scriptPath('copy-rootfs.sh'), 'utf8');
   const isRoot = process.getuid?.() === 0;
-  if (isRoot) chownSync(to, 65_534, 65_534);
-  const other = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
-  const [program = '', ...words] = [...other, 'unshare', '--user', '--map-root-user', '--', '/bin/sh', '-ec'];
-  const { status, stderr } = spawnSync(program, [...words, `echo made >&2\n${copy}`, 'copy', '/etc', to], {
+  if (isRoot) chownSync(target, 65_534, 65_534);
+  const asNobody = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
+  const [program = '', ...args] = [
+    ...asNobody,
+    'unshare',
+    '--user',
+    '--map-root-user',
+    '--',
+    '/bin/sh',
+    '-ec',
+  ];
+  const { status, stderr } = spawnSync(program, [...args, `echo made >&2\n${copy}`, 'copy', '/etc', target], {
     encoding: 'utf8',
   });
   if (!stderr.includes('made'))
     return void t.pass(t.name, { skip: `needs user namespaces: ${stderr.trim()}` });
   t.equal(status, 0, stderr);
-  t.equal(readFileSync(`${to}/passwd`, 'utf8'), readFileSync('/etc/passwd', 'utf8'));
-  t.notOk(existsSync(`${to}/shadow`));
+  t.equal(readFileSync(`${target}/passwd`, 'utf8'), readFileSync('/etc/passwd', 'utf8'));
+  t.notOk(existsSync(`${target}/shadow`));
 });

@@ -33,7 +33,7 @@ const contextOf = (securityContext: Container['securityContext'] = {}) =>
 
 function specOf(more: Partial<SpecInput> = {}) {
   const streams = { stdin: false, stdinOnce: false, tty: false };
-  const words = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
+  const commandConfig = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
   return ociSpec({
     config: {
       name: 'main',
@@ -43,7 +43,7 @@ function specOf(more: Partial<SpecInput> = {}) {
       annotations: {},
       linux: contextOf(),
       ...streams,
-      ...words,
+      ...commandConfig,
     },
     image: { entrypoint: ['run'], cmd: ['x'], env: { A: 'image', B: 'image' }, workingDir: 'srv' },
     sandbox: sandboxOf(),
@@ -74,33 +74,36 @@ t.test('the process has the image’s settings unless the pod replaces them', as
 });
 
 t.test('a container joins the namespaces that its pod has', async (t) => {
-  const of = (spec: object, more: Partial<SpecInput> = {}) =>
+  const namespacesFor = (spec: object, more: Partial<SpecInput> = {}) =>
     specOf({ sandbox: sandboxOf(spec), ...more })
       .linux.namespaces.map(({ type, path }) => path ?? type)
       .join(' ');
-  const ofPod = '/proc/7/ns/net /proc/7/ns/uts /proc/7/ns/ipc';
-  t.equal(of({}), `mount cgroup pid ${ofPod}`);
-  t.equal(of({}, { targetPid: 9 }), `mount cgroup /proc/9/ns/pid ${ofPod}`);
-  t.equal(of({ shareProcessNamespace: true }), `mount cgroup /proc/7/ns/pid_for_children ${ofPod}`);
-  t.equal(of({ hostNetwork: true, hostPID: true, hostIPC: true }), 'mount cgroup');
-  t.equal(of({ hostUsers: false }), `mount cgroup pid ${ofPod} /proc/7/fd/10`);
+  const podNamespaces = '/proc/7/ns/net /proc/7/ns/uts /proc/7/ns/ipc';
+  t.equal(namespacesFor({}), `mount cgroup pid ${podNamespaces}`);
+  t.equal(namespacesFor({}, { targetPid: 9 }), `mount cgroup /proc/9/ns/pid ${podNamespaces}`);
+  t.equal(
+    namespacesFor({ shareProcessNamespace: true }),
+    `mount cgroup /proc/7/ns/pid_for_children ${podNamespaces}`,
+  );
+  t.equal(namespacesFor({ hostNetwork: true, hostPID: true, hostIPC: true }), 'mount cgroup');
+  t.equal(namespacesFor({ hostUsers: false }), `mount cgroup pid ${podNamespaces} /proc/7/fd/10`);
 });
 
 t.test('with a single id, a user namespace maps it to the user of the container', async (t) => {
-  const of = (uid: number) =>
+  const specForUid = (uid: number) =>
     specOf({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
-  t.same(of(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
-  t.same(of(999).process.user.additionalGids, [], 'the kernel refuses to change groups');
-  t.equal(of(0).linux.uidMappings, undefined);
+  t.same(specForUid(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
+  t.same(specForUid(999).process.user.additionalGids, [], 'the kernel refuses to change groups');
+  t.equal(specForUid(0).linux.uidMappings, undefined);
 });
 
 t.test('terminals belong to the group tty, unless its id is too high for devpts', async (t) => {
-  const of = (ip: string) =>
+  const devptsGidOptions = (ip: string) =>
     specOf({ sandbox: { ...sandboxOf({ hostUsers: false }), ip } })
       .mounts.find(({ type }) => type === 'devpts')
       ?.options.filter((option) => option.startsWith('gid='));
-  t.same(of('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
-  t.same(of('10.64.128.2'), []);
+  t.same(devptsGidOptions('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
+  t.same(devptsGidOptions('10.64.128.2'), []);
 });
 
 t.test('an id that the pod’s user namespace lacks is refused with the range', async (t) => {
@@ -113,20 +116,20 @@ t.test('an id that the pod’s user namespace lacks is refused with the range', 
 
 t.test('default capabilities, and the effect of add and drop', async (t) => {
   const available = capabilityNames.filter((name) => name !== 'CAP_SYS_RESOURCE');
-  const of = (add: string[], drop: string[], privileged = false) =>
+  const capabilitiesFor = (add: string[], drop: string[], privileged = false) =>
     capabilitiesOf(contextOf({ privileged, capabilities: { add, drop } }).securityContext, available);
-  t.equal(of([], []).length, 13);
-  t.notOk(of([], []).includes('CAP_MKNOD'));
-  t.ok(of(['cap_sys_time'], []).includes('CAP_SYS_TIME'));
-  t.notOk(of([], ['CHOWN']).includes('CAP_CHOWN'));
-  t.same(of(['NET_ADMIN', 'CHOWN', 'SYS_RESOURCE'], ['ALL', 'CHOWN']), ['CAP_NET_ADMIN']);
-  t.same(of(['ALL'], ['ALL']), []);
-  t.same(of(['ALL'], ['CHOWN']), available.slice(1));
-  t.same(of([], ['ALL'], true), available);
+  t.equal(capabilitiesFor([], []).length, 13);
+  t.notOk(capabilitiesFor([], []).includes('CAP_MKNOD'));
+  t.ok(capabilitiesFor(['cap_sys_time'], []).includes('CAP_SYS_TIME'));
+  t.notOk(capabilitiesFor([], ['CHOWN']).includes('CAP_CHOWN'));
+  t.same(capabilitiesFor(['NET_ADMIN', 'CHOWN', 'SYS_RESOURCE'], ['ALL', 'CHOWN']), ['CAP_NET_ADMIN']);
+  t.same(capabilitiesFor(['ALL'], ['ALL']), []);
+  t.same(capabilitiesFor(['ALL'], ['CHOWN']), available.slice(1));
+  t.same(capabilitiesFor([], ['ALL'], true), available);
 });
 
 t.test('volumes are mounted in order of depth, at the targets of the image’s links', async (t) => {
-  const of = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
+  const mountsFor = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
     volumeMounts({
       directory: '/c',
       sandboxDirectory: '/pod',
@@ -142,9 +145,13 @@ t.test('volumes are mounted in order of depth, at the targets of the image’s l
     })
       .mounts.filter(({ source }) => !source.startsWith('/pod/'))
       .map(({ source, destination }) => `${source}:${destination}`);
-  t.same(of(['/var/run/link', '/var/run/', '/dev']), ['/volume:/run', '/volume:/dev', '/volume:/run/link']);
+  t.same(mountsFor(['/var/run/link', '/var/run/', '/dev']), [
+    '/volume:/run',
+    '/volume:/dev',
+    '/volume:/run/link',
+  ]);
   const imageVolumes = ['/data', '/more'].map((path) => ({ path, content: path }));
-  t.same(of(['/data', '/dev/shm'], { imageVolumes }), [
+  t.same(mountsFor(['/data', '/dev/shm'], { imageVolumes }), [
     '/volume:/data',
     '/c/stage/1:/more',
     '/volume:/dev/shm',
@@ -152,17 +159,17 @@ t.test('volumes are mounted in order of depth, at the targets of the image’s l
 });
 
 t.test('sysctls of the machine’s namespaces are refused, and a pod’s own replace the defaults', async (t) => {
-  const of = (name: string, more: object = {}) =>
+  const sandboxWithSysctl = (name: string, more: object = {}) =>
     sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...more });
-  const low = 'net.ipv4.ip_unprivileged_port_start';
-  t.equal(refusalOfSysctls(of(low)), undefined);
+  const portStartSysctl = 'net.ipv4.ip_unprivileged_port_start';
+  t.equal(refusalOfSysctls(sandboxWithSysctl(portStartSysctl)), undefined);
   for (const pod of [
-    of(low, { hostNetwork: true }),
-    of('kernel/shm_rmid_forced', { hostIPC: true }),
-    of('vm.swappiness'),
+    sandboxWithSysctl(portStartSysctl, { hostNetwork: true }),
+    sandboxWithSysctl('kernel/shm_rmid_forced', { hostIPC: true }),
+    sandboxWithSysctl('vm.swappiness'),
   ])
     t.match(refusalOfSysctls(pod), /forbidden sysctl/);
-  t.same(sysctlsOf(of(low), 65_537), [
+  t.same(sysctlsOf(sandboxWithSysctl(portStartSysctl), 65_537), [
     ['net/ipv4/ip_unprivileged_port_start', '5'],
     ['net/ipv4/ping_group_range', '0 65536'],
   ]);
@@ -196,9 +203,9 @@ t.test('the built-in runtime refuses features of crun and runc, and says how to 
 t.test('the errors of all runtimes read like those of runc with containerd', async (t) => {
   const line = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;
   const expected = 'exec: "x": executable file not found in $PATH: unknown';
-  const ofRunc =
+  const runcError =
     'runc run failed: unable to start container process: exec: "x": executable file not found in $PATH';
-  t.equal(errorOfLog(line('error', ofRunc) + line('warning', 'later')), expected);
+  t.equal(errorOfLog(line('error', runcError) + line('warning', 'later')), expected);
   t.equal(
     errorOfLog(
       '2026-01-01T00:00:00.1Z: warned\n2026-01-01T00:00:00.2Z: executable file `x` not found in $PATH: No such file\n',

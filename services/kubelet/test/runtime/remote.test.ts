@@ -35,16 +35,16 @@ const inNamespaces = (program: string, ...args: readonly string[]) =>
   run('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
 
 /** Runs a module in a process that may mount, with the functions that it needs. Returns what it prints. */
-const withMounts = async (text: string) => {
+const runInMountNamespace = async (text: string) => {
   const source = (path: string) => JSON.stringify(new URL(path, import.meta.url));
-  const head = `
+  const imports = `
     import { createRealWorld } from ${JSON.stringify(import.meta.resolve('@kubelab/world'))};
     import { diskUse } from ${source('../../src/machine/disk-use.adapter.js')};
     import { endRemoteNode } from ${source('../../src/runtime/remote/node.js')};
     import { RemoteRuntime } from ${source('../../src/runtime/remote/runtime.js')};
     import { serveCri } from ${source('fake-cri.js')};
     const world = createRealWorld({ host: 'remote-test' });`;
-  const args = ['--input-type=module', '--eval', `${head}${text}process.exit();`];
+  const args = ['--input-type=module', '--eval', `${imports}${text}process.exit();`];
   const { stderr } = await inNamespaces(process.execPath, ...args).catch((error) => error);
   return stderr;
 };
@@ -62,10 +62,10 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     hostPath: `${directory}/volume/${path}`,
     subPath: { volume: `${directory}/volume`, path },
   }));
-  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Socket paths have a length limit.
-  t.teardown(() => rm(short, { recursive: true }));
+  const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Socket paths have a length limit.
+  t.teardown(() => rm(socketDirectory, { recursive: true }));
   const createTwice = `
-    const socket = '${short}/' + process.pid;
+    const socket = '${socketDirectory}/' + process.pid;
     await serveCri(socket, { createContainer: () => { throw new Error('no such user'); } });
     const options = { world, dataDirectory: '${directory}/no de', socket, nodeIp: '' };
     const runtime = new RemoteRuntime(options);
@@ -79,16 +79,19 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     t.equal(await readFile(`${directory}/volume/file`, 'utf8').catch(String), 'kept', when);
   };
 
-  const countUse = `if ((await diskUse('${directory}/no de/pods/u')) > 1_000_000) throw new Error('too much');`;
-  t.equal(await withMounts(`${createTwice}${countUse}await runtime.RemovePodSandbox('u');`), '');
+  const checkDiskUsage = `if ((await diskUse('${directory}/no de/pods/u')) > 1_000_000) throw new Error('too much');`;
+  t.equal(
+    await runInMountNamespace(`${createTwice}${checkDiskUsage}await runtime.RemovePodSandbox('u');`),
+    '',
+  );
   await assertRetained('the runtime refuses a container twice, and the pod is removed');
 
   const node = `'${directory}/no de'`;
-  const end = `
+  const removeNodeScript = `
     await world.disk.writeFileAtomic(${node} + '/remote.json', '{"socket": "/nowhere"}');
     await endRemoteNode(world, ${node}).catch(() => undefined);
     await world.disk.remove(${node});`;
-  t.equal(await withMounts(`${createTwice}${end}`), '');
+  t.equal(await runInMountNamespace(`${createTwice}${removeNodeScript}`), '');
   await assertRetained('the node ends without its runtime, and its data directory is deleted');
 });
 
@@ -110,7 +113,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   let driver: 'SYSTEMD' | 'CGROUPFS' | undefined;
   let isConfigured = false;
   let parent: string | undefined;
-  const end = await serveCri(`${directory}/s`, {
+  const stopServer = await serveCri(`${directory}/s`, {
     runtimeConfig: () => {
       if (driver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
       return { linux: { cgroupDriver: driver } };
@@ -137,7 +140,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   });
   t.teardown(async () => {
     runtime.close();
-    end();
+    stopServer();
     await rm(directory, { recursive: true });
   });
   t.equal((await runtime.status()).problem, 'NetworkReady: no plugin');
@@ -158,10 +161,10 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
 
 t.test('a pod that only sets a group runs with the user of its image', async (t) => {
   const directory = t.testdir({});
-  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const images = { numbered: { uid: { value: 7 } }, named: { username: 'web' }, plain: {} };
   const users: unknown[] = [];
-  const end = await serveCri(`${short}/s`, {
+  const stopServer = await serveCri(`${socketDirectory}/s`, {
     imageStatus: ({ image }) => ({ image: images[image?.image as keyof typeof images] }),
     createContainer: ({ config }) => {
       const { runAsUser, runAsUsername, runAsGroup } = config?.linux?.securityContext ?? {};
@@ -170,11 +173,16 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
     },
   });
   const world = createRealWorld({ host: 'remote-test' });
-  const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket: `${short}/s`, nodeIp: '' });
+  const runtime = new RemoteRuntime({
+    world,
+    dataDirectory: directory,
+    socket: `${socketDirectory}/s`,
+    nodeIp: '',
+  });
   t.teardown(async () => {
     runtime.close();
-    end();
-    await rm(short, { recursive: true });
+    stopServer();
+    await rm(socketDirectory, { recursive: true });
   });
   await runtime.RunPodSandbox(pod);
   const create = (image: string, securityContext: object) => {
@@ -199,10 +207,10 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
 });
 
 t.test('newer fields are only sent to a runtime that knows them', async (t) => {
-  const short = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
+  const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const sent: unknown[] = [];
   let isNew = false;
-  const end = await serveCri(`${short}/s`, {
+  const stopServer = await serveCri(`${socketDirectory}/s`, {
     status: () => ({
       runtimeHandlers: isNew ? [{ name: '', features: { recursiveReadOnlyMounts: true } }] : [],
       features: { supplementalGroupsPolicy: isNew },
@@ -215,13 +223,13 @@ t.test('newer fields are only sent to a runtime that knows them', async (t) => {
   const runtime = new RemoteRuntime({
     world,
     dataDirectory: t.testdir({}),
-    socket: `${short}/s`,
+    socket: `${socketDirectory}/s`,
     nodeIp: '',
   });
   t.teardown(async () => {
     runtime.close();
-    end();
-    await rm(short, { recursive: true });
+    stopServer();
+    await rm(socketDirectory, { recursive: true });
   });
   await runtime.RunPodSandbox(pod);
   const containerSpec = { name: 'c', securityContext: { procMount: 'Unmasked' } };
@@ -333,7 +341,7 @@ t.test('a pod that the runtime cannot measure does not hide the traffic of the o
   const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const socket = `${directory}/socket`;
   let measurable = pod.uid;
-  const end = await serveCri(socket, {
+  const stopServer = await serveCri(socket, {
     listPodSandboxStats: ({ filter }) => {
       if (!filter?.labelSelector.some(({ value }) => value === measurable)) throw new Error('cgroup deleted');
       const network = { defaultInterface: { name: 'eth0', txBytes: { value: 7 } } };
@@ -343,7 +351,7 @@ t.test('a pod that the runtime cannot measure does not hide the traffic of the o
   const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket, nodeIp: '' });
   t.teardown(async () => {
     await runtime.close();
-    end();
+    stopServer();
     await rm(directory, { recursive: true });
   });
   await runtime.RunPodSandbox(pod);

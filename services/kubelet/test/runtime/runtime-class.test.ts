@@ -89,7 +89,7 @@ const handler = '(s) => s.on("error", () => {}).end("hello")';
 const server = `require("net").createServer(${handler}).listen(8080, process.env.POD_IP)`;
 
 /** Checks exec, stats, logs and port-forward for the pods of both runtimes. */
-async function check(t: Test, runtime: ContainerRuntime): Promise<void> {
+async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void> {
   const hostNamespace = readlinkSync('/proc/self/ns/pid');
   const stats = await runtime.ListContainerStats();
   for (const { id, podSandboxId, logPath } of await runtime.ListContainers()) {
@@ -126,12 +126,12 @@ t.test('a node runs containers, and processes for pods with the handler `process
   }
   for (const name of names) await eventually(`${name} is ready`, () => main(api.pod(name))?.ready);
 
-  await check(t, kubelet.runtime);
+  await checkPodAccess(t, kubelet.runtime);
   t.equal(new Set(names.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each has its own address');
 
   await kubelet.stop();
   kubelet = await startKubeletOn(open('namespace'), directory, api);
-  await check(t, kubelet.runtime);
+  await checkPodAccess(t, kubelet.runtime);
   api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
   await eventually('a later pod runs', isRunning(api, 'later'));
   const addresses = [...names, 'later'].map((name) => api.pod(name)?.status?.podIP);
@@ -149,9 +149,11 @@ t.test('a node runs containers, and processes for pods with the handler `process
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
   for (const shim of shims)
     t.notOk(shim && (await world.processes.isAlive(shim)), 'the container has exited');
-  const left = Object.values(networkInterfaces()).flatMap((all) => all?.map(({ address }) => address) ?? []);
+  const hostAddresses = Object.values(networkInterfaces()).flatMap(
+    (all) => all?.map(({ address }) => address) ?? [],
+  );
   t.notOk(
-    left.some((address) => addresses.includes(address)),
+    hostAddresses.some((address) => addresses.includes(address)),
     'no address of a pod is left',
   );
 });

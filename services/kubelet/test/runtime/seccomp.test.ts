@@ -3,64 +3,64 @@ import { architectures, compileProfile, type SyscallTable } from '@kubelab/launc
 import t from 'tap';
 import { defaultProfile, parseProfile } from '../../src/runtime/namespace/seccomp.js';
 
-const known = architectures.amd64;
-const [x64, x86] = known as [SyscallTable, SyscallTable];
+const syscallTables = architectures.amd64;
+const [x64, x86] = syscallTables as [SyscallTable, SyscallTable];
 const [allow, errno] = [0x7fff0000, 0x00050000];
 
 /** Runs a filter as the kernel does, with arguments of 64 bits. */
-function verdict(
+function runFilter(
   program: Uint8Array,
   name: string,
   args: readonly bigint[] = [],
-  of: SyscallTable = x64,
+  table: SyscallTable = x64,
 ): number {
-  const number = of.syscalls.get(name) ?? Number(name);
+  const number = table.syscalls.get(name) ?? Number(name);
   const data = new DataView(new ArrayBuffer(64));
   data.setUint32(0, number, true);
-  data.setUint32(4, of.audit, true);
+  data.setUint32(4, table.audit, true);
   for (const [index, value] of args.entries()) data.setBigUint64(16 + 8 * index, value, true);
   const code = new DataView(program.buffer);
   let accumulator = 0;
-  for (let at = 0; ; at += 1) {
-    const operand = code.getUint32(8 * at + 4, true);
+  for (let pc = 0; ; pc += 1) {
+    const operand = code.getUint32(8 * pc + 4, true);
     const jump = (holds: boolean) => {
-      at += code.getUint8(8 * at + (holds ? 2 : 3));
+      pc += code.getUint8(8 * pc + (holds ? 2 : 3));
     };
-    const operation = code.getUint16(8 * at, true);
+    const operation = code.getUint16(8 * pc, true);
     if (operation === 0x20) accumulator = data.getUint32(operand, true);
     else if (operation === 0x54) accumulator = (accumulator & operand) >>> 0;
-    else if (operation === 0x05) at += operand;
+    else if (operation === 0x05) pc += operand;
     else if (operation === 0x15) jump(accumulator === operand);
     else if (operation === 0x25) jump(accumulator > operand);
     else if (operation === 0x35) jump(accumulator >= operand);
     else if (operation === 0x06) return operand;
-    else assert.fail(`instruction ${at}: ${operation}`);
+    else assert.fail(`instruction ${pc}: ${operation}`);
   }
 }
 
 t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability allows them', async () => {
-  const plain = compileProfile(defaultProfile('amd64', []), known);
-  const admin = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), known);
+  const plain = compileProfile(defaultProfile('amd64', []), syscallTables);
+  const admin = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), syscallTables);
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
-    assert.equal(verdict(plain, name), allow, name);
+    assert.equal(runFilter(plain, name), allow, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
-    assert.equal(verdict(plain, name), errno + 1, name);
-  for (const name of ['mount', 'unshare', 'bpf', 'clone3']) assert.equal(verdict(admin, name), allow, name);
-  assert.equal(verdict(admin, 'keyctl'), errno + 1);
-  assert.equal(verdict(plain, 'clone3'), errno + 38);
-  assert.equal(verdict(plain, 'clone', [0x11n]), allow);
-  assert.equal(verdict(plain, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
-  assert.equal(verdict(plain, 'socket', [2n]), allow);
-  for (const family of [38n, 40n]) assert.equal(verdict(plain, 'socket', [family]), errno + 1);
-  for (const family of [39n, 41n]) assert.equal(verdict(plain, 'socket', [family]), allow);
-  assert.equal(verdict(plain, '452'), allow, 'fchmodat2');
-  assert.equal(verdict(plain, 'personality', [0xffffffffn]), allow);
-  assert.equal(verdict(plain, 'personality', [0x400000n]), errno + 38);
-  assert.equal(verdict(plain, '9999'), errno + 38, 'a call of a later kernel');
-  assert.equal(verdict(plain, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
-  assert.equal(verdict(plain, 'mount', [], x86), errno + 1);
-  assert.equal(verdict(plain, 'read', [], x86), allow);
-  assert.equal(verdict(plain, 'read', [], { ...x64, audit: 1 }), errno + 38, 'another architecture');
+    assert.equal(runFilter(plain, name), errno + 1, name);
+  for (const name of ['mount', 'unshare', 'bpf', 'clone3']) assert.equal(runFilter(admin, name), allow, name);
+  assert.equal(runFilter(admin, 'keyctl'), errno + 1);
+  assert.equal(runFilter(plain, 'clone3'), errno + 38);
+  assert.equal(runFilter(plain, 'clone', [0x11n]), allow);
+  assert.equal(runFilter(plain, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
+  assert.equal(runFilter(plain, 'socket', [2n]), allow);
+  for (const family of [38n, 40n]) assert.equal(runFilter(plain, 'socket', [family]), errno + 1);
+  for (const family of [39n, 41n]) assert.equal(runFilter(plain, 'socket', [family]), allow);
+  assert.equal(runFilter(plain, '452'), allow, 'fchmodat2');
+  assert.equal(runFilter(plain, 'personality', [0xffffffffn]), allow);
+  assert.equal(runFilter(plain, 'personality', [0x400000n]), errno + 38);
+  assert.equal(runFilter(plain, '9999'), errno + 38, 'a call of a later kernel');
+  assert.equal(runFilter(plain, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
+  assert.equal(runFilter(plain, 'mount', [], x86), errno + 1);
+  assert.equal(runFilter(plain, 'read', [], x86), allow);
+  assert.equal(runFilter(plain, 'read', [], { ...x64, audit: 1 }), errno + 38, 'another architecture');
 });
 
 t.test('each operator compares all 64 bits of an argument', async () => {
@@ -78,14 +78,14 @@ t.test('each operator compares all 64 bits of an argument', async () => {
     const second = { index: 1, op, value: Number(big), valueTwo: 4 };
     const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, second];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];
-    const program = compileProfile({ defaultAction: 'SCMP_ACT_KILL_PROCESS', syscalls }, known);
+    const program = compileProfile({ defaultAction: 'SCMP_ACT_KILL_PROCESS', syscalls }, syscallTables);
     for (const value of [0n, 4n, 5n, 6n, 2n ** 32n, big - 1n, big, big + 1n, 2n ** 34n, 2n ** 34n + 5n]) {
       assert.equal(
-        verdict(program, 'read', [7n, value]),
+        runFilter(program, 'read', [7n, value]),
         isTrue(value) ? allow : 0x80000000,
         `${value} ${op}`,
       );
-      assert.equal(verdict(program, 'read', [8n, value]), 0x80000000);
+      assert.equal(runFilter(program, 'read', [8n, value]), 0x80000000);
     }
   }
 });
@@ -99,7 +99,7 @@ t.test('an invalid profile is refused with its name and the reason', async () =>
   ] as const)
     assert.throws(() => parseProfile('a.json', Buffer.from(text)), why);
   const notify = parseProfile('a.json', Buffer.from('\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}', 'utf16le'));
-  assert.throws(() => compileProfile(notify, known), {
+  assert.throws(() => compileProfile(notify, syscallTables), {
     name: 'UnsupportedFeatureError',
     message: /SCMP_ACT_NOTIFY/,
   });
@@ -108,5 +108,8 @@ t.test('an invalid profile is refused with its name and the reason', async () =>
 t.test('a profile may have null for absent fields, as Go writes it', async () => {
   const rule = '{"names":["read"],"action":"SCMP_ACT_ERRNO","errnoRet":null,"args":null}';
   const text = `{"defaultAction":"SCMP_ACT_ALLOW","architectures":null,"syscalls":[${rule}]}`;
-  assert.equal(verdict(compileProfile(parseProfile('a.json', Buffer.from(text)), known), 'read'), errno + 1);
+  assert.equal(
+    runFilter(compileProfile(parseProfile('a.json', Buffer.from(text)), syscallTables), 'read'),
+    errno + 1,
+  );
 });

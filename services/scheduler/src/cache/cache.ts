@@ -3,7 +3,7 @@ import { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 
 /** If a bound pod does not appear in the watch within this time, its resources on the node are released. */
-const assumedMs = 30_000;
+const assumedTtlMs = 30_000;
 
 interface CachedPod {
   readonly info: PodInfo;
@@ -53,7 +53,7 @@ export class SchedulerCache {
         if (pod !== undefined) info.addPod(pod.info);
       }
     }
-    this.#touch(name);
+    this.#markChanged(name);
   }
 
   removeNode(name: string): void {
@@ -64,19 +64,19 @@ export class SchedulerCache {
   /** Adds or updates a bound pod. */
   putPod(info: PodInfo, nodeName: string): void {
     const known = this.#pods.get(info.key);
-    if (known !== undefined) this.#take(known);
-    this.#put({ info, nodeName, assumed: false });
+    if (known !== undefined) this.#remove(known);
+    this.#add({ info, nodeName, assumed: false });
   }
 
   removePod(key: string): void {
     const known = this.#pods.get(key);
-    if (known !== undefined) this.#take(known);
+    if (known !== undefined) this.#remove(known);
   }
 
   /** Returns false if the pod is already in the cache. */
   assume(info: PodInfo, nodeName: string): boolean {
     if (this.#pods.has(info.key)) return false;
-    this.#put({ info, nodeName, assumed: true });
+    this.#add({ info, nodeName, assumed: true });
     return true;
   }
 
@@ -93,21 +93,21 @@ export class SchedulerCache {
    * the watch before the deadline.
    */
   finishBinding(info: PodInfo, nowMs: number): void {
-    const known = this.#assumed(info);
-    if (known !== undefined) this.#pods.set(info.key, { ...known, deadlineMs: nowMs + assumedMs });
+    const known = this.#findAssumed(info);
+    if (known !== undefined) this.#pods.set(info.key, { ...known, deadlineMs: nowMs + assumedTtlMs });
   }
 
   /** Called when the binding failed. Removes the assumption. */
   forget(info: PodInfo): void {
-    const known = this.#assumed(info);
-    if (known !== undefined) this.#take(known);
+    const known = this.#findAssumed(info);
+    if (known !== undefined) this.#remove(known);
   }
 
   /**
    * Returns the entry only if it is the same pod by uid. The next pod of a StatefulSet has the same key, and
    * may be assumed while the binding of the previous one is still failing.
    */
-  #assumed({ key, uid }: PodInfo): CachedPod | undefined {
+  #findAssumed({ key, uid }: PodInfo): CachedPod | undefined {
     const known = this.#pods.get(key);
     return known?.assumed === true && known.info.uid === uid ? known : undefined;
   }
@@ -117,7 +117,7 @@ export class SchedulerCache {
     const expired = [...this.#pods.values()].filter(
       ({ assumed, deadlineMs }) => assumed && deadlineMs !== undefined && deadlineMs <= nowMs,
     );
-    for (const assumed of expired) this.#take(assumed);
+    for (const assumed of expired) this.#remove(assumed);
     return expired.map(({ info }) => info);
   }
 
@@ -133,27 +133,27 @@ export class SchedulerCache {
 
   /** Removes all assumed pods. Bound pods and nodes stay. */
   clear(): void {
-    for (const pod of [...this.#pods.values()]) if (pod.assumed) this.#take(pod);
+    for (const pod of [...this.#pods.values()]) if (pod.assumed) this.#remove(pod);
   }
 
-  #put(pod: CachedPod): void {
+  #add(pod: CachedPod): void {
     this.#pods.set(pod.info.key, pod);
     const keys = this.#podsByNode.get(pod.nodeName) ?? new Set();
     this.#podsByNode.set(pod.nodeName, keys.add(pod.info.key));
     this.#nodes.get(pod.nodeName)?.addPod(pod.info);
-    this.#touch(pod.nodeName);
+    this.#markChanged(pod.nodeName);
   }
 
-  #take(pod: CachedPod): void {
+  #remove(pod: CachedPod): void {
     this.#pods.delete(pod.info.key);
     const keys = this.#podsByNode.get(pod.nodeName);
     keys?.delete(pod.info.key);
     if (keys?.size === 0) this.#podsByNode.delete(pod.nodeName);
     this.#nodes.get(pod.nodeName)?.removePod(pod.info.key);
-    this.#touch(pod.nodeName);
+    this.#markChanged(pod.nodeName);
   }
 
-  #touch(name: string): void {
+  #markChanged(name: string): void {
     const node = this.#nodes.get(name);
     if (node === undefined) return;
     this.#generation += 1;

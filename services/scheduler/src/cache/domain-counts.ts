@@ -26,7 +26,7 @@ interface Domain {
  */
 export class DomainCounts {
   readonly #query: DomainQuery;
-  readonly #shares = new Map<string, { readonly value: string; readonly pods: number }>();
+  readonly #countsByNode = new Map<string, { readonly value: string; readonly pods: number }>();
   readonly #domains = new Map<string, Domain>();
   #pods = 0;
   #minima: { readonly value: string; readonly lowest: number; readonly next: number } | undefined;
@@ -37,7 +37,7 @@ export class DomainCounts {
 
   /** Updates the counts for a node that changed or was deleted. */
   take(name: string, node: NodeInfo | undefined): void {
-    const before = this.#shares.get(name);
+    const before = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
     const counted = node !== undefined && value !== undefined && this.#query.includes(node);
     const pods = counted ? this.#query.count(node) : 0;
@@ -45,11 +45,11 @@ export class DomainCounts {
     this.#minima = undefined;
     if (before !== undefined) {
       this.#add(before.value, -before.pods, -1);
-      this.#shares.delete(name);
+      this.#countsByNode.delete(name);
     }
     if (!counted) return;
     this.#add(value, pods, 1);
-    this.#shares.set(name, { value, pods });
+    this.#countsByNode.set(name, { value, pods });
   }
 
   /** The number of matching pods in the domain. */
@@ -79,9 +79,9 @@ export class DomainCounts {
    */
   lowest(value?: string, pods?: number): number {
     this.#minima ??= this.#findMinima();
-    const { value: at, lowest, next } = this.#minima;
+    const { value: lowestDomain, lowest, next } = this.#minima;
     if (value === undefined || pods === undefined || !this.#domains.has(value)) return lowest;
-    return Math.min(pods, value === at ? next : lowest);
+    return Math.min(pods, value === lowestDomain ? next : lowest);
   }
 
   #findMinima() {

@@ -22,8 +22,8 @@ interface CachedCounts {
  */
 export class Snapshot {
   readonly #byName = new Map<string, NodeInfo>();
-  readonly #position = new Map<string, number>();
-  readonly #cache = new Map<string, CachedCounts>();
+  readonly #indexByName = new Map<string, number>();
+  readonly #countsByQuery = new Map<string, CachedCounts>();
   readonly #imageNodes = new Map<string, number>();
   #nodes: NodeInfo[] = [];
   /** The names of changed nodes. The first one is change number `#changesStart`. */
@@ -59,13 +59,13 @@ export class Snapshot {
       this.#countImages(before, after);
       if (after === undefined) this.#byName.delete(name);
       else this.#byName.set(name, after);
-      const at = this.#position.get(name);
-      if (after !== undefined && at !== undefined && zoneOf(before?.node) === zoneOf(after.node))
-        this.#nodes[at] = after;
+      const index = this.#indexByName.get(name);
+      if (after !== undefined && index !== undefined && zoneOf(before?.node) === zoneOf(after.node))
+        this.#nodes[index] = after;
       else reorder = true;
       this.#changes.push(name);
     }
-    if (reorder) this.#order();
+    if (reorder) this.#interleaveZones();
     if (this.#changes.length > changesMax) {
       this.#changesStart += this.#changes.length;
       this.#changes = [];
@@ -75,22 +75,22 @@ export class Snapshot {
 
   /** Returns the number of matching pods per domain, updated by the changes since the last call. */
   count(query: DomainQuery): DomainCounts {
-    let cached = this.#cache.get(query.key);
+    let cached = this.#countsByQuery.get(query.key);
     const end = this.#changesStart + this.#changes.length;
     if (cached === undefined || cached.position < this.#changesStart) {
       cached = { counts: new DomainCounts(query), position: end };
       for (const node of this.#nodes) cached.counts.take(node.name, node);
     }
-    for (let at = cached.position; at < end; at += 1) {
-      const name = this.#changes[at - this.#changesStart] ?? '';
+    for (let index = cached.position; index < end; index += 1) {
+      const name = this.#changes[index - this.#changesStart] ?? '';
       cached.counts.take(name, this.#byName.get(name));
     }
     cached.position = end;
-    this.#cache.delete(query.key);
-    this.#cache.set(query.key, cached);
-    if (this.#cache.size > countsMax) {
-      const [oldest = ''] = this.#cache.keys();
-      this.#cache.delete(oldest);
+    this.#countsByQuery.delete(query.key);
+    this.#countsByQuery.set(query.key, cached);
+    if (this.#countsByQuery.size > countsMax) {
+      const [oldest = ''] = this.#countsByQuery.keys();
+      this.#countsByQuery.delete(oldest);
     }
     return cached.counts;
   }
@@ -106,7 +106,7 @@ export class Snapshot {
   }
 
   /** Orders the nodes by taking one of each zone in turn. */
-  #order(): void {
+  #interleaveZones(): void {
     const zones = new Map<string, NodeInfo[]>();
     for (const node of this.#byName.values()) {
       const zone = zoneOf(node.node);
@@ -117,12 +117,12 @@ export class Snapshot {
     const lists = [...zones.values()];
     const longest = Math.max(0, ...lists.map((list) => list.length));
     this.#nodes = [];
-    this.#position.clear();
-    for (let at = 0; at < longest; at += 1) {
+    this.#indexByName.clear();
+    for (let index = 0; index < longest; index += 1) {
       for (const list of lists) {
-        const node = list[at];
+        const node = list[index];
         if (node === undefined) continue;
-        this.#position.set(node.name, this.#nodes.length);
+        this.#indexByName.set(node.name, this.#nodes.length);
         this.#nodes.push(node);
       }
     }

@@ -4,12 +4,12 @@ import type { NodeInfo } from '../framework/node-info.js';
 import type { PodAffinities, PodInfo } from '../framework/pod-info.js';
 
 /** An affinity term of existing pods, with the number of pods that have it, by topology domain. */
-export interface HeldTerm {
+export interface IndexedTerm {
   readonly term: AffinityTerm;
   readonly domains: Map<string, number>;
 }
 
-type TermsByText = Map<string, HeldTerm>;
+type TermsByText = Map<string, IndexedTerm>;
 type TermKind = keyof PodAffinities;
 const termKinds: readonly TermKind[] = ['required', 'requiredAnti', 'preferred', 'preferredAnti'];
 
@@ -27,18 +27,18 @@ export class TermIndex {
   };
 
   replace(before: NodeInfo | undefined, after: NodeInfo | undefined): void {
-    const had = before?.podsWithAffinity ?? 0;
-    const has = after?.podsWithAffinity ?? 0;
-    if (had === 0 && has === 0) return;
-    const sameNode = before?.labels === after?.labels;
-    const retained = sameNode ? commonStart(before?.pods ?? [], after?.pods ?? []) : 0;
+    const countBefore = before?.podsWithAffinity ?? 0;
+    const countAfter = after?.podsWithAffinity ?? 0;
+    if (countBefore === 0 && countAfter === 0) return;
+    const sameLabels = before?.labels === after?.labels;
+    const retained = sameLabels ? commonPrefixLength(before?.pods ?? [], after?.pods ?? []) : 0;
     if (before !== undefined) this.#count(before, retained, -1);
     if (after !== undefined) this.#count(after, retained, 1);
   }
 
   #count(node: NodeInfo, from: number, sign: 1 | -1): void {
-    for (let at = from; at < node.pods.length; at += 1) {
-      const info = node.pods[at];
+    for (let index = from; index < node.pods.length; index += 1) {
+      const info = node.pods[index];
       if (info === undefined) continue;
       for (const kind of termKinds) {
         for (const term of info.affinities[kind]) this.#add(this.held[kind], term, node, sign);
@@ -61,8 +61,8 @@ export class TermIndex {
   }
 }
 
-function commonStart(a: readonly PodInfo[], b: readonly PodInfo[]): number {
-  let at = 0;
-  while (at < a.length && at < b.length && a[at] === b[at]) at += 1;
-  return at;
+function commonPrefixLength(a: readonly PodInfo[], b: readonly PodInfo[]): number {
+  let index = 0;
+  while (index < a.length && index < b.length && a[index] === b[index]) index += 1;
+  return index;
 }

@@ -2,7 +2,7 @@ import { parseFirstDocument, yamlNodes } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { type ExtensionPoint, extensionPoints, type Profile } from '../framework/profile.js';
 import { allPlugins } from '../plugins/index.js';
-import { ConfigError, Reader } from './reader.js';
+import { ConfigError, ConfigReader } from './reader.js';
 
 /**
  * Parses KubeSchedulerConfiguration
@@ -25,7 +25,7 @@ interface ProfileConfiguration {
   readonly schedulerName: string;
   readonly percentageOfNodesToScore: number | undefined;
   readonly plugins: ReadonlyMap<ExtensionPoint | 'multiPoint', PluginSet>;
-  readonly args: ReadonlyMap<string, Reader>;
+  readonly args: ReadonlyMap<string, ConfigReader>;
 }
 
 const apiVersion = 'kubescheduler.config.k8s.io/v1';
@@ -53,21 +53,26 @@ export const defaultConfiguration: Configuration = {
 
 /** Throws UserFileError for wrong YAML, and ConfigError with the field for a wrong configuration. */
 export function parseConfiguration(text: string): Configuration {
-  const root = new Reader(parseFirstDocument(text), 'config', yamlNodes(text, { firstOnly: true })[0]);
+  const root = new ConfigReader(parseFirstDocument(text), 'config', yamlNodes(text, { firstOnly: true })[0]);
   if (root.field('apiVersion').string() !== apiVersion)
     root.field('apiVersion').fail(`must be ${apiVersion}`);
   root.field('kind').oneOf(['KubeSchedulerConfiguration']);
-  const own = ['percentageOfNodesToScore', 'podInitialBackoffSeconds', 'podMaxBackoffSeconds', 'profiles'];
-  root.allow('apiVersion', 'kind', ...own, ...ignoredFields);
+  const supportedFields = [
+    'percentageOfNodesToScore',
+    'podInitialBackoffSeconds',
+    'podMaxBackoffSeconds',
+    'profiles',
+  ];
+  root.allow('apiVersion', 'kind', ...supportedFields, ...ignoredFields);
   const seconds = (name: string, fallback: number) =>
     (root.field(name).optional((field) => field.int(1, 3_600)) ?? fallback) * 1_000;
   const backoffInitialMs = seconds('podInitialBackoffSeconds', 1);
   const backoffMaxMs = seconds('podMaxBackoffSeconds', 10);
   if (backoffMaxMs < backoffInitialMs)
     root.field('podMaxBackoffSeconds').fail('must not be less than podInitialBackoffSeconds');
-  const percentage = percentageOf(root);
+  const percentage = parsePercentage(root);
   const given = root.field('profiles').list();
-  const profiles = given.map((reader) => profileOf(reader, percentage));
+  const profiles = given.map((reader) => parseProfile(reader, percentage));
   const names = profiles.map(({ schedulerName }) => schedulerName);
   if (new Set(names).size !== names.length) root.field('profiles').fail('schedulerName must be unique');
   const defaults = defaultConfiguration.profiles.map((profile) => ({
@@ -78,21 +83,21 @@ export function parseConfiguration(text: string): Configuration {
 }
 
 /** 0 counts as unset. Without any percentage, Kubernetes' formula applies. */
-function percentageOf(reader: Reader): number | undefined {
+function parsePercentage(reader: ConfigReader): number | undefined {
   const value = reader.field('percentageOfNodesToScore').optional((field) => field.int(0, 100));
   return value === 0 ? undefined : value;
 }
 
-function profileOf(reader: Reader, percentage: number | undefined): ProfileConfiguration {
+function parseProfile(reader: ConfigReader, percentage: number | undefined): ProfileConfiguration {
   reader.allow('schedulerName', 'percentageOfNodesToScore', 'plugins', 'pluginConfig');
   const points = ['multiPoint', ...extensionPoints] as const;
   const sets = reader.field('plugins').allow(...points);
   const plugins = new Map<ExtensionPoint | 'multiPoint', PluginSet>();
   for (const point of points) {
     const set = sets.field(point);
-    if (!set.isAbsent) plugins.set(point, pluginSet(set));
+    if (!set.isAbsent) plugins.set(point, parsePluginSet(set));
   }
-  const args = new Map<string, Reader>();
+  const args = new Map<string, ConfigReader>();
   for (const entry of reader.field('pluginConfig').list()) {
     const name = knownPlugin(entry.allow('name', 'args').field('name'));
     if (args.has(name)) entry.field('name').fail(`repeated config for plugin ${name}`);
@@ -100,13 +105,13 @@ function profileOf(reader: Reader, percentage: number | undefined): ProfileConfi
   }
   return {
     schedulerName: reader.field('schedulerName').optional((field) => field.string()) ?? 'default-scheduler',
-    percentageOfNodesToScore: percentageOf(reader) ?? percentage,
+    percentageOfNodesToScore: parsePercentage(reader) ?? percentage,
     plugins,
     args,
   };
 }
 
-function pluginSet(reader: Reader): PluginSet {
+function parsePluginSet(reader: ConfigReader): PluginSet {
   reader.allow('enabled', 'disabled');
   return {
     enabled: reader
@@ -123,7 +128,7 @@ function pluginSet(reader: Reader): PluginSet {
   };
 }
 
-function knownPlugin(reader: Reader): string {
+function knownPlugin(reader: ConfigReader): string {
   const name = reader.string();
   if (!allPlugins.some((known) => known.name === name)) reader.fail(`there is no plugin "${name}"`);
   return name;
@@ -134,21 +139,23 @@ const emptySet: PluginSet = { enabled: [], disabled: [] };
 /** Creates the plugins and assigns them to the extension points of the configuration. Throws ConfigError. */
 export function createProfile(configuration: ProfileConfiguration, handle: Handle): Profile {
   const { schedulerName, percentageOfNodesToScore, plugins: sets, args } = configuration;
-  const made = new Map<string, Plugin>();
-  for (const { name, create } of allPlugins) made.set(name, create(args.get(name), handle));
+  const instances = new Map<string, Plugin>();
+  for (const { name, create } of allPlugins) instances.set(name, create(args.get(name), handle));
   const weights = new Map(allPlugins.map(({ name, weight }) => [name, weight ?? 1]));
-  const everywhere = multiPoint(sets.get('multiPoint') ?? emptySet, weights);
-  const at = (point: ExtensionPoint): Plugin[] => {
+  const multiPointNames = resolveMultiPoint(sets.get('multiPoint') ?? emptySet, weights);
+  const pluginsAt = (point: ExtensionPoint): Plugin[] => {
     const { enabled, disabled } = sets.get(point) ?? emptySet;
     if (point === 'score')
       for (const { name, weight } of enabled) if (weight !== undefined) weights.set(name, weight);
     const explicit = enabled.map(({ name }) => name);
-    const inherited = disabled.includes('*') ? [] : everywhere.filter((name) => !disabled.includes(name));
+    const inherited = disabled.includes('*')
+      ? []
+      : multiPointNames.filter((name) => !disabled.includes(name));
     const overriding = explicit.filter((name) => inherited.includes(name));
     const names = new Set([...overriding, ...inherited, ...explicit]);
     const found: Plugin[] = [];
     for (const name of names) {
-      const plugin = made.get(name);
+      const plugin = instances.get(name);
       if (plugin !== undefined && implementsPoint(plugin, point)) found.push(plugin);
       else if (explicit.includes(name))
         throw new ConfigError(`profile ${schedulerName}: plugin ${name} does not extend ${point}`);
@@ -156,18 +163,18 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
     return found;
   };
   const plugins = {
-    preEnqueue: at('preEnqueue'),
-    queueSort: at('queueSort'),
-    preFilter: at('preFilter'),
-    filter: at('filter'),
-    postFilter: at('postFilter'),
-    preScore: at('preScore'),
-    score: at('score'),
-    reserve: at('reserve'),
-    permit: at('permit'),
-    preBind: at('preBind'),
-    bind: at('bind'),
-    postBind: at('postBind'),
+    preEnqueue: pluginsAt('preEnqueue'),
+    queueSort: pluginsAt('queueSort'),
+    preFilter: pluginsAt('preFilter'),
+    filter: pluginsAt('filter'),
+    postFilter: pluginsAt('postFilter'),
+    preScore: pluginsAt('preScore'),
+    score: pluginsAt('score'),
+    reserve: pluginsAt('reserve'),
+    permit: pluginsAt('permit'),
+    preBind: pluginsAt('preBind'),
+    bind: pluginsAt('bind'),
+    postBind: pluginsAt('postBind'),
   };
   if (plugins.queueSort.length !== 1)
     throw new ConfigError(`profile ${schedulerName}: exactly one queueSort plugin is needed`);
@@ -177,7 +184,7 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
 }
 
 /** Keeps the default order. A plugin that is enabled again keeps its position, with the new weight. */
-function multiPoint({ enabled, disabled }: PluginSet, weights: Map<string, number>): string[] {
+function resolveMultiPoint({ enabled, disabled }: PluginSet, weights: Map<string, number>): string[] {
   const retained = allPlugins
     .map(({ name }) => name)
     .filter((name) => !disabled.includes('*') && !disabled.includes(name));

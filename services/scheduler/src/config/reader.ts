@@ -11,7 +11,7 @@ export class ConfigError extends UserFileError {
 }
 
 /** Reads fields of an unknown value, and keeps their path and line for error messages. */
-export class Reader {
+export class ConfigReader {
   readonly value: unknown;
   readonly path: string;
   /** The value's place in the file. For an absent value, the place of its nearest parent. */
@@ -31,10 +31,10 @@ export class Reader {
     throw new ConfigError(`${this.path}: ${problem}`, this.#node?.line);
   }
 
-  field(name: string): Reader {
-    if (this.isAbsent) return new Reader(undefined, `${this.path}.${name}`, this.#node);
+  field(name: string): ConfigReader {
+    if (this.isAbsent) return new ConfigReader(undefined, `${this.path}.${name}`, this.#node);
     if (typeof this.value !== 'object' || Array.isArray(this.value)) this.fail('must be an object');
-    return new Reader(
+    return new ConfigReader(
       propertiesOf(this.value)[name],
       `${this.path}.${name}`,
       this.#entry(name)?.node ?? this.#node,
@@ -55,12 +55,12 @@ export class Reader {
     return this;
   }
 
-  list(): Reader[] {
+  list(): ConfigReader[] {
     if (this.isAbsent) return [];
     if (!Array.isArray(this.value)) this.fail('must be a list');
     const items: readonly unknown[] = this.value;
     const nodes = this.#node?.is === 'list' ? this.#node.items : [];
-    return items.map((item, at) => new Reader(item, `${this.path}[${at}]`, nodes[at]));
+    return items.map((item, index) => new ConfigReader(item, `${this.path}[${index}]`, nodes[index]));
   }
 
   string(): string {

@@ -4,12 +4,12 @@ import {
   type NodeSelector,
   type ResourceResourceClaim as ResourceClaim,
 } from '@kubelab/api';
-import { concerns } from './requests.js';
-import type { Choice } from './search.js';
+import { appliesTo } from './requests.js';
+import type { DeviceChoice } from './search.js';
 
 /** Returns a claim's `status.allocation` from the devices that were chosen for its pod. Pure. */
-export function allocationOf(claim: ResourceClaim, all: readonly Choice[]): AllocationResult {
-  const choices = all.filter(({ alternative }) => alternative.claim === claim);
+export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceChoice[]): AllocationResult {
+  const choices = podChoices.filter(({ alternative }) => alternative.claim === claim);
   const results = choices.map(
     ({ alternative: { name, adminAccess, tolerations }, offered: { slice, device } }) => ({
       request: name,
@@ -21,23 +21,23 @@ export function allocationOf(claim: ResourceClaim, all: readonly Choice[]): Allo
     }),
   );
   const chosen = [...new Set(choices.map(({ alternative }) => alternative))];
-  const ofClasses = [...new Set(chosen.map(({ deviceClass }) => deviceClass))].flatMap((deviceClass) => {
+  const classConfigs = [...new Set(chosen.map(({ deviceClass }) => deviceClass))].flatMap((deviceClass) => {
     const requests = chosen.filter((other) => other.deviceClass === deviceClass).map(({ name }) => name);
     return (deviceClass.spec?.config ?? []).map((entry) => ({ requests, ...entry }));
   });
-  const ofClaim = (claim.spec?.devices?.config ?? []).filter((entry) =>
-    chosen.some((alternative) => concerns(entry, alternative)),
+  const claimConfigs = (claim.spec?.devices?.config ?? []).filter((entry) =>
+    chosen.some((alternative) => appliesTo(entry, alternative)),
   );
   const config = [
-    ...ofClasses.map((entry) => ({ source: 'FromClass', ...entry })),
-    ...ofClaim.map((entry) => ({ source: 'FromClaim', ...entry })),
+    ...classConfigs.map((entry) => ({ source: 'FromClass', ...entry })),
+    ...claimConfigs.map((entry) => ({ source: 'FromClaim', ...entry })),
   ];
-  const nodeSelector = nodesReaching(choices);
+  const nodeSelector = nodeSelectorFor(choices);
   return { devices: { results, config }, ...(nodeSelector && { nodeSelector }) };
 }
 
 /** Returns undefined if all nodes can access the devices. */
-function nodesReaching(choices: readonly Choice[]): NodeSelector | undefined {
+function nodeSelectorFor(choices: readonly DeviceChoice[]): NodeSelector | undefined {
   const slices = choices.map(({ offered }) => offered.slice);
   const nodeName = slices.find((slice) => slice.nodeName)?.nodeName;
   if (nodeName !== undefined)
@@ -53,5 +53,5 @@ function nodesReaching(choices: readonly Choice[]): NodeSelector | undefined {
 }
 
 function distinct<T>(values: readonly T[]): T[] {
-  return values.filter((value, at) => values.findIndex((other) => deepEqual(value, other)) === at);
+  return values.filter((value, index) => values.findIndex((other) => deepEqual(value, other)) === index);
 }

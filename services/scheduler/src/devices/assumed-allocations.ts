@@ -2,7 +2,7 @@ import type { AllocationResult, ResourceResourceClaim as ResourceClaim } from '@
 import { keyOf } from '@kubelab/client';
 import type { Listers } from '../framework/contract.js';
 
-interface Assumed {
+interface AssumedAllocation {
   readonly key: string;
   readonly allocation: AllocationResult;
   /** The resourceVersion that has the allocation. Infinite until it is written. */
@@ -15,7 +15,7 @@ interface Assumed {
  */
 export class AssumedAllocations {
   readonly #claims: Listers['resourceClaims'];
-  readonly #byUid = new Map<string | undefined, Assumed>();
+  readonly #byUid = new Map<string | undefined, AssumedAllocation>();
 
   constructor(claims: Listers['resourceClaims']) {
     this.#claims = claims;
@@ -35,23 +35,23 @@ export class AssumedAllocations {
   }
 
   has({ metadata }: ResourceClaim): boolean {
-    this.#dropSeen();
+    this.#dropObserved();
     return this.#byUid.has(metadata.uid);
   }
 
   /** Returns the ids of the devices of all stored and assumed allocations. */
   devicesInUse(): Set<string> {
-    this.#dropSeen();
+    this.#dropObserved();
     const holders = [...this.#claims.list().map(({ status }) => status), ...this.#byUid.values()];
     const results = holders.flatMap((holder) => holder?.allocation?.devices?.results ?? []);
     const exclusive = results.filter(({ adminAccess }) => adminAccess !== true);
     return new Set(exclusive.map(({ driver, pool, device }) => `${driver}/${pool}/${device}`));
   }
 
-  #dropSeen(): void {
+  #dropObserved(): void {
     for (const [uid, { key, version }] of this.#byUid) {
-      const seen = this.#claims.get(key)?.metadata;
-      if (seen?.uid !== uid || Number(seen?.resourceVersion) >= version) this.#byUid.delete(uid);
+      const observed = this.#claims.get(key)?.metadata;
+      if (observed?.uid !== uid || Number(observed?.resourceVersion) >= version) this.#byUid.delete(uid);
     }
   }
 }

@@ -33,20 +33,20 @@ export function poolFinder(
   slices: readonly ResourceSlice[],
   rules: readonly DeviceTaintRule[] = [],
 ): (node: Node) => Pool[] {
-  const byNode = grouped(slices, ({ spec }) => spec.nodeName ?? '');
+  const byNode = groupBy(slices, ({ spec }) => spec.nodeName ?? '');
   const shared = (byNode.get('') ?? []).map((slice) => ({
     slice,
     matches: compileNodeTerms(slice.spec.nodeSelector?.nodeSelectorTerms ?? []),
   }));
   return (node) => {
-    const reached = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
-    const usable = [...(byNode.get(node.metadata.name) ?? []), ...reached.map(({ slice }) => slice)];
-    const byPool = grouped(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
+    const accessible = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
+    const usable = [...(byNode.get(node.metadata.name) ?? []), ...accessible.map(({ slice }) => slice)];
+    const byPool = groupBy(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
     return [...byPool].map(([id, members]) => poolOf(id, members, rules));
   };
 }
 
-function grouped(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice) => string) {
+function groupBy(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice) => string) {
   const groups = new Map<string, ResourceSlice[]>();
   for (const slice of slices) {
     const group = groups.get(keyOf(slice)) ?? [];
@@ -63,8 +63,8 @@ function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly De
   const devices = current.flatMap((slice) =>
     (slice.devices ?? []).map((device) => {
       const names = { driver: slice.driver, pool: slice.pool.name, device: device.name };
-      const ofRules = rules.filter((rule) => taintsDevice(rule, names)).map(({ spec }) => spec.taint);
-      return { id: `${id}/${device.name}`, device, slice, taints: [...(device.taints ?? []), ...ofRules] };
+      const ruleTaints = rules.filter((rule) => taintsDevice(rule, names)).map(({ spec }) => spec.taint);
+      return { id: `${id}/${device.name}`, device, slice, taints: [...(device.taints ?? []), ...ruleTaints] };
     }),
   );
   const lastByName = new Map(devices.map(({ device }) => [device.name, device]));

@@ -37,14 +37,14 @@ export interface Alternative {
 }
 
 /** The alternatives of a request, the preferred one first. */
-export type Request = readonly Alternative[];
+export type RequestAlternatives = readonly Alternative[];
 
 /** Returns the requests of all claims, or the reason why they must wait. */
 export function requestsOf(
   claims: readonly ResourceClaim[],
   classes: Listers['deviceClasses'],
-): Request[] | string {
-  const requests: Request[] = [];
+): RequestAlternatives[] | string {
+  const requests: RequestAlternatives[] = [];
   for (const claim of claims)
     for (const { name: parent, exactly, firstAvailable = [] } of claim.spec?.devices?.requests ?? []) {
       const entries = exactly
@@ -83,7 +83,7 @@ export function requestsOf(
  * Whether a constraint or configuration applies to the alternative. If it names no requests, it applies to
  * all.
  */
-export function concerns(
+export function appliesTo(
   { requests = [] }: { readonly requests?: string[] },
   { name }: Alternative,
 ): boolean {
@@ -93,10 +93,13 @@ export function concerns(
 }
 
 /** Whether the selectors of the class and of the request accept the device. Throws AllocationError. */
-export function accepts({ claim, deviceClass, selectors }: Alternative, offered: OfferedDevice): boolean {
+export function matchesDevice(
+  { claim, deviceClass, selectors }: Alternative,
+  offered: OfferedDevice,
+): boolean {
   return (
-    allSelect(deviceClass.spec?.selectors ?? [], offered, `class ${deviceClass.metadata.name}`) &&
-    allSelect(selectors, offered, `claim ${keyOf(claim)}`)
+    allSelectorsMatch(deviceClass.spec?.selectors ?? [], offered, `class ${deviceClass.metadata.name}`) &&
+    allSelectorsMatch(selectors, offered, `claim ${keyOf(claim)}`)
   );
 }
 
@@ -107,17 +110,21 @@ export function toleratesDevice({ tolerations = [] }: Alternative, { taints }: O
     .every((taint) => tolerations.some((toleration) => tolerates(toleration, taint)));
 }
 
-function allSelect(selectors: readonly DeviceSelector[], offered: OfferedDevice, owner: string): boolean {
-  return selectors.every((selector, at) => {
+function allSelectorsMatch(
+  selectors: readonly DeviceSelector[],
+  offered: OfferedDevice,
+  sourceName: string,
+): boolean {
+  return selectors.every((selector, index) => {
     try {
-      return selects(selector, offered);
+      return selectorMatches(selector, offered);
     } catch (error) {
       if (
         !(error instanceof CompileError || error instanceof EvaluationError || error instanceof BudgetError)
       )
         throw error;
       const stage = error instanceof CompileError ? 'compile' : 'runtime';
-      throw new AllocationError(`${owner}: selector #${at}: CEL ${stage} error: ${error.message}`);
+      throw new AllocationError(`${sourceName}: selector #${index}: CEL ${stage} error: ${error.message}`);
     }
   });
 }
@@ -125,7 +132,7 @@ function allSelect(selectors: readonly DeviceSelector[], offered: OfferedDevice,
 /** Informers never change their objects, so a result holds as long as its selector and device exist. */
 const compiled = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
 
-function selects(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {
+function selectorMatches(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {
   const known = compiled.get(selector) ?? {
     program: compileDeviceSelector(selector.cel?.expression ?? ''),
     results: new WeakMap<Device, boolean>(),

@@ -4,9 +4,9 @@ import type { OfferedDevice, Pool } from './pools.js';
 import {
   AllocationError,
   type Alternative,
-  accepts,
-  concerns,
-  type Request,
+  appliesTo,
+  matchesDevice,
+  type RequestAlternatives,
   toleratesDevice,
 } from './requests.js';
 
@@ -17,28 +17,28 @@ const stepsMax = 20_000;
 /** The search also gives up beyond this many devices for one pod, because it recurses for each device. */
 const podDevicesMax = 512;
 
-export interface Choice {
+export interface DeviceChoice {
   readonly alternative: Alternative;
   readonly offered: OfferedDevice;
 }
 
 /** Finds devices for all requests of a pod on one node. It takes the first that fit, and backtracks. */
 export class DeviceSearch {
-  readonly #requests: readonly Request[];
+  readonly #requests: readonly RequestAlternatives[];
   readonly #pools: readonly Pool[];
   readonly #inUse: ReadonlySet<string>;
   readonly #candidates = new Map<Alternative, readonly OfferedDevice[]>();
-  readonly #choices: Choice[] = [];
+  readonly #choices: DeviceChoice[] = [];
   #stepsLeft = stepsMax;
 
-  constructor(requests: readonly Request[], pools: readonly Pool[], inUse: ReadonlySet<string>) {
+  constructor(requests: readonly RequestAlternatives[], pools: readonly Pool[], inUse: ReadonlySet<string>) {
     this.#requests = requests;
     this.#pools = pools;
     this.#inUse = inUse;
   }
 
   /** Throws AllocationError. */
-  run(): readonly Choice[] | 'impossible' | 'abandoned' {
+  run(): readonly DeviceChoice[] | 'impossible' | 'abandoned' {
     this.#checkSizes();
     if (this.#fulfilFrom(0)) return this.#choices;
     return this.#stepsLeft > 0 ? 'impossible' : 'abandoned';
@@ -69,35 +69,35 @@ export class DeviceSearch {
     });
   }
 
-  /** Chooses `count` of the candidates from index `from` on, so that `rest` succeeds too. */
+  /** Chooses `count` of the candidates from index `from` on, so that `fulfilRest` succeeds too. */
   #choose(
     alternative: Alternative,
     { count, from }: { count: number; from: number },
-    rest: () => boolean,
+    fulfilRest: () => boolean,
   ): boolean {
-    if (count === 0) return rest();
+    if (count === 0) return fulfilRest();
     if (this.#choices.length === podDevicesMax) this.#stepsLeft = 0;
     const candidates = this.#candidatesOf(alternative);
-    for (let at = from; at + count <= candidates.length && this.#stepsLeft > 0; at += 1) {
+    for (let index = from; index + count <= candidates.length && this.#stepsLeft > 0; index += 1) {
       this.#stepsLeft -= 1;
-      const offered = candidates[at];
+      const offered = candidates[index];
       if (offered === undefined || !this.#allows({ alternative, offered })) continue;
       this.#choices.push({ alternative, offered });
-      if (this.#choose(alternative, { count: count - 1, from: at + 1 }, rest)) return true;
+      if (this.#choose(alternative, { count: count - 1, from: index + 1 }, fulfilRest)) return true;
       this.#choices.pop();
     }
     return false;
   }
 
-  #allows({ alternative, offered }: Choice): boolean {
+  #allows({ alternative, offered }: DeviceChoice): boolean {
     const siblings = this.#choicesOfClaim(alternative);
-    const rivals = alternative.adminAccess ? siblings : this.#choices;
-    if (!this.#isAvailable(alternative, offered) || rivals.some((choice) => choice.offered === offered))
+    const conflicting = alternative.adminAccess ? siblings : this.#choices;
+    if (!this.#isAvailable(alternative, offered) || conflicting.some((choice) => choice.offered === offered))
       return false;
     return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
       const { matchAttribute } = constraint;
-      if (matchAttribute === undefined || !concerns(constraint, alternative)) return true;
-      const first = siblings.find((choice) => concerns(constraint, choice.alternative))?.offered ?? offered;
+      if (matchAttribute === undefined || !appliesTo(constraint, alternative)) return true;
+      const first = siblings.find((choice) => appliesTo(constraint, choice.alternative))?.offered ?? offered;
       const value = attributeOf(offered, matchAttribute);
       return value !== undefined && deepEqual(value, attributeOf(first, matchAttribute));
     });
@@ -107,7 +107,7 @@ export class DeviceSearch {
     return (alternative.adminAccess || !this.#inUse.has(offered.id)) && toleratesDevice(alternative, offered);
   }
 
-  #choicesOfClaim({ claim }: Alternative): Choice[] {
+  #choicesOfClaim({ claim }: Alternative): DeviceChoice[] {
     return this.#choices.filter(({ alternative }) => alternative.claim === claim);
   }
 
@@ -134,7 +134,8 @@ export class DeviceSearch {
       );
     }
     const found = devices.filter(
-      (offered) => (wantsAll || this.#isAvailable(alternative, offered)) && accepts(alternative, offered),
+      (offered) =>
+        (wantsAll || this.#isAvailable(alternative, offered)) && matchesDevice(alternative, offered),
     );
     if (duplicate === undefined || found[0] === undefined) return found;
     throw new AllocationError(

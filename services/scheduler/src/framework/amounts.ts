@@ -21,7 +21,7 @@ const parsedMax = 4_096;
 const parsedUnits = new Map<string, number>();
 const parsedMillis = new Map<string, number>();
 
-function cached(cache: Map<string, number>, text: string, unitNanos: bigint): number {
+function parseCached(cache: Map<string, number>, text: string, unitNanos: bigint): number {
   const known = cache.get(text);
   if (known !== undefined) return known;
   const nanos = parseQuantity(text)?.nanos ?? 0n;
@@ -32,22 +32,22 @@ function cached(cache: Map<string, number>, text: string, unitNanos: bigint): nu
   return value;
 }
 
-const unitsOf = (text: string): number => cached(parsedUnits, text, 1_000_000_000n);
-const millisOf = (text: string): number => cached(parsedMillis, text, 1_000_000n);
+const unitsOf = (text: string): number => parseCached(parsedUnits, text, 1_000_000_000n);
+const millisOf = (text: string): number => parseCached(parsedMillis, text, 1_000_000n);
 
 type Quantities = Readonly<Record<string, string>> | undefined;
-type Sum = Map<string, number>;
+type ResourceTotals = Map<string, number>;
 
 function quantityOf(name: string, text: string): number {
   return name === 'cpu' ? millisOf(text) : unitsOf(text);
 }
 
-function add(sum: Sum, quantities: Quantities): void {
+function add(sum: ResourceTotals, quantities: Quantities): void {
   for (const name in quantities)
     sum.set(name, (sum.get(name) ?? 0) + quantityOf(name, quantities[name] ?? '0'));
 }
 
-function raise(peak: Sum, other: ReadonlyMap<string, number>): void {
+function raiseToMax(peak: ResourceTotals, other: ReadonlyMap<string, number>): void {
   for (const [name, value] of other) if (value > (peak.get(name) ?? 0)) peak.set(name, value);
 }
 
@@ -77,15 +77,15 @@ function isInfeasible({ status }: Pod): boolean {
  * Returns the requests of one container. During a resize this is the maximum of the desired and
  * the current amounts (KEP-1287).
  */
-function containerRequests(pod: Pod, container: Container, withDefaults: boolean): Sum {
-  const sum: Sum = new Map();
+function containerRequests(pod: Pod, container: Container, withDefaults: boolean): ResourceTotals {
+  const sum: ResourceTotals = new Map();
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   const status = statuses.find(({ name }) => name === container.name);
   if (status?.allocatedResources === undefined || !isInfeasible(pod)) add(sum, container.resources?.requests);
-  for (const held of [status?.allocatedResources, status?.resources?.requests]) {
-    const other: Sum = new Map();
-    add(other, held);
-    raise(sum, other);
+  for (const current of [status?.allocatedResources, status?.resources?.requests]) {
+    const other: ResourceTotals = new Map();
+    add(other, current);
+    raiseToMax(sum, other);
   }
   if (withDefaults) {
     if (!sum.has('cpu')) sum.set('cpu', defaultMilliCpu);
@@ -102,30 +102,30 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
 export function podRequests(pod: Pod, options: { readonly withDefaults: boolean }): Amounts {
   const { spec } = pod;
   const podLevel = spec?.resources?.requests;
-  const total: Sum = new Map();
-  const merge = (target: Sum, other: ReadonlyMap<string, number>) => {
+  const total: ResourceTotals = new Map();
+  const merge = (target: ResourceTotals, other: ReadonlyMap<string, number>) => {
     for (const [name, value] of other) target.set(name, (target.get(name) ?? 0) + value);
   };
   for (const container of spec?.containers ?? [])
     merge(total, containerRequests(pod, container, options.withDefaults && podLevel === undefined));
-  const sidecars: Sum = new Map();
-  const peak: Sum = new Map();
+  const sidecars: ResourceTotals = new Map();
+  const peak: ResourceTotals = new Map();
   for (const container of spec?.initContainers ?? []) {
     const wanted = containerRequests(pod, container, options.withDefaults && podLevel === undefined);
     if (container.restartPolicy === 'Always') {
       merge(total, wanted);
       merge(sidecars, wanted);
-      raise(peak, sidecars);
+      raiseToMax(peak, sidecars);
     } else {
       merge(wanted, sidecars);
-      raise(peak, wanted);
+      raiseToMax(peak, wanted);
     }
   }
-  raise(total, peak);
+  raiseToMax(total, peak);
   for (const name in podLevel) {
-    const held = pod.status?.resources?.requests?.[name];
-    const desired = held !== undefined && isInfeasible(pod) ? held : podLevel[name];
-    total.set(name, Math.max(quantityOf(name, desired ?? '0'), quantityOf(name, held ?? '0')));
+    const current = pod.status?.resources?.requests?.[name];
+    const desired = current !== undefined && isInfeasible(pod) ? current : podLevel[name];
+    total.set(name, Math.max(quantityOf(name, desired ?? '0'), quantityOf(name, current ?? '0')));
   }
   add(total, spec?.overhead);
   return toAmounts(total);
@@ -133,7 +133,7 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
 
 /** Returns a node's allocatable resources and its maximum number of pods. */
 export function nodeAmounts(node: Node): { readonly amounts: Amounts; readonly podsMax: number } {
-  const sum: Sum = new Map();
+  const sum: ResourceTotals = new Map();
   add(sum, node.status?.allocatable);
   return { amounts: toAmounts(sum), podsMax: sum.get('pods') ?? 0 };
 }

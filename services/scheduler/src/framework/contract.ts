@@ -26,7 +26,7 @@ import type { Snapshot } from '../cache/snapshot.js';
 import type { ClusterEvent, EventKind } from '../queue/cluster-event.js';
 import type { NodeInfo } from './node-info.js';
 import type { PodInfo } from './pod-info.js';
-import type { Refused, Status } from './status.js';
+import type { RejectedNode, Status } from './status.js';
 
 /**
  * A plugin of the scheduling framework
@@ -118,7 +118,7 @@ export interface FailedCycle {
   /** Set if a preFilter rejected the pod for all nodes. */
   readonly refused: Status | undefined;
   /** If the status is `unschedulable`, removing pods from the node may help. */
-  readonly refusals: readonly Refused[];
+  readonly refusals: readonly RejectedNode[];
   /** Runs all filters of the cycle, taking nominated pods into account. */
   filter(node: NodeInfo): Status | undefined;
   addPod(added: PodInfo, node: NodeInfo): void;

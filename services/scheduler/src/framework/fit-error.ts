@@ -1,4 +1,4 @@
-import { countStatuses, type Refused, type Status } from './status.js';
+import { countStatuses, type RejectedNode, type Status } from './status.js';
 
 /** The maximum length of messages in Events and conditions (truncateMessage of kube-scheduler). */
 const messageMax = 1_024;
@@ -6,7 +6,7 @@ const ellipsis = ' ...';
 
 export interface Diagnosis {
   readonly nodes: number;
-  readonly refusals: readonly Refused[];
+  readonly refusals: readonly RejectedNode[];
   /** The status of nodes that were excluded from the search. */
   readonly absent: Status | undefined;
   /** Set if preFilter rejected the pod for all nodes. */
@@ -29,7 +29,7 @@ export function fitMessage(diagnosis: Diagnosis): string {
   return reasons.length === 0 ? head : `${head} ${reasons.join(', ')}.`;
 }
 
-export function truncated(message: string): string {
+export function truncateMessage(message: string): string {
   return message.length <= messageMax
     ? message
     : `${message.slice(0, messageMax - ellipsis.length)}${ellipsis}`;

@@ -43,26 +43,26 @@ export class NodeInfo {
   /** Increases with every change of any node. A copy is up to date if its number is equal. */
   generation = 0;
 
-  /** `like` is a NodeInfo of the same node, from which a copy takes the parsed values. */
-  constructor(node: Node, like?: NodeInfo) {
+  /** `original` is a NodeInfo of the same node, from which a copy takes the parsed values. */
+  constructor(node: Node, original?: NodeInfo) {
     this.node = node;
     this.name = node.metadata.name;
     this.labels = node.metadata.labels;
-    this.pods = like?.pods.slice() ?? [];
+    this.pods = original?.pods.slice() ?? [];
     this.podCount = this.pods.length;
-    if (like === undefined) {
+    if (original === undefined) {
       const { amounts, podsMax } = nodeAmounts(node);
       this.allocatable = amounts;
       this.podsMax = podsMax;
       this.images = imagesOf(node);
       this.#readSpec();
     } else {
-      this.allocatable = like.allocatable;
-      this.podsMax = like.podsMax;
-      this.images = like.images;
-      this.unschedulable = like.unschedulable;
-      this.hardTaints = like.hardTaints;
-      this.softTaints = like.softTaints;
+      this.allocatable = original.allocatable;
+      this.podsMax = original.podsMax;
+      this.images = original.images;
+      this.unschedulable = original.unschedulable;
+      this.hardTaints = original.hardTaints;
+      this.softTaints = original.softTaints;
     }
     this.allocatableMilliCpu = this.allocatable.milliCpu;
     this.allocatableMemoryBytes = this.allocatable.memoryBytes;
@@ -70,8 +70,8 @@ export class NodeInfo {
 
   setNode(node: Node): void {
     const { amounts, podsMax } = nodeAmounts(node);
-    const isSame = JSON.stringify(node.status?.images) === JSON.stringify(this.node.status?.images);
-    if (!isSame) this.images = imagesOf(node);
+    const hasSameImages = JSON.stringify(node.status?.images) === JSON.stringify(this.node.status?.images);
+    if (!hasSameImages) this.images = imagesOf(node);
     this.node = node;
     this.labels = node.metadata.labels;
     this.allocatable = amounts;
@@ -84,18 +84,18 @@ export class NodeInfo {
   addPod(info: PodInfo): void {
     this.pods.push(info);
     this.podCount += 1;
-    this.#count(info, 1);
+    this.#updateTotals(info, 1);
     if (info.hostPorts.length > 0) this.hostPorts = [...this.hostPorts, ...info.hostPorts];
   }
 
   /** Removes a pod by its key. Returns false if the node does not have it. */
   removePod(key: string): boolean {
-    const at = this.pods.findIndex((info) => info.key === key);
-    const found = this.pods[at];
+    const index = this.pods.findIndex((info) => info.key === key);
+    const found = this.pods[index];
     if (found === undefined) return false;
-    this.pods.splice(at, 1);
+    this.pods.splice(index, 1);
     this.podCount -= 1;
-    this.#count(found, -1);
+    this.#updateTotals(found, -1);
     if (found.hostPorts.length > 0) this.hostPorts = this.pods.flatMap(({ hostPorts }) => hostPorts);
     return true;
   }
@@ -119,15 +119,15 @@ export class NodeInfo {
   #readSpec(): void {
     const { unschedulable, taints = [] } = this.node.spec ?? {};
     this.unschedulable = unschedulable === true;
-    const of = (isSoft: boolean) => {
-      const some = taints.filter(({ effect }) => (effect === 'PreferNoSchedule') === isSoft);
-      return some.length === 0 ? undefined : some;
+    const selectTaints = (isSoft: boolean) => {
+      const selected = taints.filter(({ effect }) => (effect === 'PreferNoSchedule') === isSoft);
+      return selected.length === 0 ? undefined : selected;
     };
-    this.hardTaints = of(false);
-    this.softTaints = of(true);
+    this.hardTaints = selectTaints(false);
+    this.softTaints = selectTaints(true);
   }
 
-  #count(info: PodInfo, sign: 1 | -1): void {
+  #updateTotals(info: PodInfo, sign: 1 | -1): void {
     const { requests, scoredRequests, affinities } = info;
     this.milliCpu += sign * requests.milliCpu;
     this.memoryBytes += sign * requests.memoryBytes;

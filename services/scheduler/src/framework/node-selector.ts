@@ -4,7 +4,7 @@ import type { Pod } from '@kubelab/api';
  * Returns the node names to which required node affinity limits the pod. This is known only if every term
  * selects nodes by metadata.name, as for pods of a DaemonSet. Otherwise returns undefined.
  */
-export function nodesNamed(pod: Pod): ReadonlySet<string> | undefined {
+export function requiredNodeNames(pod: Pod): ReadonlySet<string> | undefined {
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;
   const names = new Set<string>();

@@ -4,8 +4,8 @@ import { type Diagnosis, fitMessage } from './fit-error.js';
 import type { NodeInfo } from './node-info.js';
 import type { PodInfo } from './pod-info.js';
 import type { Profile } from './profile.js';
-import { type Scored, scoreNodes } from './score-nodes.js';
-import { countStatuses, type Refused, type Status, unresolvable } from './status.js';
+import { type NodeScores, scoreNodes } from './score-nodes.js';
+import { countStatuses, type RejectedNode, type Status, unresolvable } from './status.js';
 
 /** In clusters with fewer nodes, all nodes are checked (minFeasibleNodesToFind of kube-scheduler). */
 const feasibleMin = 100;
@@ -16,9 +16,9 @@ export type Decision =
       readonly kind: 'fits';
       readonly node: NodeInfo;
       readonly feasible: readonly NodeInfo[];
-      readonly refused: readonly Refused[];
+      readonly refused: readonly RejectedNode[];
       /** Undefined if only one node was feasible, because nothing had to be scored. */
-      readonly scored: Scored | undefined;
+      readonly scored: NodeScores | undefined;
     }
   | {
       readonly kind: 'unfit';
@@ -72,7 +72,7 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
       nominatedNode: undefined,
     };
   }
-  const search = new Search(context, pod);
+  const search = new NodeSearch(context, pod);
   const feasible = search.run();
   const refused = search.refusals;
   if (search.broken !== undefined) {
@@ -80,42 +80,50 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
     return { kind: 'error', message: `running "${plugin}" filter plugin: ${reasons.join(', ')}`, plugin };
   }
   const [only] = feasible;
-  if (only === undefined) return unfit(context, search);
+  if (only === undefined) return unschedulableDecision(context, search);
   if (feasible.length === 1) return { kind: 'fits', node: only, feasible, refused, scored: undefined };
   const scored = scoreNodes(profile, pod, feasible, snapshot);
-  return { kind: 'fits', node: best(feasible, scored.totals, context.random), feasible, refused, scored };
+  return {
+    kind: 'fits',
+    node: selectBestNode(feasible, scored.totals, context.random),
+    feasible,
+    refused,
+    scored,
+  };
 }
 
 /** Returns the node with the highest total score. If several are equal, chooses a random one. */
-function best(
+function selectBestNode(
   nodes: readonly NodeInfo[],
   totals: readonly number[],
   random: CycleContext['random'],
 ): NodeInfo {
   let highest = Number.NEGATIVE_INFINITY;
-  let equals = 0;
+  let ties = 0;
   for (const total of totals) {
     if (total > highest) {
       highest = total;
-      equals = 1;
-    } else if (total === highest) equals += 1;
+      ties = 1;
+    } else if (total === highest) ties += 1;
   }
-  let left = equals > 1 ? random.int(equals) : 0;
+  let tiesToSkip = ties > 1 ? random.int(ties) : 0;
   let found = totals.indexOf(highest);
-  for (; left > 0; left -= 1) found = totals.indexOf(highest, found + 1);
+  for (; tiesToSkip > 0; tiesToSkip -= 1) found = totals.indexOf(highest, found + 1);
   const node = nodes[found];
   if (node === undefined) throw new Error('there is no node to choose from');
   return node;
 }
 
-function unfit(context: CycleContext, search: Search): Decision {
+function unschedulableDecision(context: CycleContext, search: NodeSearch): Decision {
   const { absent, refused, refusals } = search;
   const diagnosis = { nodes: context.snapshot.nodes.length, refusals, absent, refused };
   const plugins = new Set([...countStatuses(refusals).keys()].map(({ plugin }) => plugin));
   for (const status of [absent, refused]) if (status !== undefined) plugins.add(status.plugin);
-  const after = context.dryRun === true ? undefined : postFilter(context.profile, search.failed());
-  const message = after?.message ? `${fitMessage(diagnosis)} ${after.message}` : fitMessage(diagnosis);
-  return { kind: 'unfit', message, diagnosis, plugins, nominatedNode: after?.nominatedNode };
+  const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.failed());
+  const message = postFilterResult?.message
+    ? `${fitMessage(diagnosis)} ${postFilterResult.message}`
+    : fitMessage(diagnosis);
+  return { kind: 'unfit', message, diagnosis, plugins, nominatedNode: postFilterResult?.nominatedNode };
 }
 
 /** Returns the result of the plugin that ends the phase, or else the reasons of all. */
@@ -138,15 +146,15 @@ interface RunningFilter {
 }
 
 /** Runs preFilter and filter for one cycle. */
-class Search {
+class NodeSearch {
   readonly #context: CycleContext;
   readonly #pod: PodInfo;
   readonly #filters: RunningFilter[] = [];
   /** The nodes to which preFilter plugins limit the search. Undefined: all. */
-  #only: ReadonlySet<string> | undefined;
+  #allowedNodes: ReadonlySet<string> | undefined;
   /** The nodes that a filter rejected. */
-  readonly refusals: Refused[] = [];
-  /** The reason why nodes outside `#only` were not checked. */
+  readonly refusals: RejectedNode[] = [];
+  /** The reason why nodes outside `#allowedNodes` were not checked. */
   absent: Status | undefined;
   /** A preFilter plugin rejected the pod on every node. */
   refused: Status | undefined;
@@ -162,8 +170,8 @@ class Search {
   run(): readonly NodeInfo[] {
     this.#preFilter();
     if (this.refused !== undefined || this.broken !== undefined) return [];
-    const nominated = this.#nominated();
-    return nominated === undefined ? this.#feasible() : [nominated];
+    const nominated = this.#tryNominatedNode();
+    return nominated === undefined ? this.#findFeasibleNodes() : [nominated];
   }
 
   #preFilter(): void {
@@ -182,8 +190,10 @@ class Search {
       if (result.nodes === undefined) continue;
       limiting.push(plugin.name);
       const { nodes } = result;
-      this.#only =
-        this.#only === undefined ? nodes : new Set([...this.#only].filter((name) => nodes.has(name)));
+      this.#allowedNodes =
+        this.#allowedNodes === undefined
+          ? nodes
+          : new Set([...this.#allowedNodes].filter((name) => nodes.has(name)));
     }
     const [first] = limiting;
     if (first !== undefined)
@@ -194,16 +204,16 @@ class Search {
    * Checks the node that preemption has freed for this pod first. If the pod fits
    * there, no other node is checked.
    */
-  #nominated(): NodeInfo | undefined {
+  #tryNominatedNode(): NodeInfo | undefined {
     const name = this.#context.nominations.nodeOf(this.#pod.key);
     const node = name === undefined ? undefined : this.#context.snapshot.node(name);
-    if (node === undefined || this.#only?.has(node.name) === false) return undefined;
+    if (node === undefined || this.#allowedNodes?.has(node.name) === false) return undefined;
     return this.filter(node) === undefined ? node : undefined;
   }
 
-  #feasible(): NodeInfo[] {
+  #findFeasibleNodes(): NodeInfo[] {
     const { snapshot, profile, start } = this.#context;
-    const only = this.#only;
+    const only = this.#allowedNodes;
     const nodes =
       only === undefined
         ? snapshot.nodes

@@ -4,7 +4,7 @@ import type { PodInfo } from './pod-info.js';
 import type { Profile } from './profile.js';
 
 /** The scores of each plugin. All lists have the order of the nodes. */
-export interface Scored {
+export interface NodeScores {
   readonly plugins: readonly {
     readonly name: string;
     readonly weight: number;
@@ -20,9 +20,9 @@ export function scoreNodes(
   pod: PodInfo,
   nodes: readonly NodeInfo[],
   snapshot: Snapshot,
-): Scored {
+): NodeScores {
   const totals: number[] = new Array(nodes.length).fill(0);
-  const plugins: Scored['plugins'][number][] = [];
+  const plugins: NodeScores['plugins'][number][] = [];
   for (const plugin of profile.plugins.preScore) {
     if (!profile.plugins.score.includes(plugin)) continue;
     const scorer = plugin.preScore?.(pod, nodes, snapshot);
@@ -30,7 +30,8 @@ export function scoreNodes(
     const weight = profile.weights.get(plugin.name) ?? 1;
     const scores = nodes.map((node) => scorer.score(node));
     scorer.normalize?.(scores);
-    for (let at = 0; at < scores.length; at += 1) totals[at] = (totals[at] ?? 0) + weight * (scores[at] ?? 0);
+    for (let index = 0; index < scores.length; index += 1)
+      totals[index] = (totals[index] ?? 0) + weight * (scores[index] ?? 0);
     plugins.push({ name: plugin.name, weight, scores });
   }
   return { plugins, totals };
@@ -40,8 +41,8 @@ export function scoreNodes(
 export function normalizeToMax(scores: number[], reverse = false): void {
   let max = 0;
   for (const score of scores) if (score > max) max = score;
-  for (let at = 0; at < scores.length; at += 1) {
-    const share = max === 0 ? 0 : Math.trunc((100 * (scores[at] ?? 0)) / max);
-    scores[at] = reverse ? 100 - share : share;
+  for (let index = 0; index < scores.length; index += 1) {
+    const share = max === 0 ? 0 : Math.trunc((100 * (scores[index] ?? 0)) / max);
+    scores[index] = reverse ? 100 - share : share;
   }
 }

@@ -16,12 +16,12 @@ function requirementText({ key, operator, values }: Requirement): string {
   return `${key} ${operator} (${[...values].sort().join(',')})`;
 }
 
-const nothing: Selector = { text: '<nothing>', isEmpty: true, matches: () => false };
+const matchNothing: Selector = { text: '<nothing>', isEmpty: true, matches: () => false };
 
 /** Undefined matches nothing, `{}` matches everything. */
 export function compileSelector(selector: SelectorLike | undefined | null): Selector {
   const requirements = requirementsOf(selector);
-  return requirements === undefined ? nothing : selectorOf(requirements);
+  return requirements === undefined ? matchNothing : selectorOf(requirements);
 }
 
 export function selectorOf(requirements: readonly Requirement[]): Selector {
@@ -47,7 +47,7 @@ export function selectorWithKeys(
   keys: { readonly match?: readonly string[] | undefined; readonly mismatch?: readonly string[] | undefined },
 ): Selector {
   const requirements = requirementsOf(selector);
-  if (requirements === undefined) return nothing;
+  if (requirements === undefined) return matchNothing;
   const extra = (names: readonly string[] | undefined, operator: 'In' | 'NotIn') =>
     (names ?? []).flatMap((key): Requirement[] => {
       const value = getField(labels, key);

@@ -12,7 +12,7 @@ export interface Status {
 }
 
 /** A node that a plugin rejected. */
-export interface Refused {
+export interface RejectedNode {
   readonly node: string;
   readonly status: Status;
 }
@@ -21,7 +21,7 @@ export interface Refused {
  * Counts equal statuses. Neighbouring nodes mostly have the same one, so the map is
  * accessed only when it changes.
  */
-export function countStatuses(refusals: readonly Refused[]): Map<Status, number> {
+export function countStatuses(refusals: readonly RejectedNode[]): Map<Status, number> {
   const counts = new Map<Status, number>();
   let last: Status | undefined;
   let count = 0;

@@ -9,11 +9,11 @@ export type PluginTimes = Map<string, number>;
  * score. Used for traced cycles.
  */
 export function timedProfile(profile: Profile, now: () => number, times: PluginTimes): Profile {
-  const known = new Map<Plugin, Plugin>();
+  const wrappers = new Map<Plugin, Plugin>();
   const timed = (plugin: Plugin): Plugin => {
-    const made = known.get(plugin) ?? timedPlugin(plugin, now, times);
-    known.set(plugin, made);
-    return made;
+    const wrapper = wrappers.get(plugin) ?? timedPlugin(plugin, now, times);
+    wrappers.set(plugin, wrapper);
+    return wrapper;
   };
   const { plugins } = profile;
   const [preFilter, filter] = [plugins.preFilter.map(timed), plugins.filter.map(timed)];

@@ -1,11 +1,11 @@
 import { requestsNothing } from '../framework/amounts.js';
 import type { Plugin } from '../framework/contract.js';
-import { defaultResources, type ResourceWeight, type Share, shares } from './resource-shares.js';
+import { defaultResources, type ResourceWeight, resourceShares, type Share } from './resource-shares.js';
 
 /**
  * Returns 100 if all resources of the node would be used to the same degree, and less the more they differ.
  */
-function balance(all: readonly Share[]): number {
+function balanceScore(all: readonly Share[]): number {
   let count = 0;
   let sum = 0;
   let squares = 0;
@@ -31,6 +31,6 @@ export function balancedAllocation(args: { readonly resources?: readonly Resourc
     preScore: (info) =>
       requestsNothing(info.requests)
         ? undefined
-        : { score: (node) => balance(shares(info, node, resources, 'asRequested')) },
+        : { score: (node) => balanceScore(resourceShares(info, node, resources, 'asRequested')) },
   };
 }

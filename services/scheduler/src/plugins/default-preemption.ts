@@ -3,7 +3,7 @@ import type { FailedCycle, Handle, Plugin, PostFilterResult } from '../framework
 import { fitMessage } from '../framework/fit-error.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
-import { type Refused, type Status, unresolvable } from '../framework/status.js';
+import { type RejectedNode, type Status, unresolvable } from '../framework/status.js';
 import {
   type Budget,
   type Candidate,
@@ -18,8 +18,8 @@ const name = 'DefaultPreemption';
 /** Limit of concurrent deletions in one preemption. */
 const deletionsMax = 16;
 const noVictims = unresolvable(name, 'No preemption victims found for incoming pod');
-const noHelp = unresolvable(name, 'Preemption is not helpful for scheduling');
-const busy = unresolvable(name, 'waiting for the preemption for this pod to be finished');
+const notHelpful = unresolvable(name, 'Preemption is not helpful for scheduling');
+const preemptionInProgress = unresolvable(name, 'waiting for the preemption for this pod to be finished');
 
 export interface PreemptionArgs {
   /**
@@ -46,10 +46,10 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       const preemption = running.get(key);
       if (preemption === undefined) return undefined;
       preemption.isDue = true;
-      return busy;
+      return preemptionInProgress;
     },
     postFilter: (failed) => {
-      const reason = notEligible(failed, handle);
+      const reason = ineligibilityReason(failed, handle);
       if (reason !== undefined) return { nominatedNode: undefined, message: `preemption: ${reason}` };
       const { candidates, refusals } = findCandidates(failed, args, handle);
       const best = pickCandidate(candidates);
@@ -69,7 +69,10 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
   };
 }
 
-function notEligible({ pod, snapshot, refusals }: FailedCycle, { nominations }: Handle): string | undefined {
+function ineligibilityReason(
+  { pod, snapshot, refusals }: FailedCycle,
+  { nominations }: Handle,
+): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
   const nominated = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
   if (nominated === '' || isUnresolvableOn(refusals, nominated)) return undefined;
@@ -81,7 +84,7 @@ function notEligible({ pod, snapshot, refusals }: FailedCycle, { nominations }: 
     : undefined;
 }
 
-function isUnresolvableOn(refusals: readonly Refused[], nodeName: string): boolean {
+function isUnresolvableOn(refusals: readonly RejectedNode[], nodeName: string): boolean {
   return refusals.some(({ node, status }) => node === nodeName && status.code === 'unresolvable');
 }
 
@@ -94,9 +97,9 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
  * Lists the reasons of the nodes that were tried, and a common one for all others.
  * Removes an earlier nomination.
  */
-function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly Refused[]): PostFilterResult {
+function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = fitMessage({ nodes, refusals, absent: noHelp, refused: undefined });
+  const text = fitMessage({ nodes, refusals, absent: notHelpful, refused: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 
@@ -104,9 +107,9 @@ function findCandidates(
   failed: FailedCycle,
   args: PreemptionArgs,
   handle: Handle,
-): { candidates: Candidate[]; refusals: Refused[] } {
+): { candidates: Candidate[]; refusals: RejectedNode[] } {
   const candidates: Candidate[] = [];
-  const refusals: Refused[] = [];
+  const refusals: RejectedNode[] = [];
   const names: string[] = [];
   for (const { node: name, status } of failed.refusals) {
     if (status.code === 'unschedulable') names.push(name);
@@ -118,10 +121,10 @@ function findCandidates(
   const offset = handle.random.int(names.length);
   const budgets = compileBudgets(handle.listers.disruptionBudgets.list());
   let withoutViolations = 0;
-  for (let at = 0; at < names.length; at += 1) {
+  for (let index = 0; index < names.length; index += 1) {
     // Continue until there is a candidate that violates no disruption budget.
     if (candidates.length >= wanted && withoutViolations > 0) break;
-    const node = failed.snapshot.node(names[(offset + at) % names.length] ?? '');
+    const node = failed.snapshot.node(names[(offset + index) % names.length] ?? '');
     if (node === undefined) continue;
     const victims = selectVictims(failed, node, budgets);
     if ('code' in victims) {
@@ -144,8 +147,8 @@ function selectVictims(
   budgets: readonly Budget[],
 ): Victims | Status {
   const { pod } = failed;
-  const potential = original.pods.filter(({ priority }) => priority < pod.priority);
-  if (potential.length === 0) return noVictims;
+  const potentialVictims = original.pods.filter(({ priority }) => priority < pod.priority);
+  if (potentialVictims.length === 0) return noVictims;
   const node = original.clone();
   const removed = new Set<PodInfo>();
   const remove = (victim: PodInfo) => {
@@ -156,11 +159,11 @@ function selectVictims(
     failed.addPod(victim, node);
     removed.delete(victim);
   };
-  for (const victim of potential) remove(victim);
+  for (const victim of potentialVictims) remove(victim);
   try {
     const status = failed.filter(node);
     if (status !== undefined) return status;
-    const { violating, others } = splitByBudget(potential.sort(victimOrder), budgets);
+    const { violating, others } = splitByBudget(potentialVictims.sort(victimOrder), budgets);
     const victims: PodInfo[] = [];
     let violations = 0;
     for (const victim of [...violating, ...others]) {

@@ -16,7 +16,7 @@ import { allocationOf } from '../devices/allocation.js';
 import { AssumedAllocations } from '../devices/assumed-allocations.js';
 import { poolFinder } from '../devices/pools.js';
 import { AllocationError, requestsOf } from '../devices/requests.js';
-import { type Choice, DeviceSearch } from '../devices/search.js';
+import { type DeviceChoice, DeviceSearch } from '../devices/search.js';
 import type {
   FailedCycle,
   Handle,
@@ -29,7 +29,7 @@ import type { PodInfo } from '../framework/pod-info.js';
 import { failure, type Status, unresolvable } from '../framework/status.js';
 
 const name = 'DynamicResources';
-const elsewhere = unresolvable(name, 'resourceclaim not available on the node');
+const claimUnavailable = unresolvable(name, 'resourceclaim not available on the node');
 const refusals = {
   impossible: unresolvable(name, 'cannot allocate all claims'),
   abandoned: unresolvable(name, 'timed out trying to allocate devices'),
@@ -39,7 +39,7 @@ const refusals = {
 interface Attempt {
   readonly claims: readonly ResourceClaim[];
   /** Returns the devices for the claims that have none yet. */
-  choose(node: Node): readonly Choice[] | Status;
+  choose(node: Node): readonly DeviceChoice[] | Status;
   /** Allocated claims that kept the pod from a node. */
   readonly obstacles: Set<ResourceClaim>;
   readonly allocations: Map<ResourceClaim, AllocationResult>;
@@ -55,7 +55,7 @@ export function dynamicResources(handle: Handle): Plugin {
   const attempts = new WeakMap<PodInfo, Attempt>();
   return {
     name,
-    hints: hintsWith(listers),
+    hints: queueingHints(listers),
     preEnqueue: ({ pod }) => {
       const claims = resourceClaimsOf(pod, listers);
       return typeof claims === 'string' ? unresolvable(name, claims) : undefined;
@@ -72,7 +72,7 @@ export function dynamicResources(handle: Handle): Plugin {
       };
       return { filter: { filter } };
     },
-    postFilter: (failed) => removeObstacle(failed, attempts.get(failed.pod), handle),
+    postFilter: (failed) => deallocateBlockingClaim(failed, attempts.get(failed.pod), handle),
     reserve: (info, { node }) => {
       const attempt = attempts.get(info);
       if (attempt === undefined) return undefined;
@@ -112,8 +112,9 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
   const claims = resourceClaimsOf(pod, listers);
   if (typeof claims === 'string') return claims;
   const unallocated = claims.filter((claim) => !isAllocated(claim));
-  const busy = unallocated.find((claim) => assumed.has(claim));
-  if (busy !== undefined) return `resource claim ${keyOf(busy)} is in the process of being allocated`;
+  const beingAllocated = unallocated.find((claim) => assumed.has(claim));
+  if (beingAllocated !== undefined)
+    return `resource claim ${keyOf(beingAllocated)} is in the process of being allocated`;
   const requests = requestsOf(unallocated, listers.deviceClasses);
   if (typeof requests === 'string') return requests;
   const poolsOn = poolFinder(listers.resourceSlices.list(), listers.deviceTaintRules.list());
@@ -123,9 +124,9 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
     try {
       const choices = new DeviceSearch(requests, poolsOn(node), inUse).run();
       if (typeof choices === 'string') return refusals[choices];
-      const unreachableClaims = claims.filter((claim) => !reaches(node, claim));
+      const unreachableClaims = claims.filter((claim) => !canAccess(node, claim));
       for (const claim of unreachableClaims) obstacles.add(claim);
-      return unreachableClaims.length > 0 ? elsewhere : choices;
+      return unreachableClaims.length > 0 ? claimUnavailable : choices;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
       return failure(name, error.message);
@@ -134,13 +135,13 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
   return { claims, choose, obstacles, allocations: new Map() };
 }
 
-function reaches(node: Node, { status }: ResourceClaim): boolean {
+function canAccess(node: Node, { status }: ResourceClaim): boolean {
   const selector = status?.allocation?.nodeSelector;
   return selector === undefined || compileNodeTerms(selector.nodeSelectorTerms ?? [])(node);
 }
 
 /** Deallocates a claim that no other pod uses, so that the claim can get devices on another node. */
-function removeObstacle(
+function deallocateBlockingClaim(
   { pod, refused }: FailedCycle,
   attempt: Attempt | undefined,
   handle: Handle,
@@ -161,7 +162,7 @@ function removeObstacle(
   return { nominatedNode, message: 'deallocation of ResourceClaim completed' };
 }
 
-function hintsWith(listers: Listers): QueueingHint[] {
+function queueingHints(listers: Listers): QueueingHint[] {
   return [
     {
       on: [
@@ -188,8 +189,8 @@ function hintsWith(listers: Listers): QueueingHint[] {
       // A binding that failed gives its assumed devices back.
       on: ['AssignedPod/Delete'],
       helps: (_info, event) => {
-        const gone = 'pod' in event ? event.pod.before : undefined;
-        return gone?.spec?.resourceClaims !== undefined && gone.status?.startTime === undefined;
+        const deletedPod = 'pod' in event ? event.pod.before : undefined;
+        return deletedPod?.spec?.resourceClaims !== undefined && deletedPod.status?.startTime === undefined;
       },
     },
   ];

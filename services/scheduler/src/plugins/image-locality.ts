@@ -19,7 +19,7 @@ export function imageLocality(): Plugin {
   return {
     name: 'ImageLocality',
     preScore: ({ pod }, _nodes, snapshot) => {
-      const all = snapshot.nodes.length;
+      const nodeCount = snapshot.nodes.length;
       const { initContainers = [], containers = [], volumes = [] } = pod.spec ?? {};
       const names = [
         ...[...initContainers, ...containers].map(({ image = '' }) => image),
@@ -27,7 +27,7 @@ export function imageLocality(): Plugin {
       ];
       const images = names
         .map(withTag)
-        .map((image) => ({ image, spread: snapshot.imageNodes(image) / all }))
+        .map((image) => ({ image, spread: snapshot.imageNodes(image) / nodeCount }))
         .filter(({ spread }) => spread > 0);
       if (images.length === 0) return undefined;
       const thresholdMax = thresholdMaxPerImage * names.length;

@@ -26,17 +26,17 @@ export interface InterPodAffinityArgs {
  */
 export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<Handle, 'listers'>): Plugin {
   const labelsOf: NamespaceLabels = (namespace) => listers.namespaces.get(namespace)?.metadata.labels;
-  const counter: Counter = {
+  const lookup: NamespaceLookup = {
     labelsOf,
     namespaces: () => listers.namespaces.list().map(({ metadata }) => metadata.name),
   };
   return {
     name,
     preFilter: (info, snapshot) => {
-      const filter = new AffinityFilter(info, snapshot, counter);
+      const filter = new AffinityFilter(info, snapshot, lookup);
       return filter.isEmpty ? undefined : { filter };
     },
-    preScore: (info, _nodes, snapshot) => affinityScorer(info, snapshot, counter, args),
+    preScore: (info, _nodes, snapshot) => affinityScorer(info, snapshot, lookup, args),
     hints: [
       {
         on: ['AssignedPod/Add', 'AssignedPod/UpdateLabel', 'AssignedPod/Delete'],
@@ -44,15 +44,17 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
           if (!('pod' in event)) return false;
           const { required, requiredAnti } = info.affinities;
           const { before, after } = event.pod;
-          const is = (terms: readonly AffinityTerm[], other: PodInfo | undefined) =>
+          const matchesAny = (terms: readonly AffinityTerm[], other: PodInfo | undefined) =>
             other !== undefined && terms.some((term) => termMatches(term, other, labelsOf));
-          const old = before === undefined ? undefined : createPodInfo(before);
-          const now = after === undefined ? undefined : createPodInfo(after);
+          const oldPod = before === undefined ? undefined : createPodInfo(before);
+          const newPod = after === undefined ? undefined : createPodInfo(after);
           // The event helps if a pod that matches the waiting pod's affinity was added or removed, or if a
           // pod was removed that conflicted with it by either side's anti-affinity.
-          if (is(required, now) !== is(required, old)) return true;
-          if (is(requiredAnti, old) && !is(requiredAnti, now)) return true;
-          return old !== undefined && now === undefined && is(old.affinities.requiredAnti, info);
+          if (matchesAny(required, newPod) !== matchesAny(required, oldPod)) return true;
+          if (matchesAny(requiredAnti, oldPod) && !matchesAny(requiredAnti, newPod)) return true;
+          return (
+            oldPod !== undefined && newPod === undefined && matchesAny(oldPod.affinities.requiredAnti, info)
+          );
         },
       },
       { on: ['TargetPod/UpdateLabel', 'Node/Add'] },
@@ -65,7 +67,7 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
   };
 }
 
-interface Counter {
+interface NamespaceLookup {
   readonly labelsOf: NamespaceLabels;
   namespaces(): string[];
 }
@@ -75,7 +77,7 @@ function countMatching(
   terms: readonly AffinityTerm[],
   topologyKey: string,
   snapshot: Snapshot,
-  counter: Counter,
+  lookup: NamespaceLookup,
 ): DomainCounts {
   const selectors = terms.map((term) => {
     const { namespaceSelector } = term;
@@ -84,7 +86,7 @@ function countMatching(
     const chosen =
       namespaceSelector === undefined
         ? []
-        : counter.namespaces().filter((namespace) => namespaceSelector.matches(counter.labelsOf(namespace)));
+        : lookup.namespaces().filter((namespace) => namespaceSelector.matches(lookup.labelsOf(namespace)));
     return { term, namespaces: new Set([...term.namespaces, ...chosen]) };
   });
   const texts = selectors.map(
@@ -110,7 +112,7 @@ function countMatching(
 }
 
 /** Pod counts in the domains of one topology key, plus simulated pods. */
-interface Watched {
+interface TopologyCounts {
   readonly topologyKey: string;
   in(value: string): number;
   readonly added: Map<string, number>;
@@ -119,22 +121,22 @@ interface Watched {
 }
 
 class AffinityFilter implements NodeFilter {
-  readonly #affinity: readonly Watched[];
-  readonly #antiAffinity: readonly Watched[];
-  readonly #existingAntiAffinity: readonly Watched[];
+  readonly #affinity: readonly TopologyCounts[];
+  readonly #antiAffinity: readonly TopologyCounts[];
+  readonly #existingAntiAffinity: readonly TopologyCounts[];
   /**
    * Whether the pod matches its own terms and no other pod does. Such a pod, the first
    * of its group, may run anywhere.
    */
-  readonly #isFirst: () => boolean;
+  readonly #isFirstOfGroup: () => boolean;
 
-  constructor(info: PodInfo, snapshot: Snapshot, counter: Counter) {
+  constructor(info: PodInfo, snapshot: Snapshot, lookup: NamespaceLookup) {
     const { required, requiredAnti } = info.affinities;
-    const { labelsOf } = counter;
+    const { labelsOf } = lookup;
     const keys = [...new Set(required.map(({ topologyKey }) => topologyKey))];
     const affinity = keys.map((topologyKey) => ({
       topologyKey,
-      counts: countMatching(required, topologyKey, snapshot, counter),
+      counts: countMatching(required, topologyKey, snapshot, lookup),
       added: new Map<string, number>(),
     }));
     const matchesAffinity = (other: PodInfo) => required.every((term) => termMatches(term, other, labelsOf));
@@ -144,7 +146,7 @@ class AffinityFilter implements NodeFilter {
       added,
       counts: matchesAffinity,
     }));
-    this.#isFirst = () =>
+    this.#isFirstOfGroup = () =>
       matchesAffinity(info) &&
       affinity.every(({ counts, added }) => {
         let pods = counts.pods;
@@ -152,7 +154,7 @@ class AffinityFilter implements NodeFilter {
         return pods === 0;
       });
     this.#antiAffinity = requiredAnti.map((term) => {
-      const counts = countMatching([term], term.topologyKey, snapshot, counter);
+      const counts = countMatching([term], term.topologyKey, snapshot, lookup);
       const matches = (other: PodInfo) => termMatches(term, other, labelsOf);
       return {
         topologyKey: term.topologyKey,
@@ -161,16 +163,17 @@ class AffinityFilter implements NodeFilter {
         counts: matches,
       };
     });
-    const existingAntiAffinity: Watched[] = [];
+    const existingAntiAffinity: TopologyCounts[] = [];
     for (const { term, domains } of snapshot.terms.held.requiredAnti.values()) {
       if (!termMatches(term, info, labelsOf)) continue;
-      const holds = (other: PodInfo) => other.affinities.requiredAnti.some(({ text }) => text === term.text);
+      const hasTerm = (other: PodInfo) =>
+        other.affinities.requiredAnti.some(({ text }) => text === term.text);
       const { topologyKey } = term;
       existingAntiAffinity.push({
         topologyKey,
         in: (value) => domains.get(value) ?? 0,
         added: new Map(),
-        counts: holds,
+        counts: hasTerm,
       });
     }
     this.#existingAntiAffinity = existingAntiAffinity;
@@ -183,20 +186,20 @@ class AffinityFilter implements NodeFilter {
   filter({ labels }: NodeInfo): Status | undefined {
     if (this.#affinity.length > 0) {
       let lacksMatch = false;
-      for (const watched of this.#affinity) {
-        const value = getField(labels, watched.topologyKey);
+      for (const topology of this.#affinity) {
+        const value = getField(labels, topology.topologyKey);
         if (value === undefined) return affinityMismatch;
-        if (podsInDomain(watched, value) <= 0) lacksMatch = true;
+        if (podsInDomain(topology, value) <= 0) lacksMatch = true;
       }
-      if (lacksMatch && !this.#isFirst()) return affinityMismatch;
+      if (lacksMatch && !this.#isFirstOfGroup()) return affinityMismatch;
     }
-    for (const watched of this.#antiAffinity) {
-      const value = getField(labels, watched.topologyKey);
-      if (value !== undefined && podsInDomain(watched, value) > 0) return antiAffinityConflict;
+    for (const topology of this.#antiAffinity) {
+      const value = getField(labels, topology.topologyKey);
+      if (value !== undefined && podsInDomain(topology, value) > 0) return antiAffinityConflict;
     }
-    for (const watched of this.#existingAntiAffinity) {
-      const value = getField(labels, watched.topologyKey);
-      if (value !== undefined && podsInDomain(watched, value) > 0) return existingPodConflict;
+    for (const topology of this.#existingAntiAffinity) {
+      const value = getField(labels, topology.topologyKey);
+      if (value !== undefined && podsInDomain(topology, value) > 0) return existingPodConflict;
     }
     return undefined;
   }
@@ -211,18 +214,18 @@ class AffinityFilter implements NodeFilter {
 
   #count(other: PodInfo, { labels }: NodeInfo, sign: 1 | -1): void {
     for (const list of [this.#affinity, this.#antiAffinity, this.#existingAntiAffinity]) {
-      for (const watched of list) {
-        const value = getField(labels, watched.topologyKey);
-        if (value === undefined || !watched.counts(other)) continue;
-        const sum = (watched.added.get(value) ?? 0) + sign;
-        if (sum === 0) watched.added.delete(value);
-        else watched.added.set(value, sum);
+      for (const topology of list) {
+        const value = getField(labels, topology.topologyKey);
+        if (value === undefined || !topology.counts(other)) continue;
+        const sum = (topology.added.get(value) ?? 0) + sign;
+        if (sum === 0) topology.added.delete(value);
+        else topology.added.set(value, sum);
       }
     }
   }
 }
 
-function podsInDomain({ in: counted, added }: Watched, value: string): number {
+function podsInDomain({ in: counted, added }: TopologyCounts, value: string): number {
   return counted(value) + (added.size === 0 ? 0 : (added.get(value) ?? 0));
 }
 
@@ -233,7 +236,7 @@ function podsInDomain({ in: counted, added }: Watched, value: string): number {
 function affinityScorer(
   info: PodInfo,
   snapshot: Snapshot,
-  counter: Counter,
+  lookup: NamespaceLookup,
   args: InterPodAffinityArgs,
 ): NodeScorer | undefined {
   const { preferred, preferredAnti } = info.affinities;
@@ -241,7 +244,7 @@ function affinityScorer(
   const parts: { topologyKey: string; weight: number; in: (value: string) => number }[] = [];
   const addOwnTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
-      const counts = countMatching([term], term.topologyKey, snapshot, counter);
+      const counts = countMatching([term], term.topologyKey, snapshot, lookup);
       if (counts.pods > 0)
         parts.push({
           topologyKey: term.topologyKey,
@@ -252,16 +255,16 @@ function affinityScorer(
   };
   addOwnTerms(preferred, 1);
   addOwnTerms(preferredAnti, -1);
-  const hasOwn = preferred.length + preferredAnti.length > 0;
+  const hasPreferredTerms = preferred.length + preferredAnti.length > 0;
   const { held } = snapshot.terms;
   const addExistingTerms = (kind: keyof typeof held, weightOf: (term: AffinityTerm) => number) => {
     for (const { term, domains } of held[kind].values()) {
       const weight = weightOf(term);
-      if (weight !== 0 && termMatches(term, info, counter.labelsOf))
+      if (weight !== 0 && termMatches(term, info, lookup.labelsOf))
         parts.push({ topologyKey: term.topologyKey, weight, in: (value) => domains.get(value) ?? 0 });
     }
   };
-  if (hasOwn || args.ignorePreferredTermsOfExistingPods !== true) {
+  if (hasPreferredTerms || args.ignorePreferredTermsOfExistingPods !== true) {
     addExistingTerms('required', () => hardWeight);
     addExistingTerms('preferred', ({ weight }) => weight);
     addExistingTerms('preferredAnti', ({ weight }) => -weight);
@@ -283,8 +286,8 @@ function affinityScorer(
         if (score < min) min = score;
         if (score > max) max = score;
       }
-      for (let at = 0; at < scores.length; at += 1)
-        scores[at] = max > min ? Math.trunc((100 * ((scores[at] ?? 0) - min)) / (max - min)) : 0;
+      for (let index = 0; index < scores.length; index += 1)
+        scores[index] = max > min ? Math.trunc((100 * ((scores[index] ?? 0) - min)) / (max - min)) : 0;
     },
   };
 }

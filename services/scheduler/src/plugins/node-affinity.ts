@@ -8,14 +8,14 @@ import {
   type PreferredSchedulingTerm,
 } from '@kubelab/api';
 import type { NodeFilter, Plugin } from '../framework/contract.js';
-import { nodesNamed } from '../framework/node-selector.js';
+import { requiredNodeNames } from '../framework/node-selector.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { normalizeToMax } from '../framework/score-nodes.js';
 import { unresolvable } from '../framework/status.js';
 
 const name = 'NodeAffinity';
 const nodeAffinityMismatch = unresolvable(name, "node(s) didn't match Pod's node affinity/selector");
-const notAdded = unresolvable(name, "node(s) didn't match scheduler-enforced node affinity");
+const addedAffinityMismatch = unresolvable(name, "node(s) didn't match scheduler-enforced node affinity");
 
 interface Preference {
   readonly weight: number;
@@ -36,24 +36,25 @@ const preferredOf = (pod: Pod) =>
  */
 export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {}): Plugin {
   const required = args.addedAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const added = required === undefined ? undefined : compileNodeTerms(required.nodeSelectorTerms);
+  const matchesAdded = required === undefined ? undefined : compileNodeTerms(required.nodeSelectorTerms);
   const addedPreferences = compilePreferences(
     args.addedAffinity?.preferredDuringSchedulingIgnoredDuringExecution,
   );
   const fits = (info: PodInfo, node: Node) =>
-    (added === undefined || added(node)) && (info.requiredNodes === undefined || info.requiredNodes(node));
+    (matchesAdded === undefined || matchesAdded(node)) &&
+    (info.requiredNodes === undefined || info.requiredNodes(node));
   return {
     name,
     preFilter: (info) => {
       const podTerms = info.requiredNodes;
-      if (podTerms === undefined && added === undefined) return undefined;
+      if (podTerms === undefined && matchesAdded === undefined) return undefined;
       const filter: NodeFilter = {
         filter: ({ node }) => {
-          if (added !== undefined && !added(node)) return notAdded;
+          if (matchesAdded !== undefined && !matchesAdded(node)) return addedAffinityMismatch;
           return podTerms !== undefined && !podTerms(node) ? nodeAffinityMismatch : undefined;
         },
       };
-      const nodes = nodesNamed(info.pod);
+      const nodes = requiredNodeNames(info.pod);
       if (nodes?.size === 0) return { refused: unresolvable(name, 'pod affinity terms conflict') };
       return nodes === undefined ? { filter } : { filter, nodes };
     },

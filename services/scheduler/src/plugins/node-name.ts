@@ -2,7 +2,7 @@ import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
 
 const name = 'NodeName';
-const other = unresolvable(name, "node(s) didn't match the requested node name");
+const nameMismatch = unresolvable(name, "node(s) didn't match the requested node name");
 
 /** Checks spec.nodeName. Only relevant for `kubelab why -f`, because pods with a node are never queued. */
 export function nodeName(): Plugin {
@@ -11,7 +11,7 @@ export function nodeName(): Plugin {
     preFilter: ({ pod }): PreFilterResult | undefined => {
       const wanted = pod.spec?.nodeName ?? '';
       if (wanted === '') return undefined;
-      return { filter: { filter: (node) => (node.name === wanted ? undefined : other) } };
+      return { filter: { filter: (node) => (node.name === wanted ? undefined : nameMismatch) } };
     },
     hints: [
       {

@@ -4,7 +4,7 @@ import { createPodInfo } from '../framework/pod-info.js';
 import { unschedulable } from '../framework/status.js';
 
 const name = 'NodePorts';
-const taken = unschedulable(name, "node(s) didn't have free ports for the requested pod ports");
+const portConflict = unschedulable(name, "node(s) didn't have free ports for the requested pod ports");
 
 /** Allows each combination of hostPort, protocol and address only once per node. */
 export function nodePorts(): Plugin {
@@ -13,7 +13,9 @@ export function nodePorts(): Plugin {
     preFilter: ({ hostPorts }): PreFilterResult | undefined => {
       if (hostPorts.length === 0) return undefined;
       return {
-        filter: { filter: (node) => (hostPortsConflict(hostPorts, node.hostPorts) ? taken : undefined) },
+        filter: {
+          filter: (node) => (hostPortsConflict(hostPorts, node.hostPorts) ? portConflict : undefined),
+        },
       };
     },
     hints: [

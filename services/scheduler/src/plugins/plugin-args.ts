@@ -1,5 +1,5 @@
 import type { NodeAffinity, NodeSelectorRequirement, NodeSelectorTerm } from '@kubelab/api';
-import type { Reader } from '../config/reader.js';
+import type { ConfigReader } from '../config/reader.js';
 import type { PreemptionArgs } from './default-preemption.js';
 import type { InterPodAffinityArgs } from './inter-pod-affinity.js';
 import type { ResourceWeight } from './resource-shares.js';
@@ -8,12 +8,12 @@ import type { TopologySpreadArgs } from './topology-spread.js';
 import type { VolumeBindingArgs } from './volume-binding.js';
 
 /** The value of pluginConfig[].args for a plugin. */
-export type Args = Reader | undefined;
+export type Args = ConfigReader | undefined;
 
 const typeFields = ['apiVersion', 'kind'] as const;
 const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const;
 
-function resourceWeights(reader: Reader): ResourceWeight[] {
+function resourceWeights(reader: ConfigReader): ResourceWeight[] {
   return reader.list().map((item) => ({
     name: item.allow('name', 'weight').field('name').string(),
     weight: item.field('weight').optional((weight) => weight.int(1, 100)) ?? 1,
@@ -30,11 +30,11 @@ export function resourcesFitArgs(args: Args): ResourcesFitArgs {
   };
 }
 
-function scoringStrategy(reader: Reader): ScoringStrategy {
+function scoringStrategy(reader: ConfigReader): ScoringStrategy {
   reader.allow('type', 'resources', 'requestedToCapacityRatio');
   const shape = reader.field('requestedToCapacityRatio').field('shape');
   const type = reader.field('type').oneOf(['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio']);
-  const points = shapeOf(shape);
+  const points = parseShape(shape);
   if (type === 'RequestedToCapacityRatio' && points === undefined) shape.fail('at least one point is needed');
   return {
     type,
@@ -43,12 +43,12 @@ function scoringStrategy(reader: Reader): ScoringStrategy {
   };
 }
 
-function shapeOf(shape: Reader): ScoringStrategy['shape'] {
+function parseShape(shape: ConfigReader): ScoringStrategy['shape'] {
   const points = shape.list().map((point) => ({
     utilization: point.field('utilization').int(0, 100),
     score: point.field('score').int(0, 10),
   }));
-  const sorted = points.every((point, at) => point.utilization > (points[at - 1]?.utilization ?? -1));
+  const sorted = points.every((point, index) => point.utilization > (points[index - 1]?.utilization ?? -1));
   if (!sorted) shape.fail('utilization values must be sorted in increasing order');
   return points.length === 0 ? undefined : points;
 }
@@ -79,8 +79,8 @@ export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAff
   };
 }
 
-function nodeSelectorTerm(reader: Reader): NodeSelectorTerm {
-  const requirements = (list: Reader) =>
+function nodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
+  const requirements = (list: ConfigReader) =>
     list.list().map(
       (entry): NodeSelectorRequirement => ({
         key: entry.field('key').string(),
@@ -140,5 +140,5 @@ export function volumeBindingArgs(args: Args): VolumeBindingArgs {
     ?.allow(...typeFields, 'bindTimeoutSeconds', 'shape')
     .field('bindTimeoutSeconds')
     .optional((field) => field.int(0, 86_400));
-  return { bindTimeoutSeconds: seconds, shape: args?.field('shape').optional(shapeOf) };
+  return { bindTimeoutSeconds: seconds, shape: args?.field('shape').optional(parseShape) };
 }

@@ -48,12 +48,12 @@ export function splitByBudget(
   budgets: readonly Budget[],
 ): { readonly violating: readonly PodInfo[]; readonly others: readonly PodInfo[] } {
   if (budgets.length === 0) return { violating: [], others: pods };
-  const open = budgets.map((budget) => ({ ...budget }));
+  const remainingBudgets = budgets.map((budget) => ({ ...budget }));
   const violating: PodInfo[] = [];
   const others: PodInfo[] = [];
   for (const info of pods) {
     let isViolated = false;
-    for (const budget of open) {
+    for (const budget of remainingBudgets) {
       if (budget.namespace !== info.namespace || budget.selector.isEmpty) continue;
       // A pod that the apiserver is already evicting must not count twice.
       if (!budget.selector.matches(info.labels) || Object.hasOwn(budget.disrupted, info.pod.metadata.name))
@@ -87,13 +87,13 @@ function earliestStartMs(victims: readonly PodInfo[]): number {
 }
 
 export function pickCandidate(candidates: readonly Candidate[]): Candidate | undefined {
-  let left = candidates;
+  let remaining = candidates;
   for (const criterion of criteria) {
-    if (left.length <= 1) break;
-    const values = left.map(criterion);
+    if (remaining.length <= 1) break;
+    const values = remaining.map(criterion);
     let lowest = Number.POSITIVE_INFINITY;
     for (const value of values) if (value < lowest) lowest = value;
-    left = left.filter((_candidate, at) => values[at] === lowest);
+    remaining = remaining.filter((_candidate, index) => values[index] === lowest);
   }
-  return left[0];
+  return remaining[0];
 }

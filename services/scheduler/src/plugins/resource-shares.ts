@@ -25,7 +25,7 @@ export interface Share {
 const pool: Share[] = [];
 const poolLists = new Map<number, Share[]>();
 
-function pooled(length: number): Share[] {
+function pooledShares(length: number): Share[] {
   let list = poolLists.get(length);
   if (list === undefined) {
     while (pool.length < length) pool.push({ capacity: 0, requested: 0, weight: 0 });
@@ -40,27 +40,27 @@ function pooled(length: number): Share[] {
  * for containers that have none, so that such pods do not all go to the same node. An extended resource
  * counts only if the pod requests it; otherwise its capacity is 0.
  */
-export function shares(
+export function resourceShares(
   info: PodInfo,
   node: NodeInfo,
   resources: readonly ResourceWeight[],
-  count: 'withDefaults' | 'asRequested',
+  mode: 'withDefaults' | 'asRequested',
 ): readonly Share[] {
-  const list = pooled(resources.length);
-  const podRequests = count === 'withDefaults' ? info.scoredRequests : info.requests;
-  for (let at = 0; at < resources.length; at += 1) {
-    const resource = resources[at];
-    const share = list[at];
+  const list = pooledShares(resources.length);
+  const podRequests = mode === 'withDefaults' ? info.scoredRequests : info.requests;
+  for (let index = 0; index < resources.length; index += 1) {
+    const resource = resources[index];
+    const share = list[index];
     if (resource === undefined || share === undefined) continue;
     share.weight = resource.weight;
     if (resource.name === 'cpu') {
       share.capacity = node.allocatableMilliCpu;
       share.requested =
-        (count === 'withDefaults' ? node.scoredMilliCpu : node.milliCpu) + podRequests.milliCpu;
+        (mode === 'withDefaults' ? node.scoredMilliCpu : node.milliCpu) + podRequests.milliCpu;
     } else if (resource.name === 'memory') {
       share.capacity = node.allocatableMemoryBytes;
       share.requested =
-        (count === 'withDefaults' ? node.scoredMemoryBytes : node.memoryBytes) + podRequests.memoryBytes;
+        (mode === 'withDefaults' ? node.scoredMemoryBytes : node.memoryBytes) + podRequests.memoryBytes;
     } else if (resource.name === 'ephemeral-storage') {
       share.capacity = node.allocatable.ephemeralBytes;
       share.requested = node.ephemeralBytes + podRequests.ephemeralBytes;

@@ -3,7 +3,7 @@ import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import type { NodeInfo } from '../framework/node-info.js';
 import { createPodInfo, type PodInfo } from '../framework/pod-info.js';
 import type { Status } from '../framework/status.js';
-import { defaultResources, type ResourceWeight, shares } from './resource-shares.js';
+import { defaultResources, type ResourceWeight, resourceShares } from './resource-shares.js';
 
 const name = 'NodeResourcesFit';
 
@@ -28,26 +28,26 @@ const statuses = new Map<string, Status>();
 const statusesMax = 1_000;
 
 /** Caches the common case of a single reason, which needs no combined key. */
-const single = new Map<string, Readonly<Record<'final' | 'open', Status>>>();
+const singleReasonStatuses = new Map<string, Readonly<Record<'final' | 'open', Status>>>();
 
-function refusal(reasons: readonly string[], isFinal: boolean): Status {
+function refusal(reasons: readonly string[], isUnresolvable: boolean): Status {
   const [only = ''] = reasons;
-  if (reasons.length > 1) return combined(reasons, isFinal);
-  let both = single.get(only);
+  if (reasons.length > 1) return cachedStatus(reasons, isUnresolvable);
+  let both = singleReasonStatuses.get(only);
   if (both === undefined) {
-    both = { final: combined(reasons, true), open: combined(reasons, false) };
-    if (single.size >= statusesMax) single.clear();
-    single.set(only, both);
+    both = { final: cachedStatus(reasons, true), open: cachedStatus(reasons, false) };
+    if (singleReasonStatuses.size >= statusesMax) singleReasonStatuses.clear();
+    singleReasonStatuses.set(only, both);
   }
-  return isFinal ? both.final : both.open;
+  return isUnresolvable ? both.final : both.open;
 }
 
-function combined(reasons: readonly string[], isFinal: boolean): Status {
-  const key = `${isFinal}|${reasons.join('|')}`;
+function cachedStatus(reasons: readonly string[], isUnresolvable: boolean): Status {
+  const key = `${isUnresolvable}|${reasons.join('|')}`;
   const known = statuses.get(key);
   if (known !== undefined) return known;
   if (statuses.size >= statusesMax) statuses.clear();
-  const status: Status = { code: isFinal ? 'unresolvable' : 'unschedulable', reasons, plugin: name };
+  const status: Status = { code: isUnresolvable ? 'unresolvable' : 'unschedulable', reasons, plugin: name };
   statuses.set(key, status);
   return status;
 }
@@ -56,7 +56,11 @@ function combined(reasons: readonly string[], isFinal: boolean): Status {
  * Returns which resources are insufficient. If the pod requests more than the whole node has, preemption
  * cannot help, so the status is `unresolvable`.
  */
-function check(wanted: Amounts, node: NodeInfo, ignored: (resource: string) => boolean): Status | undefined {
+function checkResources(
+  wanted: Amounts,
+  node: NodeInfo,
+  isIgnored: (resource: string) => boolean,
+): Status | undefined {
   const noPodSlot = node.podCount + 1 > node.podsMax;
   const noCpu = wanted.milliCpu > 0 && wanted.milliCpu > node.allocatableMilliCpu - node.milliCpu;
   const noMemory =
@@ -70,21 +74,21 @@ function check(wanted: Amounts, node: NodeInfo, ignored: (resource: string) => b
   }
   const { allocatable } = node;
   const reasons: string[] = [];
-  let isFinal = false;
+  let isUnresolvable = false;
   const addShortage = (resource: string, amount: number, all: number) => {
     reasons.push(`Insufficient ${resource}`);
-    isFinal ||= amount > all;
+    isUnresolvable ||= amount > all;
   };
   if (noPodSlot) reasons.push('Too many pods');
   if (noCpu) addShortage('cpu', wanted.milliCpu, allocatable.milliCpu);
   if (noMemory) addShortage('memory', wanted.memoryBytes, allocatable.memoryBytes);
   if (noDisk) addShortage('ephemeral-storage', wanted.ephemeralBytes, allocatable.ephemeralBytes);
   for (const [resource, amount] of wanted.scalars ?? []) {
-    if (amount === 0 || ignored(resource)) continue;
+    if (amount === 0 || isIgnored(resource)) continue;
     const all = allocatable.scalars?.get(resource) ?? 0;
     if (amount > all - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, all);
   }
-  return reasons.length === 0 ? undefined : refusal(reasons, isFinal);
+  return reasons.length === 0 ? undefined : refusal(reasons, isUnresolvable);
 }
 
 /**
@@ -94,18 +98,20 @@ function check(wanted: Amounts, node: NodeInfo, ignored: (resource: string) => b
 export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   const resources = new Set(args.ignoredResources ?? []);
   const groups = new Set(args.ignoredResourceGroups ?? []);
-  const ignored = (resource: string) =>
+  const isIgnored = (resource: string) =>
     resources.has(resource) || (groups.size > 0 && groups.has(resource.split('/', 1)[0] ?? ''));
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
   const scored = strategy.resources ?? defaultResources;
-  const rate = rater(strategy);
+  const scoreShares = createScorer(strategy);
   return {
     name,
     preFilter: ({ requests }): PreFilterResult => {
       if (requestsNothing(requests)) return { filter: { filter: checkPodCount } };
-      return { filter: { filter: (node) => check(requests, node, ignored) } };
+      return { filter: { filter: (node) => checkResources(requests, node, isIgnored) } };
     },
-    preScore: (info) => ({ score: (node) => rate(shares(info, node, scored, 'withDefaults')) }),
+    preScore: (info) => ({
+      score: (node) => scoreShares(resourceShares(info, node, scored, 'withDefaults')),
+    }),
     hints: [
       { on: ['AssignedPod/Delete'] },
       {
@@ -114,7 +120,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
           'pod' in event &&
           event.pod.before !== undefined &&
           event.pod.after !== undefined &&
-          frees(info, createPodInfo(event.pod.before), createPodInfo(event.pod.after)),
+          freesRequestedResource(info, createPodInfo(event.pod.before), createPodInfo(event.pod.after)),
       },
       { on: ['TargetPod/ScaleDown'] },
       {
@@ -123,7 +129,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
           if (!('node' in event) || event.node.after === undefined) return false;
           const { amounts, podsMax } = nodeAmounts(event.node.after);
           const isLargeEnough = (resource: string, amount: number) =>
-            ignored(resource) || amount <= amountOf(amounts, resource);
+            isIgnored(resource) || amount <= amountOf(amounts, resource);
           return (
             podsMax > 0 &&
             requests.milliCpu <= amounts.milliCpu &&
@@ -137,15 +143,15 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   };
 }
 
-const tooMany = refusal(['Too many pods'], false);
+const tooManyPods = refusal(['Too many pods'], false);
 const tooLittleCpu = refusal(['Insufficient cpu'], false);
 const cpuAboveCapacity = refusal(['Insufficient cpu'], true);
 
 function checkPodCount(node: NodeInfo): Status | undefined {
-  return node.podCount + 1 > node.podsMax ? tooMany : undefined;
+  return node.podCount + 1 > node.podsMax ? tooManyPods : undefined;
 }
 
-function frees({ requests }: PodInfo, before: PodInfo, after: PodInfo): boolean {
+function freesRequestedResource({ requests }: PodInfo, before: PodInfo, after: PodInfo): boolean {
   const names = ['cpu', 'memory', 'ephemeral-storage', ...(requests.scalars?.keys() ?? [])];
   return names.some(
     (resource) =>
@@ -154,10 +160,10 @@ function frees({ requests }: PodInfo, before: PodInfo, after: PodInfo): boolean 
   );
 }
 
-type Shares = ReturnType<typeof shares>;
+type Shares = ReturnType<typeof resourceShares>;
 
-function rater({ type, shape }: ScoringStrategy): (all: Shares) => number {
-  if (type === 'RequestedToCapacityRatio') return ratioRater(shape ?? []);
+function createScorer({ type, shape }: ScoringStrategy): (all: Shares) => number {
+  if (type === 'RequestedToCapacityRatio') return ratioScorer(shape ?? []);
   const least = type === 'LeastAllocated';
   return (all) => {
     let sum = 0;
@@ -174,13 +180,13 @@ function rater({ type, shape }: ScoringStrategy): (all: Shares) => number {
 }
 
 /** Interpolates linearly between the points of the shape. Scores of 0..10 become 0..100. */
-export function shapeLine(shape: Shape): (utilization: number) => number {
+export function shapeFunction(shape: Shape): (utilization: number) => number {
   const points = shape.map(({ utilization, score }) => ({ utilization, score: score * 10 }));
   const last = points.at(-1)?.score ?? 0;
   return (utilization: number): number => {
-    for (const [at, point] of points.entries()) {
+    for (const [index, point] of points.entries()) {
       if (utilization > point.utilization) continue;
-      const before = points[at - 1];
+      const before = points[index - 1];
       if (before === undefined) return point.score;
       const slope = (point.score - before.score) * (utilization - before.utilization);
       return before.score + Math.trunc(slope / (point.utilization - before.utilization));
@@ -189,15 +195,15 @@ export function shapeLine(shape: Shape): (utilization: number) => number {
   };
 }
 
-function ratioRater(shape: Shape): (all: Shares) => number {
-  const line = shapeLine(shape);
+function ratioScorer(shape: Shape): (all: Shares) => number {
+  const scoreAt = shapeFunction(shape);
   return (all) => {
     let sum = 0;
     let weights = 0;
     for (const { capacity, requested, weight } of all) {
       if (capacity === 0) continue;
       const utilization = requested > capacity ? 100 : Math.trunc((requested * 100) / capacity);
-      const score = line(utilization);
+      const score = scoreAt(utilization);
       if (score <= 0) continue;
       sum += score * weight;
       weights += weight;

@@ -38,9 +38,9 @@ export const systemDefaults: readonly DefaultConstraint[] = [
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
-export function ownConstraints(pod: Pod, when: string): SpreadConstraint[] {
+export function explicitConstraints(pod: Pod, action: string): SpreadConstraint[] {
   return (pod.spec?.topologySpreadConstraints ?? [])
-    .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when)
+    .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action)
     .map((constraint) => ({
       topologyKey: constraint.topologyKey,
       maxSkew: constraint.maxSkew,
@@ -60,12 +60,12 @@ export function ownConstraints(pod: Pod, when: string): SpreadConstraint[] {
 export function defaultConstraints(
   pod: Pod,
   defaults: readonly DefaultConstraint[],
-  when: string,
+  action: string,
   listers: Listers,
 ): SpreadConstraint[] {
-  const wanted = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when);
+  const wanted = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action);
   if (wanted.length === 0) return [];
-  const selector = ownersSelector(pod, listers);
+  const selector = defaultSelector(pod, listers);
   if (selector === undefined) return [];
   return wanted.map(({ topologyKey, maxSkew }) => ({
     topologyKey,
@@ -77,7 +77,7 @@ export function defaultConstraints(
   }));
 }
 
-function ownersSelector({ metadata }: Pod, listers: Listers): Selector | undefined {
+function defaultSelector({ metadata }: Pod, listers: Listers): Selector | undefined {
   const labels: Record<string, string> = {};
   for (const { spec } of listers.services.inNamespace(metadata.namespace)) {
     const selector = spec?.selector;
@@ -122,7 +122,7 @@ export function includesNode(constraint: SpreadConstraint, info: PodInfo, { node
 }
 
 /** Counts matching pods. Terminating pods do not count, and an empty selector matches nothing. */
-export function matchingPods(node: NodeInfo, namespace: string, selector: Selector): number {
+export function countMatchingPods(node: NodeInfo, namespace: string, selector: Selector): number {
   if (selector.isEmpty) return 0;
   let count = 0;
   for (const other of node.pods) {
@@ -159,6 +159,6 @@ export function spreadQuery(
     key,
     topologyKey: constraint.topologyKey,
     includes: (node) => hasAllKeys(node.labels, required) && includesNode(constraint, info, node),
-    count: (node) => matchingPods(node, info.namespace, selector),
+    count: (node) => countMatchingPods(node, info.namespace, selector),
   };
 }

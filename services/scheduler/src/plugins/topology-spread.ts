@@ -9,10 +9,10 @@ import { changesDomain } from '../queue/cluster-event.js';
 import {
   type DefaultConstraint,
   defaultConstraints,
+  explicitConstraints,
   hasAllKeys,
   hostname,
   includesNode,
-  ownConstraints,
   type SpreadConstraint,
   spreadQuery,
   systemDefaults,
@@ -34,10 +34,10 @@ export interface TopologySpreadArgs {
 export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handle, 'listers'>): Plugin {
   const isSystem = (args.defaultingType ?? 'System') === 'System';
   const defaults = isSystem ? systemDefaults : (args.defaultConstraints ?? []);
-  const constraintsOf = (pod: Pod, when: string) =>
+  const constraintsOf = (pod: Pod, action: string) =>
     (pod.spec?.topologySpreadConstraints ?? []).length > 0
-      ? ownConstraints(pod, when)
-      : defaultConstraints(pod, defaults, when, listers);
+      ? explicitConstraints(pod, action)
+      : defaultConstraints(pod, defaults, action, listers);
   return {
     name,
     preFilter: (info, snapshot) => {
@@ -153,14 +153,14 @@ class SpreadFilter implements NodeFilter {
 function spreadScorer(
   info: PodInfo,
   constraints: readonly SpreadConstraint[],
-  among: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly everyKey: boolean },
+  options: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly everyKey: boolean },
 ): NodeScorer {
-  const { nodes, snapshot, everyKey } = among;
+  const { nodes, snapshot, everyKey } = options;
   const required = everyKey ? constraints : [];
   const counted = everyKey ? nodes.filter(({ labels }) => hasAllKeys(labels, constraints)) : nodes;
   const soft = constraints.map((constraint) => {
     const isHost = constraint.topologyKey === hostname;
-    const size = isHost ? counted.length : countValues(counted, constraint.topologyKey);
+    const size = isHost ? counted.length : countDomains(counted, constraint.topologyKey);
     const counts = snapshot.count(spreadQuery(constraint, info, required));
     return { constraint, counts, weight: Math.log(size + 2) };
   });
@@ -180,24 +180,24 @@ function spreadScorer(
     normalize: (scores) => {
       let min = Number.POSITIVE_INFINITY;
       let max = 0;
-      for (let at = 0; at < scores.length; at += 1) {
-        const node = nodes[at];
+      for (let index = 0; index < scores.length; index += 1) {
+        const node = nodes[index];
         if (node === undefined || isIgnored(node)) continue;
-        const score = scores[at] ?? 0;
+        const score = scores[index] ?? 0;
         if (score < min) min = score;
         if (score > max) max = score;
       }
-      for (let at = 0; at < scores.length; at += 1) {
-        const node = nodes[at];
-        if (node === undefined || isIgnored(node)) scores[at] = 0;
-        else scores[at] = max === 0 ? 100 : Math.trunc((100 * (max + min - (scores[at] ?? 0))) / max);
+      for (let index = 0; index < scores.length; index += 1) {
+        const node = nodes[index];
+        if (node === undefined || isIgnored(node)) scores[index] = 0;
+        else scores[index] = max === 0 ? 100 : Math.trunc((100 * (max + min - (scores[index] ?? 0))) / max);
       }
     },
   };
 }
 
 /** Counts the domains of the nodes. Nodes without the label form one domain. */
-function countValues(nodes: readonly NodeInfo[], topologyKey: string): number {
+function countDomains(nodes: readonly NodeInfo[], topologyKey: string): number {
   const values = new Set<string>();
   for (const { labels } of nodes) values.add(getField(labels, topologyKey) ?? '');
   return values.size;

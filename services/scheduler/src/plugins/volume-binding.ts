@@ -9,26 +9,26 @@ import {
 import type { Handle, NodeFilter, Plugin } from '../framework/contract.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { failure, type Status, unresolvable } from '../framework/status.js';
-import { type Shape, shapeLine } from './resources-fit.js';
+import { type Shape, shapeFunction } from './resources-fit.js';
 import {
   canProvision,
   capacityFor,
   claimKey,
   claimsOf,
-  classOf,
   findVolume,
   hasCapacity,
   isBound,
-  isDelayed,
   ownClaimHint,
   selectedNodeAnnotation,
+  storageClassOf,
   volumeFitsNode,
+  waitsForFirstConsumer,
 } from './volume-claims.js';
 
 const name = 'VolumeBinding';
 const affinityConflict = unresolvable(name, "node(s) didn't match PersistentVolume's node affinity");
 const noVolume = unresolvable(name, "node(s) didn't find available persistent volumes to bind");
-const noRoom = unresolvable(name, 'node(s) did not have enough free storage');
+const notEnoughStorage = unresolvable(name, 'node(s) did not have enough free storage');
 const volumeGone = unresolvable(
   name,
   'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)',
@@ -42,7 +42,7 @@ export interface VolumeBindingArgs {
   readonly shape?: Shape;
 }
 
-const mostRoom: Shape = [
+const defaultShape: Shape = [
   { utilization: 0, score: 10 },
   { utilization: 100, score: 0 },
 ];
@@ -60,13 +60,13 @@ interface Plan {
  */
 export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
   const binder = new Binder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);
-  const line = shapeLine(args.shape ?? mostRoom);
+  const scoreAt = shapeFunction(args.shape ?? defaultShape);
   const preScore: Plugin['preScore'] = (info) => {
     const claims = info.claims.length === 0 ? [] : claimsOf(info.pod, handle.listers);
     if (typeof claims === 'string' || claims.every(isBound)) return undefined;
     return {
       score: ({ node }) => {
-        const scores = binder.utilizations(claims, node).map(line);
+        const scores = binder.utilizations(claims, node).map(scoreAt);
         return Math.round(scores.reduce((sum, score) => sum + score, 0) / (scores.length || 1));
       },
     };
@@ -79,7 +79,8 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
       const claims = claimsOf(info.pod, handle.listers);
       if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
       const unbound = claims.filter((claim) => !isBound(claim));
-      if (unbound.some((claim) => !isDelayed(claim, handle.listers))) return { refused: immediateUnbound };
+      if (unbound.some((claim) => !waitsForFirstConsumer(claim, handle.listers)))
+        return { refused: immediateUnbound };
       const filter: NodeFilter = {
         filter: ({ node }) => {
           const plan = binder.plan(claims, node);
@@ -117,8 +118,8 @@ class Binder {
   /**
    * Reservations: the claim for which each volume is reserved, and the node that was chosen for each claim.
    */
-  readonly #volumes = new Map<string, string>();
-  readonly #nodes = new Map<string, string>();
+  readonly #claimByVolume = new Map<string, string>();
+  readonly #nodeByClaim = new Map<string, string>();
 
   constructor(handle: Handle, timeoutMs: number) {
     this.#handle = handle;
@@ -150,8 +151,8 @@ class Binder {
     const uses =
       plan.bind.length > 0 ? plan.bind : plan.provision.map((claim) => ({ claim, volume: undefined }));
     for (const { claim, volume } of uses) {
-      const { wanted = 0, room = 0 } = classes.get(classOf(claim)) ?? {};
-      classes.set(classOf(claim), {
+      const { wanted = 0, room = 0 } = classes.get(storageClassOf(claim)) ?? {};
+      classes.set(storageClassOf(claim), {
         wanted: wanted + quantityValue(claim.spec?.resources?.requests?.storage),
         room: volume
           ? room + quantityValue(volume.spec?.capacity?.storage)
@@ -176,30 +177,31 @@ class Binder {
     const { listers } = this.#handle;
     const bind: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
     const provision: PersistentVolumeClaim[] = [];
-    const open: PersistentVolumeClaim[] = [];
+    const unassigned: PersistentVolumeClaim[] = [];
     for (const claim of claims) {
-      const chosen = this.#nodes.get(claimKey(claim)) ?? claim.metadata.annotations?.[selectedNodeAnnotation];
-      if (chosen === undefined) open.push(claim);
+      const chosen =
+        this.#nodeByClaim.get(claimKey(claim)) ?? claim.metadata.annotations?.[selectedNodeAnnotation];
+      if (chosen === undefined) unassigned.push(claim);
       else if (chosen !== node.metadata.name) return noVolume;
       else provision.push(claim);
     }
     // Start with the smallest claims, so that they get the smallest volumes.
     const sizeOf = (claim: PersistentVolumeClaim) => quantityValue(claim.spec?.resources?.requests?.storage);
-    for (const claim of open.sort((a, b) => sizeOf(a) - sizeOf(b))) {
-      const taken = (volume: string) => {
-        const promised = this.#volumes.get(volume);
+    for (const claim of unassigned.sort((a, b) => sizeOf(a) - sizeOf(b))) {
+      const isReserved = (volume: string) => {
+        const reservedFor = this.#claimByVolume.get(volume);
         return (
-          (promised !== undefined && promised !== claimKey(claim)) ||
+          (reservedFor !== undefined && reservedFor !== claimKey(claim)) ||
           bind.some((other) => other.volume.metadata.name === volume)
         );
       };
-      const volume = findVolume(claim, node, listers, taken);
+      const volume = findVolume(claim, node, listers, isReserved);
       if (volume === undefined) provision.push(claim);
       else bind.push({ claim, volume });
     }
     for (const claim of provision) {
-      if (!canProvision(listers.storageClasses.get(classOf(claim)), node)) return noVolume;
-      if (!hasCapacity(claim, node, listers)) return noRoom;
+      if (!canProvision(listers.storageClasses.get(storageClassOf(claim)), node)) return noVolume;
+      if (!hasCapacity(claim, node, listers)) return notEnoughStorage;
     }
     return { bind, provision };
   }
@@ -210,8 +212,8 @@ class Binder {
     const plan = this.plan(claims, node);
     if ('code' in plan) return plan;
     if (plan.bind.length + plan.provision.length > 0) this.#plans.set(info.uid, plan);
-    for (const { claim, volume } of plan.bind) this.#volumes.set(volume.metadata.name, claimKey(claim));
-    for (const claim of plan.provision) this.#nodes.set(claimKey(claim), node.metadata.name);
+    for (const { claim, volume } of plan.bind) this.#claimByVolume.set(volume.metadata.name, claimKey(claim));
+    for (const claim of plan.provision) this.#nodeByClaim.set(claimKey(claim), node.metadata.name);
     return undefined;
   }
 
@@ -219,8 +221,8 @@ class Binder {
     const plan = this.#plans.get(info.uid);
     if (plan === undefined) return;
     this.#plans.delete(info.uid);
-    for (const { volume } of plan.bind) this.#volumes.delete(volume.metadata.name);
-    for (const claim of plan.provision) this.#nodes.delete(claimKey(claim));
+    for (const { volume } of plan.bind) this.#claimByVolume.delete(volume.metadata.name);
+    for (const claim of plan.provision) this.#nodeByClaim.delete(claimKey(claim));
   }
 
   async bind(info: PodInfo, nodeName: string): Promise<Status | undefined> {
@@ -233,7 +235,7 @@ class Binder {
         if (claim.metadata.annotations?.[selectedNodeAnnotation] !== nodeName)
           await actions.selectNode(claim, nodeName);
       }
-      return await this.#untilBound(info, nodeName);
+      return await this.#waitUntilBound(info, nodeName);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       return failure(name, `binding volumes: ${error.message}`);
@@ -246,13 +248,13 @@ class Binder {
    * Checks the new volumes, because a provisioner may have made a volume that the selected node cannot reach.
    */
   #checkProvisioned(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
-    const distant = claims.find((claim) => this.#checkBound([claim], node) === affinityConflict);
-    if (distant === undefined) return undefined;
-    const mismatch = `pv "${distant.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
+    const inaccessible = claims.find((claim) => this.#checkBound([claim], node) === affinityConflict);
+    if (inaccessible === undefined) return undefined;
+    const mismatch = `pv "${inaccessible.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
     return failure(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);
   }
 
-  async #untilBound(info: PodInfo, nodeName: string): Promise<Status | undefined> {
+  async #waitUntilBound(info: PodInfo, nodeName: string): Promise<Status | undefined> {
     const { listers, now, sleep } = this.#handle;
     const deadlineMs = now() + this.#timeoutMs;
     const claimsWithSelectedNode = new Set<string>();

@@ -28,7 +28,7 @@ export const ownClaimHint: QueueingHint = {
   helps: ({ claims }, event) => 'object' in event && claims.includes(claimKey(event.object)),
 };
 
-export function classOf(claim: PersistentVolumeClaim): string {
+export function storageClassOf(claim: PersistentVolumeClaim): string {
   return claim.metadata.annotations?.[classAnnotation] ?? claim.spec?.storageClassName ?? '';
 }
 
@@ -53,10 +53,10 @@ export function claimsOf(pod: Pod, listers: Pick<Listers, 'claims'>): Persistent
       return `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${claim.spec?.volumeName ?? ''}"`;
     if (claim.metadata.deletionTimestamp !== undefined)
       return `persistentvolumeclaim "${name}" is being deleted`;
-    const isOwn = claim.metadata.ownerReferences?.some(
+    const isOwnedByPod = claim.metadata.ownerReferences?.some(
       ({ uid, controller }) => controller === true && uid === pod.metadata.uid,
     );
-    if (ephemeral && isOwn !== true)
+    if (ephemeral && isOwnedByPod !== true)
       return `PVC ${pod.metadata.namespace ?? ''}/${name} was not created for pod ${pod.metadata.namespace ?? ''}/${pod.metadata.name} (pod is not owner)`;
     found.push(claim);
   }
@@ -64,9 +64,9 @@ export function claimsOf(pod: Pod, listers: Pick<Listers, 'claims'>): Persistent
 }
 
 /** Returns whether the claim gets a volume only after its first pod has been scheduled. */
-export function isDelayed(claim: PersistentVolumeClaim, listers: VolumeListers): boolean {
+export function waitsForFirstConsumer(claim: PersistentVolumeClaim, listers: VolumeListers): boolean {
   if ((claim.spec?.volumeName ?? '') !== '') return false;
-  return listers.storageClasses.get(classOf(claim))?.volumeBindingMode === 'WaitForFirstConsumer';
+  return listers.storageClasses.get(storageClassOf(claim))?.volumeBindingMode === 'WaitForFirstConsumer';
 }
 
 /** Checks the volume's spec.nodeAffinity.required. */
@@ -77,13 +77,13 @@ export function volumeFitsNode({ spec }: PersistentVolume, node: Node): boolean 
 
 /**
  * Returns the smallest suitable volume for the claim on this node. A volume whose claimRef names the claim
- * has precedence. `taken` tells whether a volume is reserved for another claim.
+ * has precedence. `isReserved` tells whether a volume is reserved for another claim.
  */
 export function findVolume(
   claim: PersistentVolumeClaim,
   node: Node,
   listers: VolumeListers,
-  taken: (volume: string) => boolean,
+  isReserved: (volume: string) => boolean,
 ): PersistentVolume | undefined {
   const wanted = quantityValue(claim.spec?.resources?.requests?.storage);
   const modes = claim.spec?.accessModes ?? [];
@@ -92,8 +92,8 @@ export function findVolume(
   let smallestSize = Number.POSITIVE_INFINITY;
   for (const volume of listers.volumes.list()) {
     const { spec, metadata, status } = volume;
-    if (taken(metadata.name) || metadata.deletionTimestamp !== undefined) continue;
-    if ((metadata.annotations?.[classAnnotation] ?? spec?.storageClassName ?? '') !== classOf(claim))
+    if (isReserved(metadata.name) || metadata.deletionTimestamp !== undefined) continue;
+    if ((metadata.annotations?.[classAnnotation] ?? spec?.storageClassName ?? '') !== storageClassOf(claim))
       continue;
     if ((spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? '')) continue;
     if ((spec?.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem')) continue;
@@ -101,12 +101,12 @@ export function findVolume(
     if (size < wanted) continue;
     const { claimRef } = spec ?? {};
     if (claimRef !== undefined) {
-      const isOurs =
+      const isPreBound =
         claimRef.name === claim.metadata.name &&
         claimRef.namespace === claim.metadata.namespace &&
         (claimRef.uid === undefined || claimRef.uid === '' || claimRef.uid === claim.metadata.uid);
       // The volume binder gives the claim this volume, so no other one may stand in for it.
-      if (isOurs) return volumeFitsNode(volume, node) ? volume : undefined;
+      if (isPreBound) return volumeFitsNode(volume, node) ? volume : undefined;
       continue;
     }
     if (status?.phase !== 'Available' || size >= smallestSize || !volumeFitsNode(volume, node)) continue;
@@ -136,7 +136,7 @@ export function canProvision(storageClass: StorageClass | undefined, node: Node)
 
 /** Whether the node's storage has room for the claim. Drivers need not report that (KEP-1472). */
 export function hasCapacity(claim: PersistentVolumeClaim, node: Node, listers: Listers): boolean {
-  const driver = listers.storageClasses.get(classOf(claim))?.provisioner ?? '';
+  const driver = listers.storageClasses.get(storageClassOf(claim))?.provisioner ?? '';
   if (listers.csiDrivers.get(driver)?.spec.storageCapacity !== true) return true;
   return capacityFor(claim, node, listers) !== undefined;
 }
@@ -147,7 +147,7 @@ export function capacityFor(claim: PersistentVolumeClaim, node: Node, listers: L
     .list()
     .find(
       ({ storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology }) =>
-        storageClassName === classOf(claim) &&
+        storageClassName === storageClassOf(claim) &&
         quantityValue(maximumVolumeSize) >= wanted &&
         nodeTopology !== undefined &&
         compileSelector(nodeTopology).matches(node.metadata.labels),

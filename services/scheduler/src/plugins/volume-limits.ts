@@ -1,7 +1,7 @@
 import type { PersistentVolumeClaim } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unschedulable } from '../framework/status.js';
-import { classOf, ownClaimHint } from './volume-claims.js';
+import { ownClaimHint, storageClassOf } from './volume-claims.js';
 
 const name = 'NodeVolumeLimits';
 const exceeded = unschedulable(name, 'node(s) exceed max volume count');
@@ -15,7 +15,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
     if (claim === undefined) return undefined;
     const csi = listers.volumes.get(claim.spec?.volumeName ?? '')?.spec?.csi;
     if (csi !== undefined) return { driver: csi.driver, id: csi.volumeHandle };
-    const driver = listers.storageClasses.get(classOf(claim))?.provisioner;
+    const driver = listers.storageClasses.get(storageClassOf(claim))?.provisioner;
     if ((claim.spec?.volumeName ?? '') !== '' || driver === undefined) return undefined;
     return { driver, id: `${claim.metadata.namespace ?? ''}/${claim.metadata.name}` };
   };

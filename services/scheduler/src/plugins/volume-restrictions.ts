@@ -53,10 +53,10 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
         info.claims.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
       );
       if (exclusive.size === 0 && disks.length === 0) return undefined;
-      let users = 0;
+      let userCount = 0;
       for (const node of exclusive.size === 0 ? [] : snapshot.nodes)
-        for (const claim of exclusive) users += node.claims?.get(claim) ?? 0;
-      const uses = (other: PodInfo) => other.claims.filter((claim) => exclusive.has(claim)).length;
+        for (const claim of exclusive) userCount += node.claims?.get(claim) ?? 0;
+      const exclusiveUsesOf = (other: PodInfo) => other.claims.filter((claim) => exclusive.has(claim)).length;
       return {
         filter: {
           filter: (node) => {
@@ -65,13 +65,13 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
                 disks.some((mine) => mine.id === theirs.id && !(mine.readOnly && theirs.readOnly)),
               );
             if (disks.length > 0 && node.pods.some(conflict)) return diskTaken;
-            return users > 0 ? claimTaken : undefined;
+            return userCount > 0 ? claimTaken : undefined;
           },
           addPod: (added) => {
-            users += uses(added);
+            userCount += exclusiveUsesOf(added);
           },
           removePod: (removed) => {
-            users -= uses(removed);
+            userCount -= exclusiveUsesOf(removed);
           },
         },
       };
@@ -88,10 +88,12 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
 }
 
 /** Returns whether the deleted pod used a disk or claim that this pod needs. */
-function sharesVolume(info: PodInfo, gone: Pod | undefined): boolean {
-  if (gone === undefined) return false;
-  const disks = (gone.spec?.volumes ?? []).map(diskOf).filter((disk) => disk !== undefined);
-  const claims = claimNames(gone).map((claim) => `${gone.metadata.namespace ?? ''}/${claim.name}`);
+function sharesVolume(info: PodInfo, deletedPod: Pod | undefined): boolean {
+  if (deletedPod === undefined) return false;
+  const disks = (deletedPod.spec?.volumes ?? []).map(diskOf).filter((disk) => disk !== undefined);
+  const claims = claimNames(deletedPod).map(
+    (claim) => `${deletedPod.metadata.namespace ?? ''}/${claim.name}`,
+  );
   return (
     claims.some((claim) => info.claims.includes(claim)) ||
     disksOf(info).some(({ id }) => disks.some((disk) => disk.id === id))

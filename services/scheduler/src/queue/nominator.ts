@@ -1,7 +1,7 @@
 import type { Nominations } from '../framework/contract.js';
 import type { PodInfo } from '../framework/pod-info.js';
 
-const nobody: readonly PodInfo[] = [];
+const noPods: readonly PodInfo[] = [];
 
 /** Pods that are nominated to nodes from which other pods are being removed (status.nominatedNodeName). */
 export class Nominator implements Nominations {
@@ -14,7 +14,7 @@ export class Nominator implements Nominations {
 
   on(nodeName: string): readonly PodInfo[] {
     const pods = this.#byNode.get(nodeName);
-    return pods === undefined ? nobody : [...pods.values()];
+    return pods === undefined ? noPods : [...pods.values()];
   }
 
   nodeOf(key: string): string | undefined {

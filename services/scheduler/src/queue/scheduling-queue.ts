@@ -31,7 +31,7 @@ export interface QueueOptions {
   readonly gated: (info: PodInfo, status: Status) => void;
 }
 
-interface Waiting extends QueuedPod {
+interface WaitingPod extends QueuedPod {
   /** Monotonic time of the last attempt, from which the backoff counts. */
   readonly triedMs: number;
   /** The plugins that rejected it. */
@@ -65,11 +65,11 @@ interface InFlight {
  */
 export class SchedulingQueue {
   readonly #options: QueueOptions;
-  readonly #active: KeyedHeap<Waiting>;
-  readonly #backoff = new KeyedHeap<Waiting>((a, b) => this.#readyMs(a) - this.#readyMs(b));
+  readonly #active: KeyedHeap<WaitingPod>;
+  readonly #backoff = new KeyedHeap<WaitingPod>((a, b) => this.#backoffEndMs(a) - this.#backoffEndMs(b));
   /** The pods of `#backoff` that may be tried early. */
-  readonly #early: KeyedHeap<Waiting>;
-  readonly #unschedulable = new Map<string, Waiting>();
+  readonly #early: KeyedHeap<WaitingPod>;
+  readonly #unschedulable = new Map<string, WaitingPod>();
   readonly #byPlugin = new Map<string, Set<string>>();
   readonly #inFlight = new Map<string, InFlight>();
   #events: ClusterEvent[] = [];
@@ -81,13 +81,15 @@ export class SchedulingQueue {
 
   constructor(options: QueueOptions) {
     this.#options = options;
-    this.#active = new KeyedHeap<Waiting>(options.compare);
-    const readySecond = (waiting: Waiting) => Math.floor(this.#readyMs(waiting) / 1_000);
-    this.#early = new KeyedHeap<Waiting>((a, b) => readySecond(a) - readySecond(b) || options.compare(a, b));
+    this.#active = new KeyedHeap<WaitingPod>(options.compare);
+    const readySecond = (waiting: WaitingPod) => Math.floor(this.#backoffEndMs(waiting) / 1_000);
+    this.#early = new KeyedHeap<WaitingPod>(
+      (a, b) => readySecond(a) - readySecond(b) || options.compare(a, b),
+    );
   }
 
   start(): void {
-    this.#flushTimer = this.#options.world.timers.setInterval(() => this.#flush(), flushEveryMs);
+    this.#flushTimer = this.#options.world.timers.setInterval(() => this.#flushUnschedulable(), flushEveryMs);
   }
 
   get sizes(): QueueSizes {
@@ -122,9 +124,9 @@ export class SchedulingQueue {
     if (active !== undefined) this.#active.put(key, { ...active, info });
     const backoff = this.#backoff.get(key);
     if (backoff !== undefined) this.#backOff({ ...backoff, info });
-    const flight = this.#inFlight.get(key);
+    const inFlight = this.#inFlight.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
-    if (flight !== undefined && events.length > 0) this.#inFlight.set(key, { ...flight, from: -1 });
+    if (inFlight !== undefined && events.length > 0) this.#inFlight.set(key, { ...inFlight, from: -1 });
     const waiting = this.#unschedulable.get(key);
     if (waiting === undefined) return;
     const changed = { ...waiting, info };
@@ -141,7 +143,7 @@ export class SchedulingQueue {
 
   /** Requeues the pods that a cluster event may help. */
   event(event: ClusterEvent): void {
-    if (this.#inFlight.size > 0) this.#remember(event);
+    if (this.#inFlight.size > 0) this.#recordEvent(event);
     const keys = new Set<string>();
     for (const [plugin, refused] of this.#byPlugin) {
       for (const key of refused) {
@@ -211,14 +213,14 @@ export class SchedulingQueue {
    * after its backoff.
    */
   unschedulable(queued: QueuedPod, info: PodInfo, plugins: ReadonlySet<string>): void {
-    const flight = this.#inFlight.get(info.key);
+    const inFlight = this.#inFlight.get(info.key);
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
-    if (flight === undefined || flight.queued.info.uid !== info.uid) return;
-    const waiting: Waiting = { ...queued, info, triedMs: this.#nowMs, plugins };
-    const missed = flight.from < this.#eventsStart;
-    const eventsDuringAttempt = this.#events.slice(Math.max(0, flight.from - this.#eventsStart));
+    if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
+    const waiting: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
+    const missed = inFlight.from < this.#eventsStart;
+    const eventsDuringAttempt = this.#events.slice(Math.max(0, inFlight.from - this.#eventsStart));
     this.done(info);
-    this.#wait(waiting);
+    this.#addUnschedulable(waiting);
     if (plugins.size === 0 || missed || eventsDuringAttempt.some((event) => this.#helps(waiting, event)))
       this.#requeue(waiting);
   }
@@ -234,13 +236,13 @@ export class SchedulingQueue {
     return this.#options.world.clock.monotonicMs();
   }
 
-  #readyMs({ triedMs, attempts }: Waiting): number {
+  #backoffEndMs({ triedMs, attempts }: WaitingPod): number {
     const { backoffInitialMs, backoffMaxMs } = this.#options;
     if (attempts === 0) return triedMs;
     return triedMs + Math.min(backoffMaxMs, backoffInitialMs * 2 ** (attempts - 1));
   }
 
-  #helps({ info, plugins }: Waiting, event: ClusterEvent): boolean {
+  #helps({ info, plugins }: WaitingPod, event: ClusterEvent): boolean {
     const hints = this.#options.profileOf(info)?.hints;
     if (hints === undefined) return false;
     for (const plugin of plugins) {
@@ -250,15 +252,15 @@ export class SchedulingQueue {
   }
 
   /** Moves a pod from unschedulable to backoff or, if its backoff is over, to active. */
-  #requeue(waiting: Waiting): void {
+  #requeue(waiting: WaitingPod): void {
     this.#removeUnschedulable(waiting.info.key);
-    if (this.#readyMs(waiting) > this.#nowMs) this.#backOff(waiting);
+    if (this.#backoffEndMs(waiting) > this.#nowMs) this.#backOff(waiting);
     else this.#enqueue(waiting);
   }
 
-  #backOff(waiting: Waiting): void {
+  #backOff(waiting: WaitingPod): void {
     this.#backoff.put(waiting.info.key, waiting);
-    if (this.#backoff.peek() === waiting) this.#armBackoff();
+    if (this.#backoff.peek() === waiting) this.#setBackoffTimer();
     if (waiting.plugins.size === 0) return;
     this.#early.put(waiting.info.key, waiting);
     this.#wake?.();
@@ -269,12 +271,12 @@ export class SchedulingQueue {
     this.#early.remove(key);
   }
 
-  #enqueue(waiting: Waiting): void {
+  #enqueue(waiting: WaitingPod): void {
     const { info } = waiting;
     for (const plugin of this.#options.profileOf(info)?.preEnqueue ?? []) {
       const status = plugin.preEnqueue?.(info);
       if (status === undefined) continue;
-      this.#wait({ ...waiting, plugins: new Set([plugin.name]), isGated: true });
+      this.#addUnschedulable({ ...waiting, plugins: new Set([plugin.name]), isGated: true });
       this.#options.gated(info, status);
       return;
     }
@@ -282,7 +284,7 @@ export class SchedulingQueue {
     this.#wake?.();
   }
 
-  #wait(waiting: Waiting): void {
+  #addUnschedulable(waiting: WaitingPod): void {
     const { key } = waiting.info;
     this.#unschedulable.set(key, waiting);
     for (const plugin of waiting.plugins) {
@@ -302,36 +304,36 @@ export class SchedulingQueue {
     }
   }
 
-  #armBackoff(): void {
+  #setBackoffTimer(): void {
     this.#backoffTimer?.cancel();
     const next = this.#backoff.peek();
     if (next === undefined || this.#closed) return;
-    const delayMs = Math.max(0, this.#readyMs(next) - this.#nowMs);
-    this.#backoffTimer = this.#options.world.timers.setTimeout(() => this.#backoffOver(), delayMs);
+    const delayMs = Math.max(0, this.#backoffEndMs(next) - this.#nowMs);
+    this.#backoffTimer = this.#options.world.timers.setTimeout(() => this.#flushBackoff(), delayMs);
   }
 
-  #backoffOver(): void {
+  #flushBackoff(): void {
     for (let next = this.#backoff.peek(); next !== undefined; next = this.#backoff.peek()) {
-      if (this.#readyMs(next) > this.#nowMs) break;
+      if (this.#backoffEndMs(next) > this.#nowMs) break;
       this.#endBackoff(next.info.key);
       this.#enqueue(next);
     }
-    this.#armBackoff();
+    this.#setBackoffTimer();
   }
 
-  #flush(): void {
+  #flushUnschedulable(): void {
     for (const waiting of [...this.#unschedulable.values()]) {
       if (this.#nowMs - waiting.triedMs >= unschedulableMs) this.#requeue(waiting);
     }
   }
 
-  #remember(event: ClusterEvent): void {
+  #recordEvent(event: ClusterEvent): void {
     this.#events.push(event);
     if (this.#events.length % 1_000 !== 0) return;
     let oldest = this.#eventsStart + this.#events.length;
     for (const { from } of this.#inFlight.values()) if (from >= 0) oldest = Math.min(oldest, from);
-    const forced = this.#events.length - eventsMax;
-    this.#dropEvents(Math.max(oldest - this.#eventsStart, forced));
+    const excess = this.#events.length - eventsMax;
+    this.#dropEvents(Math.max(oldest - this.#eventsStart, excess));
   }
 
   #dropEvents(count: number): void {

@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../framework/node-info.js';
 import type { Decision } from '../framework/schedule-pod.js';
-import type { Scored } from '../framework/score-nodes.js';
-import type { Refused, Status } from '../framework/status.js';
+import type { NodeScores } from '../framework/score-nodes.js';
+import type { RejectedNode, Status } from '../framework/status.js';
 
 /** Limit of stored decisions. The oldest is dropped. */
 const decisionsMax = 1_000;
@@ -9,13 +9,13 @@ const decisionsMax = 1_000;
  * With up to this many nodes, the scores of all are stored. With more nodes, only the best ones are stored.
  */
 const scoredMax = 100;
-const scoredOfMany = 10;
+const scoredSampleSize = 10;
 /**
  * Limit of node names per reason. If more nodes were rejected, only a few names and
  * the number of others are stored.
  */
 const namedMax = 100;
-const namedOfMany = 10;
+const namedSampleSize = 10;
 
 /**
  * The result of one scheduling cycle. It contains only names, the plugins' texts and scores,
@@ -80,21 +80,22 @@ export function describeDecision(head: DecisionHead, decision: Decision): Decisi
         message: '',
         looked: decision.feasible.length + decision.refused.length,
         feasible: decision.feasible.length,
-        refused: refusals(decision.refused),
+        refused: groupRefusals(decision.refused),
         scores: bestScores(decision.feasible, decision.scored),
       };
     case 'unfit': {
-      const { refusals: ofNodes, refused } = decision.diagnosis;
-      const whole = refused === undefined ? [] : [{ ...wordsOf(refused), nodes: [], more: head.nodes }];
+      const { refusals: nodeRefusals, refused } = decision.diagnosis;
+      const preFilterRefusals =
+        refused === undefined ? [] : [{ ...describeStatus(refused), nodes: [], more: head.nodes }];
       return {
         ...head,
         outcome: 'unschedulable',
         node: undefined,
         nominatedNode: decision.nominatedNode === '' ? undefined : decision.nominatedNode,
         message: decision.message,
-        looked: ofNodes.length,
+        looked: nodeRefusals.length,
         feasible: 0,
-        refused: [...whole, ...refusals(ofNodes)],
+        refused: [...preFilterRefusals, ...groupRefusals(nodeRefusals)],
         scores: [],
       };
     }
@@ -125,18 +126,18 @@ export function describeGate(head: DecisionHead, status: Status): DecisionRecord
     message: status.reasons.join(', '),
     looked: 0,
     feasible: 0,
-    refused: [{ ...wordsOf(status), nodes: [], more: head.nodes }],
+    refused: [{ ...describeStatus(status), nodes: [], more: head.nodes }],
     scores: [],
   };
 }
 
-function wordsOf({ plugin, reasons, detail }: Status): { plugin: string; reasons: readonly string[] } {
+function describeStatus({ plugin, reasons, detail }: Status): { plugin: string; reasons: readonly string[] } {
   return { plugin, reasons: detail === undefined ? reasons : [`${reasons.join(', ')}: ${detail}`] };
 }
 
 /** Groups the rejected nodes by reason. */
-function refusals(refused: readonly Refused[]): Refusal[] {
-  const limit = refused.length <= namedMax ? namedMax : namedOfMany;
+function groupRefusals(refused: readonly RejectedNode[]): Refusal[] {
+  const limit = refused.length <= namedMax ? namedMax : namedSampleSize;
   const groups = new Map<Status, { nodes: string[]; more: number }>();
   let last: Status | undefined;
   let group = { nodes: [] as string[], more: 0 };
@@ -149,27 +150,27 @@ function refusals(refused: readonly Refused[]): Refusal[] {
     if (group.nodes.length < limit) group.nodes.push(node);
     else group.more += 1;
   }
-  return [...groups].map(([status, group]) => ({ ...wordsOf(status), ...group }));
+  return [...groups].map(([status, group]) => ({ ...describeStatus(status), ...group }));
 }
 
 /** Returns the nodes with the best scores, highest first. */
-function bestScores(nodes: readonly NodeInfo[], scored: Scored | undefined): NodeScore[] {
+function bestScores(nodes: readonly NodeInfo[], scored: NodeScores | undefined): NodeScore[] {
   if (scored === undefined) return [];
   const { totals, plugins } = scored;
-  const limit = nodes.length <= scoredMax ? scoredMax : scoredOfMany;
+  const limit = nodes.length <= scoredMax ? scoredMax : scoredSampleSize;
   const best: number[] = [];
-  for (let at = 0; at < nodes.length; at += 1) {
-    const total = totals[at] ?? 0;
+  for (let index = 0; index < nodes.length; index += 1) {
+    const total = totals[index] ?? 0;
     if (best.length === limit && total <= (totals[best[limit - 1] ?? 0] ?? 0)) continue;
-    let place = best.length;
-    while (place > 0 && (totals[best[place - 1] ?? 0] ?? 0) < total) place -= 1;
-    best.splice(place, 0, at);
+    let rank = best.length;
+    while (rank > 0 && (totals[best[rank - 1] ?? 0] ?? 0) < total) rank -= 1;
+    best.splice(rank, 0, index);
     if (best.length > limit) best.pop();
   }
-  return best.map((at) => ({
-    node: nodes[at]?.name ?? '',
-    total: totals[at] ?? 0,
-    plugins: plugins.map(({ name, weight, scores }) => ({ name, score: scores[at] ?? 0, weight })),
+  return best.map((index) => ({
+    node: nodes[index]?.name ?? '',
+    total: totals[index] ?? 0,
+    plugins: plugins.map(({ name, weight, scores }) => ({ name, score: scores[index] ?? 0, weight })),
   }));
 }
 

@@ -19,12 +19,12 @@ interface AnnotatedDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'me
 }
 
 /** Passes the decision that placed a pod to history-0, so that it outlasts this scheduler. */
-export function keepDecision(journal: Journal, uid: string, record: DecisionRecord): void {
+export function journalDecision(journal: Journal, uid: string, record: DecisionRecord): void {
   const chosen = record.scores.filter(({ node }) => node === record.node);
   const others = record.scores.filter(({ node }) => node !== record.node);
   const decision: DecisionRecord = {
     ...record,
-    refused: record.refused.slice(0, retainedReasonsMax).map(shortened),
+    refused: record.refused.slice(0, retainedReasonsMax).map(truncateRefusal),
     scores: [...chosen, ...others].slice(0, retainedNodesMax),
   };
   defer(journal, { uid, decision });
@@ -35,7 +35,7 @@ function defer(journal: Journal, line: object): void {
   journal.defer('decisions', () => JSON.stringify(line), retainedBytesMax);
 }
 
-function shortened({ nodes, more, ...rest }: Refusal): Refusal {
+function truncateRefusal({ nodes, more, ...rest }: Refusal): Refusal {
   return {
     ...rest,
     nodes: nodes.slice(0, retainedNodesMax),
@@ -46,7 +46,7 @@ function shortened({ nodes, more, ...rest }: Refusal): Refusal {
 /**
  * Decodes the annotation. Returns undefined if the text is invalid, because any client may write annotations.
  */
-export function annotatedDecision(pod: string, text: string | undefined): DecisionRecord | undefined {
+export function parseDecisionAnnotation(pod: string, text: string | undefined): DecisionRecord | undefined {
   if (text === undefined) return undefined;
   try {
     const recorded: AnnotatedDecision = JSON.parse(text);
@@ -71,10 +71,10 @@ export function annotatedDecision(pod: string, text: string | undefined): Decisi
       scores: recorded.scores.map(([node, total, ...points]) => ({
         node: String(node),
         total: Number(total),
-        plugins: recorded.plugins.map(([name, weight], at) => ({
+        plugins: recorded.plugins.map(([name, weight], index) => ({
           name: String(name),
           weight: Number(weight),
-          score: Number(points[at]),
+          score: Number(points[index]),
         })),
       })),
     };

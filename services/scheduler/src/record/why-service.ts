@@ -65,13 +65,13 @@ export function whyService(source: WhySource): WireService {
       },
       'debug.whatIf': ({ head }) => {
         requireLeader(head);
-        return toResponse(source.whatIf(podOf(propertiesOf(head).pod)));
+        return toResponse(source.whatIf(parsePod(propertiesOf(head).pod)));
       },
     },
   };
 }
 
-function podOf(value: unknown): Pod {
+function parsePod(value: unknown): Pod {
   if (!isKubeObject(value) || value.kind !== 'Pod')
     throw new WireError('invalidArgument', 'expected { pod: a Pod }');
   try {

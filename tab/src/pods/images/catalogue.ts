@@ -40,22 +40,22 @@ interface Entry extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'opt
   readonly version?: readonly [variable: string, latest: string];
 }
 
-const script = (scripts: Readonly<Record<string, Program>>): Entry => ({
+const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): Entry => ({
   entrypoint: ['node', 'server.mjs'],
   programs: { node: nodeWith(scripts) },
   memoryMi: 12,
 });
-const shell: Entry = { cmd: ['sh'], optionsTo: ['sh'] };
+const shellImage: Entry = { cmd: ['sh'], optionsTo: ['sh'] };
 const node: Entry = { entrypoint: ['node'], programs: { node: nodeWith({}) } };
 const pause: Entry = { entrypoint: ['pause'], programs: { pause: (task) => untilTerminated(task) } };
-const server = (name: string, program: Program): Entry => ({
+const serverImage = (name: string, program: Program): Entry => ({
   cmd: [name],
   optionsTo: [name],
   programs: { [name]: program },
   memoryMi: 4,
 });
 const nginxOn = (port: number): Entry => ({
-  ...server('nginx', nginx),
+  ...serverImage('nginx', nginx),
   files: nginxFiles(port),
   version: ['NGINX_VERSION', '1.29'],
 });
@@ -78,14 +78,14 @@ const curl: Entry = {
       runProgram(task, programNamed(task, args[0] ?? '') ? args : ['curl', ...args]),
   },
 };
-const logAgent = server('fluentd', openPort(24_224));
+const logAgent = serverImage('fluentd', openPort(24_224));
 
 const entries: ReadonlyMap<string, Entry> = new Map(
   Object.entries<Entry>({
-    'kubelab/app': script({ 'server.mjs': appServer }),
-    'kubelab/echo': script({ 'server.mjs': echoServer, 'get.mjs': echoGet }),
-    'kubelab/web': script({ 'server.mjs': webServer }),
-    'kubelab/webhook': script({ 'server.mjs': webhookServer }),
+    'kubelab/app': nodeScriptImage({ 'server.mjs': appServer }),
+    'kubelab/echo': nodeScriptImage({ 'server.mjs': echoServer, 'get.mjs': echoGet }),
+    'kubelab/web': nodeScriptImage({ 'server.mjs': webServer }),
+    'kubelab/webhook': nodeScriptImage({ 'server.mjs': webhookServer }),
     'kubelab/node': node,
     node,
     nginx: nginxOn(80),
@@ -97,27 +97,30 @@ const entries: ReadonlyMap<string, Entry> = new Map(
     'gcr.io/google-samples/kubernetes-bootcamp': bootcampImage,
     'gcr.io/k8s-minikube/kubernetes-bootcamp': bootcampImage,
     'jocatalin/kubernetes-bootcamp': bootcampImage,
-    'gcr.io/google-samples/hello-app': { ...server('hello-app', helloApp), version: ['APP_VERSION', '1.0'] },
-    'gcr.io/google-samples/node-hello': server('server', nodeHello),
+    'gcr.io/google-samples/hello-app': {
+      ...serverImage('hello-app', helloApp),
+      version: ['APP_VERSION', '1.0'],
+    },
+    'gcr.io/google-samples/node-hello': serverImage('server', nodeHello),
     'registry.k8s.io/e2e-test-images/agnhost': { entrypoint: ['agnhost'], programs: { agnhost } },
-    'registry.k8s.io/e2e-test-images/jessie-dnsutils': shell,
-    'registry.k8s.io/echoserver': server('server', requestEcho(8080)),
-    'registry.k8s.io/hpa-example': server('apache2-foreground', busyServer),
-    'registry.k8s.io/liveness': server('server', failingServer),
-    'registry.k8s.io/serve_hostname': server('serve_hostname', hostnameServer),
-    'registry.k8s.io/busybox': shell,
-    'kicbase/echo-server': server('server', requestEcho(8080)),
-    'traefik/whoami': server('server', requestEcho(80)),
-    'nginxdemos/hello': { ...server('server', requestEcho(80)), tags: /^(latest|plain-text|0\.\d)$/ },
+    'registry.k8s.io/e2e-test-images/jessie-dnsutils': shellImage,
+    'registry.k8s.io/echoserver': serverImage('server', requestEcho(8080)),
+    'registry.k8s.io/hpa-example': serverImage('apache2-foreground', busyServer),
+    'registry.k8s.io/liveness': serverImage('server', failingServer),
+    'registry.k8s.io/serve_hostname': serverImage('serve_hostname', hostnameServer),
+    'registry.k8s.io/busybox': shellImage,
+    'kicbase/echo-server': serverImage('server', requestEcho(8080)),
+    'traefik/whoami': serverImage('server', requestEcho(80)),
+    'nginxdemos/hello': { ...serverImage('server', requestEcho(80)), tags: /^(latest|plain-text|0\.\d)$/ },
     'hello-world': { cmd: ['echo', 'Hello from Docker!'] },
-    mysql: server('mysqld', mysqld),
-    mariadb: server('mysqld', mysqld),
-    mongo: server('mongod', openPort(27_017)),
-    memcached: server('memcached', openPort(11_211)),
+    mysql: serverImage('mysqld', mysqld),
+    mariadb: serverImage('mysqld', mysqld),
+    mongo: serverImage('mongod', openPort(27_017)),
+    memcached: serverImage('memcached', openPort(11_211)),
     fluentd: logAgent,
     'quay.io/fluentd_elasticsearch/fluentd': logAgent,
-    perl: { ...shell, programs: { perl } },
-    python: { ...shell, programs: { python, python3: python } },
+    perl: { ...shellImage, programs: { perl } },
+    python: { ...shellImage, programs: { python, python3: python } },
     httpd: {
       cmd: ['httpd-foreground'],
       programs: { 'httpd-foreground': apache },
@@ -137,18 +140,18 @@ const entries: ReadonlyMap<string, Entry> = new Map(
       programs: { postgres, pg_isready: pgIsReady },
       memoryMi: 24,
     },
-    busybox: { ...shell, programs: { httpd: busyboxHttpd } },
-    alpine: shell,
-    debian: shell,
-    ubuntu: shell,
-    bash: shell,
-    centos: shell,
-    'radial/busyboxplus': { ...shell, tags: /^(curl|latest)$/ },
+    busybox: { ...shellImage, programs: { httpd: busyboxHttpd } },
+    alpine: shellImage,
+    debian: shellImage,
+    ubuntu: shellImage,
+    bash: shellImage,
+    centos: shellImage,
+    'radial/busyboxplus': { ...shellImage, tags: /^(curl|latest)$/ },
     'alpine/curl': curl,
-    'nicolaka/netshoot': shell,
+    'nicolaka/netshoot': shellImage,
     'curlimages/curl': { ...curl, user: '100' },
     'hashicorp/http-echo': { entrypoint: ['http-echo'], programs: { 'http-echo': httpEcho }, user: '65532' },
-    'polinux/stress': { ...shell, programs: { stress } },
+    'polinux/stress': { ...shellImage, programs: { stress } },
     pause,
     'registry.k8s.io/pause': { ...pause, user: '65535' },
   }),

@@ -11,7 +11,7 @@ import { listen, untilTerminated } from './serve.js';
 const redisPort = 6379;
 const postgresPort = 5432;
 const postgresStartMs = 2_000;
-const connectMs = 3_000;
+const connectTimeoutMs = 3_000;
 
 function redisReply(
   values: Map<string, string>,
@@ -72,7 +72,7 @@ async function connect(
 ): Promise<{ readonly address: string; readonly server: Server | undefined }> {
   const target = { host: options.text('h') ?? '127.0.0.1', port: options.number('p', portDefault) };
   const server = await task.system.client
-    .connect(target, { timeoutMs: connectMs, signal: task.signal })
+    .connect(target, { timeoutMs: connectTimeoutMs, signal: task.signal })
     .catch(asFailure);
   return {
     address: `${target.host}:${target.port}`,

@@ -9,8 +9,8 @@ import { listen, mebibyte, requestedFile, untilTerminated, withoutQuery } from '
 
 /** The servers still respond for this time after SIGTERM. */
 const drainMs = 1_000;
-const upstreamMs = 1_000;
-const getMs = 10_000;
+const upstreamTimeoutMs = 1_000;
+const getTimeoutMs = 10_000;
 const contentTypes = new Map([
   ['html', 'text/html'],
   ['css', 'text/css'],
@@ -19,7 +19,7 @@ const contentTypes = new Map([
 ]);
 
 const portOf = ({ env }: Task) => Number(env.get('PORT') ?? '8080');
-const text = (status: number, line: string): HttpResponse => ({ status, body: `${line}\n` });
+const textResponse = (status: number, line: string): HttpResponse => ({ status, body: `${line}\n` });
 
 /** Returns a `node` that knows only the scripts of its image. */
 export function nodeWith(scripts: Readonly<Record<string, Program>>): Program {
@@ -37,10 +37,10 @@ export const echoServer: Program = (task) => {
   const self = { pod: env.get('POD_NAME'), node: env.get('NODE_NAME'), address: env.get('POD_IP'), pid: 1 };
   listen(task, portOf(task), {
     http: ({ method, path, headers }) => {
-      if (path === '/healthz') return text(200, 'ok');
+      if (path === '/healthz') return textResponse(200, 'ok');
       task.stdout(`${method} ${path}\n`);
       return {
-        ...text(200, JSON.stringify({ ...self, method, path, headers })),
+        ...textResponse(200, JSON.stringify({ ...self, method, path, headers })),
         headers: { 'content-type': 'application/json' },
       };
     },
@@ -50,7 +50,7 @@ export const echoServer: Program = (task) => {
 };
 
 export const echoGet: Program = async (task, [url]) => {
-  const response = await fetchUrl(task, { url, timeoutMs: getMs, agent: 'node' });
+  const response = await fetchUrl(task, { url, timeoutMs: getTimeoutMs, agent: 'node' });
   if (response instanceof ConnectError) {
     task.stderr(`${nodeErrorText(response, 'The operation was aborted due to timeout')}\n`);
     return 1;
@@ -65,7 +65,7 @@ export const webServer: Program = (task, [root = task.env.get('WEB_ROOT') ?? '.'
       const body = requestedFile(task, root, request);
       const type = contentTypes.get(withoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '');
       return body === undefined
-        ? text(404, 'not found')
+        ? textResponse(404, 'not found')
         : { status: 200, body, headers: { 'content-type': type ?? 'application/octet-stream' } };
     },
   });
@@ -78,12 +78,12 @@ export const appServer: Program = (task) => {
     task.stderr(`fatal: ${problem}\n`);
     return 1;
   }
-  const amount = (name: string) => Math.max(0, Number(task.env.get(name)) || 0);
+  const envNumber = (name: string) => Math.max(0, Number(task.env.get(name)) || 0);
   task.stdout('starting\n');
-  containerOf(task).allocate(amount('MEMORY_MB') * mebibyte);
+  containerOf(task).allocate(envNumber('MEMORY_MB') * mebibyte);
   const terminated = untilTerminated(task, drainMs);
-  const served = sleep(task, amount('STARTUP_SECONDS') * 1000).then(() => {
-    listen(task, portOf(task), { http: (request) => appPage(task, request) });
+  const served = sleep(task, envNumber('STARTUP_SECONDS') * 1000).then(() => {
+    listen(task, portOf(task), { http: (request) => handleAppRequest(task, request) });
     task.stdout(`listening on port ${portOf(task)}\n`);
     return terminated;
   });
@@ -103,19 +103,19 @@ function startProblem(task: Task): string | undefined {
   return url && !(url.startsWith('http://') && parseUrl(url)) ? 'UPSTREAM is no http:// URL' : undefined;
 }
 
-async function appPage(task: Task, request: HttpRequest): Promise<HttpResponse> {
+async function handleAppRequest(task: Task, request: HttpRequest): Promise<HttpResponse> {
   const path = withoutQuery(request);
-  if (path === '/healthz') return text(200, 'ok');
-  if (path !== '/' && path !== '/ready') return text(404, 'not found');
-  const page = text(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
+  if (path === '/healthz') return textResponse(200, 'ok');
+  if (path !== '/' && path !== '/ready') return textResponse(404, 'not found');
+  const page = textResponse(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
   const url = task.env.get('UPSTREAM');
-  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamMs, agent: 'node' }) : page;
+  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, agent: 'node' }) : page;
   if (!(response instanceof ConnectError) && response.status === 200) return page;
   const failure =
     response instanceof ConnectError
       ? nodeErrorText(response, 'no answer within 1 s')
       : `status ${response.status}`;
-  const error = text(503, `GET ${url} failed: ${failure}`);
+  const error = textResponse(503, `GET ${url} failed: ${failure}`);
   task.stdout(error.body);
   return error;
 }

@@ -50,32 +50,34 @@ export function readConfig(task: Task, path: string, paths: string[]): Directive
   const invalid = (text: string) => new ProgramError(`[emerg] ${text} in ${path}`);
   if (paths.push(path) > filesMax) throw invalid(`more than ${filesMax} files are included`);
   const top: Directive[] = [];
-  const open = [top];
+  const openBlocks = [top];
   const words: string[] = [];
-  const finish = (sign: string) => {
+  const endDirective = (delimiter: string) => {
     const [name, ...args] = words.splice(0);
-    if (sign === '}' && name === undefined && open.pop() !== top) return;
-    if (sign === '}' || name === undefined || open.length > depthMax) throw invalid(`unexpected "${sign}"`);
+    if (delimiter === '}' && name === undefined && openBlocks.pop() !== top) return;
+    if (delimiter === '}' || name === undefined || openBlocks.length > depthMax)
+      throw invalid(`unexpected "${delimiter}"`);
     const directive: Directive = { name, args, block: [] };
     const added =
       name === 'include'
-        ? included(task, args[0]).flatMap((file) => readConfig(task, file, paths))
+        ? resolveInclude(task, args[0]).flatMap((file) => readConfig(task, file, paths))
         : [directive];
-    for (const item of added) open.at(-1)?.push(item);
-    if (sign === '{') open.push(directive.block);
+    for (const item of added) openBlocks.at(-1)?.push(item);
+    if (delimiter === '{') openBlocks.push(directive.block);
   };
   for (const token of readFile(task, path).match(
     /#.*|"(?:\\.|[^"\\])*"|'[^']*'|[{};]|(?:\$\{\w+\}|[^\s{};])+/g,
   ) ?? [])
-    if (/^[{};]$/.test(token)) finish(token);
+    if (/^[{};]$/.test(token)) endDirective(token);
     else if (!token.startsWith('#'))
       words.push(token.replace(/^(["'])(.*)\1$/s, '$2').replaceAll('\\"', '"'));
-  if (words.length > 0 || open.length > 1) throw invalid('unexpected end of file, expecting ";" or "}"');
+  if (words.length > 0 || openBlocks.length > 1)
+    throw invalid('unexpected end of file, expecting ";" or "}"');
   return top;
 }
 
 /** The real image has further files to include, such as fastcgi_params. So a missing one is no error. */
-function included(task: Task, name = ''): string[] {
+function resolveInclude(task: Task, name = ''): string[] {
   const path = name.startsWith('/') ? name : `/etc/nginx/${name}`;
   return task.system.files.exists(path) ? [path] : matchingPaths(task, path);
 }

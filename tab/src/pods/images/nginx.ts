@@ -10,7 +10,7 @@ import { type Directive, mainFile, named, readConfig } from './nginx-config.js';
 import { listen, requestedFile, untilTerminated, withoutQuery } from './serve.js';
 import { errorPage, logged } from './web-servers.js';
 
-const upstreamMs = 5_000;
+const upstreamTimeoutMs = 5_000;
 const accessLogLengthMax = 65_536;
 
 export const nginx: Program = (task, args) => {
@@ -62,12 +62,12 @@ function locationOf(block: readonly Directive[], path: string): Directive | unde
   const all = named(block, 'location');
   const prefixOf = ({ args }: Directive) => args.at(-1) ?? '';
   const [longest] = all
-    .filter((given) => !/^[=~]/.test(given.args[0] ?? '') && path.startsWith(prefixOf(given)))
+    .filter((entry) => !/^[=~]/.test(entry.args[0] ?? '') && path.startsWith(prefixOf(entry)))
     .sort((a, b) => prefixOf(b).length - prefixOf(a).length);
-  const matches = ({ args: [sign = '', source] }: Directive) =>
-    sign.startsWith('~') &&
+  const matches = ({ args: [modifier = '', source] }: Directive) =>
+    modifier.startsWith('~') &&
     longest?.args[0] !== '^~' &&
-    compileRe2(`${sign === '~*' ? '(?i)' : ''}${source}`).test(path);
+    compileRe2(`${modifier === '~*' ? '(?i)' : ''}${source}`).test(path);
   return all.find(({ args }) => args.join('') === `=${path}`) ?? all.find(matches) ?? longest;
 }
 
@@ -78,13 +78,13 @@ async function respond(
 ): Promise<HttpResponse> {
   const [host = ''] = (request.headers.host ?? '').split(':');
   const uri = withoutQuery(request);
-  const servers = named(http, 'server').filter((given) => portsOf(given).includes(port));
-  const having = (directive: string, word: string) =>
+  const servers = named(http, 'server').filter((entry) => portsOf(entry).includes(port));
+  const findServer = (directive: string, word: string) =>
     servers.find(({ block }) => named(block, directive).some(({ args }) => args.includes(word)));
   const { block = [] } =
-    having('server_name', host) ?? having('listen', 'default_server') ?? servers[0] ?? {};
+    findServer('server_name', host) ?? findServer('listen', 'default_server') ?? servers[0] ?? {};
   const location = locationOf(block, uri);
-  const facts = {
+  const builtinVariables = {
     host,
     uri,
     hostname: task.env.get('HOSTNAME'),
@@ -92,17 +92,17 @@ async function respond(
     remote_addr: request.client,
     server_addr: task.system.client.ip,
   };
-  const variables = new Map(Object.entries(facts));
-  const expanded = (text: string) =>
+  const variables = new Map(Object.entries(builtinVariables));
+  const expand = (text: string) =>
     text
       .replace(/\\([nrt\\])/g, (_all, code: string) => controlCharacters.get(code) ?? code)
       .replace(/\$\{?(\w+)\}?/g, (all, key: string) => variables.get(key) ?? all);
   // The innermost directive comes first.
-  const scope = [...(location?.block ?? []), ...block, ...http].map((given) => ({
-    ...given,
-    args: given.args.map(expanded),
+  const scope = [...(location?.block ?? []), ...block, ...http].map((entry) => ({
+    ...entry,
+    args: entry.args.map(expand),
   }));
-  const page = await content(task, scope, request, uri.slice(location?.args.at(-1)?.length));
+  const page = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
   const added = Object.fromEntries(named(scope, 'add_header').map(({ args }) => args));
   const headers = { 'Content-Type': 'text/html', ...page.headers, Server: name, ...added };
   return logged({ ...task, stdout: accessLog(task, named(scope, 'access_log')[0]?.args[0]) }, request, {
@@ -122,7 +122,7 @@ function accessLog({ system: { files }, stdout }: Task, path = '/var/log/nginx/a
 }
 
 /** `rest` is the path after the location's prefix. */
-async function content(
+async function buildResponse(
   task: Task,
   scope: readonly Directive[],
   request: HttpRequest,
@@ -141,7 +141,7 @@ async function content(
       url,
       method,
       body,
-      timeoutMs: upstreamMs,
+      timeoutMs: upstreamTimeoutMs,
       agent: headers['user-agent'] ?? '',
     });
     return response instanceof ConnectError

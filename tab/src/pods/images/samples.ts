@@ -11,12 +11,12 @@ const healthyMs = 10_000;
 const calculationCpuMs = 40;
 const digitsMax = 10_000;
 
-type Page = (task: Task, request: HttpRequest) => string;
+type RenderPage = (task: Task, request: HttpRequest) => string;
 
 const hostOf = ({ env }: Task) => env.get('HOSTNAME') ?? '';
 
-const serving =
-  (port: number, page: Page): Program =>
+const httpProgram =
+  (port: number, page: RenderPage): Program =>
   (task) => {
     listen(task, port, {
       http: (request) => logged(task, request, { status: 200, body: page(task, request) }),
@@ -25,20 +25,20 @@ const serving =
     return untilTerminated(task);
   };
 
-export const bootcamp = serving(
+export const bootcamp = httpProgram(
   8080,
   (task) => `Hello Kubernetes bootcamp! | Running on: ${hostOf(task)} | v=${task.env.get('APP_VERSION')}\n`,
 );
 
 export const helloApp: Program = (task, args) => {
   const page = () => `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostOf(task)}\n`;
-  return serving(Number(task.env.get('PORT') ?? 8080), page)(task, args);
+  return httpProgram(Number(task.env.get('PORT') ?? 8080), page)(task, args);
 };
 
-export const nodeHello = serving(8080, () => 'Hello Kubernetes!');
+export const nodeHello = httpProgram(8080, () => 'Hello Kubernetes!');
 
 export const requestEcho = (port: number): Program =>
-  serving(port, (task, { client, method, path, headers, body = '' }) =>
+  httpProgram(port, (task, { client, method, path, headers, body = '' }) =>
     [
       `Hostname: ${hostOf(task)}\nIP: ${task.system.client.ip}\nclient_address=${client}\n\n${method} ${path} HTTP/1.1`,
       ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`),
@@ -46,7 +46,7 @@ export const requestEcho = (port: number): Program =>
     ].join('\n'),
   );
 
-export const busyServer = serving(80, (task) => {
+export const busyServer = httpProgram(80, (task) => {
   containerOf(task).work(calculationCpuMs);
   return 'OK!';
 });
@@ -61,9 +61,9 @@ export const failingServer: Program = (task) => {
   return untilTerminated(task);
 };
 
-export const hostnameServer = serving(9376, hostOf);
+export const hostnameServer = httpProgram(9376, hostOf);
 
-const netexecPage: Page = (task, request) =>
+const netexecPage: RenderPage = (task, request) =>
   new Map([
     ['/hostname', hostOf(task)],
     ['/clientip', request.client],
@@ -72,8 +72,8 @@ const netexecPage: Page = (task, request) =>
 
 export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   const options = new Options(args, 'port|http-port=');
-  if (mode === 'netexec') return serving(options.number('port', 8080), netexecPage)(task, []);
-  if (mode === 'serve-hostname') return serving(options.number('port', 9376), hostOf)(task, []);
+  if (mode === 'netexec') return httpProgram(options.number('port', 8080), netexecPage)(task, []);
+  if (mode === 'serve-hostname') return httpProgram(options.number('port', 9376), hostOf)(task, []);
   if (mode === 'liveness') return failingServer(task, []);
   if (mode === 'pause') return untilTerminated(task);
   throw new ProgramError('the simulated program supports only netexec, serve-hostname, liveness and pause');

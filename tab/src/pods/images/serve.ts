@@ -17,9 +17,9 @@ export function listen(task: Task, port: number, server: Server): () => void {
   const close = containerOf(task).listen(port, server);
   if (close === undefined)
     throw new ProgramError(`bind() to 0.0.0.0:${port} failed (98: Address already in use)`);
-  const forget = onAbort(task.signal, close);
+  const removeAbortListener = onAbort(task.signal, close);
   return () => {
-    forget();
+    removeAbortListener();
     close();
   };
 }

@@ -1,5 +1,5 @@
 import type { Program } from '../system/contract.js';
-import { numberOf, Options } from '../system/options.js';
+import { Options, parseNumber } from '../system/options.js';
 import { containerOf, sleep } from '../system/task.js';
 
 const secondMs = 1_000;
@@ -11,9 +11,9 @@ export const stress: Program = async (task, args) => {
   const count = (name: string) => Math.max(0, options.number(name, 0));
   const [, amount, unit = 'B'] =
     /^(\d+)([BKMG])?$/.exec(options.text('vm-bytes')?.toUpperCase() ?? '256M') ?? [];
-  const bytes = count('m') * numberOf(amount) * 2 ** (10 * 'BKMG'.indexOf(unit));
+  const bytes = count('m') * parseNumber(amount) * 2 ** (10 * 'BKMG'.indexOf(unit));
   const seconds = options.has('t')
-    ? numberOf(options.text('t')?.replace(/s$/, ''))
+    ? parseNumber(options.text('t')?.replace(/s$/, ''))
     : Number.POSITIVE_INFINITY;
   task.stdout(`stress: info: [1] dispatching hogs: ${count('c')} cpu, 0 io, ${count('m')} vm, 0 hdd\n`);
   container.allocate(bytes);

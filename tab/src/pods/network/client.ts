@@ -53,7 +53,7 @@ export class NetworkClient {
 
   /** Opens a TCP connection to a name or an address. */
   connect(target: Address, connectOptions: ConnectOptions): Promise<Server> {
-    return this.#within(connectOptions, target, this.#connect(target));
+    return this.#withTimeout(connectOptions, target, this.#connect(target));
   }
 
   request(
@@ -65,14 +65,14 @@ export class NetworkClient {
       if (server.http === undefined) throw new ConnectError('reset', target);
       return server.http({ client: this.ip, ...request });
     });
-    return this.#within(connectOptions, target, response);
+    return this.#withTimeout(connectOptions, target, response);
   }
 
   /** Queries the name with each domain of the search list, in the order that `ndots` gives. */
   async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<Lookup> {
     const searched = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
     const ordered =
-      name.split('.').length > this.#option('ndots', 1) ? [name, ...searched] : [...searched, name];
+      name.split('.').length > this.#resolverOption('ndots', 1) ? [name, ...searched] : [...searched, name];
     const candidates = name.endsWith('.') ? [name.slice(0, -1)] : ordered;
     let outcome: 'NXDOMAIN' | 'SERVFAIL' = 'NXDOMAIN';
     for (const candidate of candidates.filter((text) => validName.test(text))) {
@@ -93,30 +93,33 @@ export class NetworkClient {
   /** Returns the first reply of a server, or undefined. */
   async #query(servers: readonly string[], query: Buffer): Promise<Buffer | undefined> {
     const { network, world } = this.#options;
-    const timeoutMs = this.#option('timeout', 5) * 1000;
+    const timeoutMs = this.#resolverOption('timeout', 5) * 1000;
     for (const host of servers) {
       const target = { host, port: dnsPort, protocol: 'UDP' } as const;
       const pending = network
         .connect(world, this.#options, target)
         .then(async (server) => (await server.dns?.(query)) ?? dropped());
-      const reply = await this.#within({ timeoutMs }, target, pending).catch(asFailure);
+      const reply = await this.#withTimeout({ timeoutMs }, target, pending).catch(asFailure);
       if (!(reply instanceof ConnectError)) return reply;
     }
     return undefined;
   }
 
-  #option(name: string, otherwise: number): number {
+  #resolverOption(name: string, fallback: number): number {
     const found = this.#options.dns?.options.find((option) => option.startsWith(`${name}:`));
     const value = found?.slice(name.length + 1) ?? '';
-    return /^\d{1,2}$/.test(value) ? Number(value) : otherwise;
+    return /^\d{1,2}$/.test(value) ? Number(value) : fallback;
   }
 
   async #connect(target: Address): Promise<Server> {
     const { network, world } = this.#options;
-    return network.connect(world, this.#options, { host: await this.#addressOf(target), port: target.port });
+    return network.connect(world, this.#options, {
+      host: await this.#resolveHost(target),
+      port: target.port,
+    });
   }
 
-  async #addressOf(target: Address): Promise<string> {
+  async #resolveHost(target: Address): Promise<string> {
     const known =
       target.host === 'localhost' ? '127.0.0.1' : (this.#options.hosts?.get(target.host) ?? target.host);
     if (isIP(known) !== 0) return known;
@@ -126,19 +129,19 @@ export class NetworkClient {
     throw new ConnectError(['found', 'NXDOMAIN'].includes(lookup.outcome) ? 'noName' : 'noDns', target);
   }
 
-  #within<T>({ timeoutMs, signal }: ConnectOptions, target: Address, work: Promise<T>): Promise<T> {
+  #withTimeout<T>({ timeoutMs, signal }: ConnectOptions, target: Address, work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const end = () => {
+      const cleanUp = () => {
         timer.cancel();
         signal?.removeEventListener('abort', giveUp);
       };
       const giveUp = () => {
-        end();
+        cleanUp();
         reject(signal?.reason ?? new ConnectError('timeout', target));
       };
       const timer = this.#options.world.timers.setTimeout(giveUp, signal?.aborted ? 0 : timeoutMs);
       signal?.addEventListener('abort', giveUp);
-      work.finally(end).then(resolve, reject);
+      work.finally(cleanUp).then(resolve, reject);
     });
   }
 }

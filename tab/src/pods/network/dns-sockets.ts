@@ -2,7 +2,7 @@ import type { DnsConfig } from '@kubelab/dns';
 import type { PodNetwork } from './network.js';
 
 const headerBytes = 12;
-const noName = 3;
+const nxdomain = 3;
 /** A response to a recursive query, by a server that offers recursion. */
 const responseFlags = 0x8180;
 
@@ -28,9 +28,9 @@ export function dnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets'
     exchange: {
       query: async (_server, { questionBytes }) => {
         const message = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(questionBytes)]);
-        message.writeUInt16BE(responseFlags | noName, 2);
+        message.writeUInt16BE(responseFlags | nxdomain, 2);
         message.writeUInt16BE(1, 4);
-        return { message, rcode: noName, isTruncated: false, lifetimes: [], ttlSeconds: undefined };
+        return { message, rcode: nxdomain, isTruncated: false, lifetimes: [], ttlSeconds: undefined };
       },
     },
   };

@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { ConnectError, dropped, keyOf, type Server, type Source, type Target } from './contract.js';
-import type { SimulatedPlane } from './service-plane.js';
+import type { SimulatedDataPlane } from './service-plane.js';
 
 const connectMs = 1;
 
@@ -17,7 +17,7 @@ export class PodNetwork {
   /** For each address of a pod or a node, the address of the node. */
   readonly #nodeIps = new Map<string, string>();
   /** The latest kube-proxy of each node, by the node's address. */
-  readonly #planes = new Map<string, SimulatedPlane>();
+  readonly #dataPlanes = new Map<string, SimulatedDataPlane>();
 
   readonly #filters: ((source: string, target: Target) => boolean)[] = [];
 
@@ -38,8 +38,8 @@ export class PodNetwork {
     this.#filters.push(drops);
   }
 
-  setPlane(nodeIp: string, plane: SimulatedPlane): void {
-    this.#planes.set(nodeIp, plane);
+  setPlane(nodeIp: string, plane: SimulatedDataPlane): void {
+    this.#dataPlanes.set(nodeIp, plane);
   }
 
   /** Replaces an earlier server at the address. Returns a function that closes the socket. */
@@ -54,30 +54,33 @@ export class PodNetwork {
   };
 
   /** Rejects with ConnectError. Never resolves if a policy or a fault drops the connection. */
-  async connect(world: World, from: Source, given: Target): Promise<Server> {
+  async connect(world: World, from: Source, requested: Target): Promise<Server> {
     await world.timers.sleep(connectMs);
-    const target = given.host.startsWith('127.') ? { ...given, host: this.#localhostOf(from) } : given;
+    const target = requested.host.startsWith('127.')
+      ? { ...requested, host: this.#localhostOf(from) }
+      : requested;
     if (this.#filters.some((drops) => drops(from.ip, target))) return dropped();
     const nodeIp = this.#nodeIps.get(target.host);
     const proxy = this.#runningPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
     if (proxy !== undefined) return proxy.forward(from.ip, target, this.serverAt);
-    const filter = this.#planes.get(nodeIp ?? from.nodeIp ?? '');
-    if (filter !== undefined && from.ip !== target.host && from.ip !== nodeIp) {
-      if (!filter.permits(from.ip, target)) return dropped();
-      if (this.#isUp(filter.host)) await filter.pass(from.ip, target);
+    const policyPlane = this.#dataPlanes.get(nodeIp ?? from.nodeIp ?? '');
+    if (policyPlane !== undefined && from.ip !== target.host && from.ip !== nodeIp) {
+      if (!policyPlane.permits(from.ip, target)) return dropped();
+      if (this.#isUp(policyPlane.host)) await policyPlane.pass(from.ip, target);
     }
     const server = this.serverAt(target);
     if (server !== undefined) return server;
-    const isTaken =
-      nodeIp !== undefined || [...this.#planes.values()].some((plane) => plane.hasHost(target.host));
-    throw new ConnectError(isTaken ? 'refused' : 'unreachable', given);
+    const hostExists =
+      nodeIp !== undefined || [...this.#dataPlanes.values()].some((plane) => plane.hasHost(target.host));
+    throw new ConnectError(hostExists ? 'refused' : 'unreachable', requested);
   }
 
   /** On the user's machine, localhost has the NodePorts, as with a cluster of processes. */
   #localhostOf({ ip, nodeIp }: Source): string {
     if (nodeIp !== undefined) return ip;
     return (
-      [...this.#planes].find(([node, plane]) => this.#isUp(plane.host) && !this.#isCutOff(node))?.[0] ?? ip
+      [...this.#dataPlanes].find(([node, plane]) => this.#isUp(plane.host) && !this.#isCutOff(node))?.[0] ??
+      ip
     );
   }
 
@@ -86,8 +89,8 @@ export class PodNetwork {
     return this.#filters.some((drops) => drops('', { host: nodeIp, port: 0 }));
   }
 
-  #runningPlanes(nodeIp: string | undefined): SimulatedPlane[] {
-    return [...this.#planes]
+  #runningPlanes(nodeIp: string | undefined): SimulatedDataPlane[] {
+    return [...this.#dataPlanes]
       .filter(
         ([ip, plane]) =>
           (nodeIp === undefined ? !this.#isCutOff(ip) : ip === nodeIp) && this.#isUp(plane.host),

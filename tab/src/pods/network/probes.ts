@@ -5,15 +5,15 @@ import { asFailure, ConnectError } from './contract.js';
 /** Sends a kubelet's probes into the simulated network. No simulated server speaks TLS or gRPC. */
 export function probeClientOver(client: NetworkClient): ProbeClient {
   return {
-    http: async ({ isSecure, host, port, path, headers: given }, timeoutMs) => {
+    http: async ({ isSecure, host, port, path, headers: probeHeaders }, timeoutMs) => {
       const headers = Object.fromEntries(
-        Object.entries(given).map(([name, value]) => [name.toLowerCase(), value]),
+        Object.entries(probeHeaders).map(([name, value]) => [name.toLowerCase(), value]),
       );
       const response = await client
         .request({ host, port }, { method: 'GET', path, headers }, { timeoutMs })
         .catch(asFailure);
       const prefix = `Get "${isSecure ? 'https' : 'http'}://${host}:${port}${path}": `;
-      if (response instanceof ConnectError) return failed(response, prefix);
+      if (response instanceof ConnectError) return probeFailure(response, prefix);
       if (isSecure) return { ok: false, output: `${prefix}http: server gave HTTP response to HTTPS client` };
       const ok = response.status < 400;
       return {
@@ -24,7 +24,7 @@ export function probeClientOver(client: NetworkClient): ProbeClient {
     },
     tcp: async (target, timeoutMs) => {
       const server = await client.connect(target, { timeoutMs }).catch(asFailure);
-      return server instanceof ConnectError ? failed(server, '') : { ok: true, output: '' };
+      return server instanceof ConnectError ? probeFailure(server, '') : { ok: true, output: '' };
     },
     grpc: async ({ host, port }) => ({
       ok: false,
@@ -33,7 +33,7 @@ export function probeClientOver(client: NetworkClient): ProbeClient {
   };
 }
 
-function failed({ failure, target: { host, port } }: ConnectError, prefix: string) {
+function probeFailure({ failure, target: { host, port } }: ConnectError, prefix: string) {
   const text = {
     refused: `dial tcp ${host}:${port}: connect: connection refused`,
     unreachable: `dial tcp ${host}:${port}: connect: no route to host`,

@@ -11,7 +11,7 @@ import { ConnectError, dropped, keyOf, type Server, type Target } from './contra
 import { tracedServer } from './traced-server.js';
 
 /** The host of the listeners for NodePorts. */
-const everyAddress = '0.0.0.0';
+const wildcardAddress = '0.0.0.0';
 /** Simulated connections have no packets, so a degraded link counts each request and response as one. */
 const messageBytes = 1_000;
 const clientPorts = { first: 32_768, count: 28_000 };
@@ -22,7 +22,7 @@ interface Listener {
 }
 
 /** Takes the place of the sockets of one kube-proxy, which supplies the rules, policies and faults. */
-export class SimulatedPlane implements ServicePlane {
+export class SimulatedDataPlane implements ServicePlane {
   readonly reportsShared = true;
   readonly #options: DataPlaneOptions;
   readonly #counter: ConnectionCounter;
@@ -43,7 +43,7 @@ export class SimulatedPlane implements ServicePlane {
 
   apply(rules: readonly DesiredListener[]): void {
     const listenerOf = (rule: DesiredListener): [string, Listener] => {
-      const key = keyOf({ ...rule, host: rule.host === everyAddress ? this.#nodeIp : rule.host });
+      const key = keyOf({ ...rule, host: rule.host === wildcardAddress ? this.#nodeIp : rule.host });
       return [key, { rule, balancer: this.#listeners.get(key)?.balancer ?? new Balancer() }];
     };
     this.#options.spans.rules(() => {
@@ -154,7 +154,7 @@ function connectionOf(client: string, service: Target, backend: Target) {
 async function awaitLinkDelay(
   link: Link | undefined,
   target: Target,
-  partitioned?: () => void,
+  onPartition?: () => void,
 ): Promise<void> {
   if (link === undefined) return;
   if (target.protocol !== 'UDP' && (link.resets('toBackend') || link.resets('toClient')))
@@ -169,7 +169,7 @@ async function awaitLinkDelay(
     const leftMs = dueMs - link.monotonicMs();
     if (leftMs <= 0) return;
     if (!Number.isFinite(leftMs)) {
-      partitioned?.();
+      onPartition?.();
       return dropped();
     }
     await new Promise<void>((resolve) => link.wait(leftMs, resolve));

@@ -6,13 +6,13 @@ import type { Server } from './contract.js';
 export function tracedServer(server: Server, trace: HopTrace, timers: Timers): Server {
   const { http, dns, redis } = server;
   // Simulated clients do not close connections. They send their request immediately, or none.
-  const unused = timers.setTimeout(() => trace.end('ok'), 0);
+  const idleTimer = timers.setTimeout(() => trace.end('ok'), 0);
   const exchange = async <T>(
     sentBytes: number,
     handle: () => T | Promise<T>,
     sizeOf: (response: T) => number,
   ) => {
-    unused.cancel();
+    idleTimer.cancel();
     trace.count('sent', sentBytes);
     try {
       const response = await handle();

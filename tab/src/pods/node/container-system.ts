@@ -30,20 +30,20 @@ export function containerSystem(
   const aliases = hostAliases.flatMap(({ ip, hostnames }) => hostnames.map((name) => [name, ip] as const));
   const hosts = new Map([['localhost', '127.0.0.1'], [hostnameOf(sandbox), sandbox.ip], ...aliases]);
   const { searches = [], servers = [], options = [] } = dns ?? {};
-  const resolver = [
+  const resolvConf = [
     ['search', ...searches],
     ...servers.map((server) => ['nameserver', server]),
     ['options', ...options],
   ];
-  const texts = {
+  const initialFiles = {
     '/etc/os-release': `PRETTY_NAME="An imitation of ${config.image}"\nID=kubelab\n`,
     '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/home:/bin/false\n',
     ...image.files,
     '/etc/hostname': `${hostnameOf(sandbox)}\n`,
     '/etc/hosts': [...hosts].map(([name, ip]) => `${ip}\t${name}\n`).join(''),
-    '/etc/resolv.conf': resolver.map((words) => (words.length > 1 ? `${words.join(' ')}\n` : '')).join(''),
+    '/etc/resolv.conf': resolvConf.map((words) => (words.length > 1 ? `${words.join(' ')}\n` : '')).join(''),
   };
-  const root = new Map(Object.entries(texts).map(([path, text]) => [diskPath(path), text]));
+  const root = new Map(Object.entries(initialFiles).map(([path, text]) => [diskPath(path), text]));
   for (const folder of ['bin', 'dev', 'home', 'mnt', 'opt', 'root', 'tmp', 'usr', 'var/log'])
     root.set(`${folder}/`, '');
   const {

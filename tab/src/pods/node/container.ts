@@ -41,16 +41,16 @@ export class Container implements ContainerControl {
   readonly freezer: Freezer;
   readonly ports = new Set<number>();
   readonly #dependencies: ContainerDependencies;
-  readonly #life = new AbortController();
+  readonly #lifetime = new AbortController();
   readonly #stdin: Pipe | Tty;
   readonly #attached = new Set<OutputPipes>();
   readonly #task: Task;
   readonly #cpu: CpuMeter;
   #memoryBytes = 0;
-  #measured: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
+  #lastSample: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
   #openRequests = 0;
   #onTerminate: (() => void) | undefined;
-  readonly ended = aborted(this.#life.signal);
+  readonly ended = aborted(this.#lifetime.signal);
 
   constructor(dependencies: ContainerDependencies) {
     const { node, sandbox, config } = dependencies;
@@ -85,7 +85,7 @@ export class Container implements ContainerControl {
       stdin: this.#stdin,
       stdout: (text) => this.#write('stdout', text),
       stderr: (text) => this.#write(config.tty ? 'stdout' : 'stderr', text),
-      signal: this.#life.signal,
+      signal: this.#lifetime.signal,
     };
   }
 
@@ -99,7 +99,7 @@ export class Container implements ContainerControl {
     const { ofImage, own } = commandOf(image, config);
     const command = [...ofImage, ...own];
     this.status = { ...this.status, state: 'CONTAINER_RUNNING', startedAtMs: node.world.clock.nowMs() };
-    const message = this.#missing(command);
+    const message = this.#notFoundMessage(command);
     if (message !== undefined) {
       this.exit(startErrorCode, { reason: 'StartError', message });
       throw new RuntimeError(message);
@@ -123,18 +123,19 @@ export class Container implements ContainerControl {
   ): void {
     if (!this.isRunning) return;
     const { files, world } = this.#task.system;
-    const written = files.read(this.#dependencies.config.annotations[terminationPathAnnotation] ?? '') ?? '';
+    const terminationMessage =
+      files.read(this.#dependencies.config.annotations[terminationPathAnnotation] ?? '') ?? '';
     this.status = {
       ...this.status,
       state: 'CONTAINER_EXITED',
       finishedAtMs: world.clock.nowMs(),
       exitCode,
       reason: exitCode === 0 ? 'Completed' : 'Error',
-      message: written.slice(0, messageLengthMax),
+      message: terminationMessage.slice(0, messageLengthMax),
       ...details,
     };
     this.log.close();
-    this.#life.abort();
+    this.#lifetime.abort();
     this.freezer.setFrozen(false);
   }
 
@@ -173,10 +174,10 @@ export class Container implements ContainerControl {
     const { id, podSandboxId, startedAtMs } = this.status;
     const { world, tasks } = this.#task.system;
     const { name, cpuNanoCores, memoryBytes } = this.usage();
-    const before = this.#measured ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
+    const before = this.#lastSample ?? { atMs: startedAtMs, cpuNanoSeconds: 0 };
     const atMs = world.clock.nowMs();
     const cpuNanoSeconds = before.cpuNanoSeconds + (cpuNanoCores * (atMs - before.atMs)) / 1000;
-    this.#measured = { atMs, cpuNanoSeconds };
+    this.#lastSample = { atMs, cpuNanoSeconds };
     return { id, podSandboxId, name, cpuNanoSeconds, memoryBytes, processes: tasks.size };
   }
 
@@ -212,7 +213,7 @@ export class Container implements ContainerControl {
 
   /** Throws RuntimeError if the image lacks the program. */
   exec(command: readonly string[], { tty }: { readonly tty: boolean }): CommandStreams {
-    this.#require(command);
+    this.#assertCanExec(command);
     const stdin = tty ? new Tty() : new Pipe();
     return commandStreams(stdin, ({ stdout, stderr }, killer) =>
       this.#run(command, { stdin, stdout: stdout.write, stderr: (tty ? stdout : stderr).write }, killer),
@@ -220,7 +221,7 @@ export class Container implements ContainerControl {
   }
 
   async execSync(command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    this.#require(command);
+    this.#assertCanExec(command);
     const result = { output: '', timedOut: false };
     const collect = (text: string) => {
       result.output = (result.output + text).slice(0, messageLengthMax);
@@ -268,14 +269,14 @@ export class Container implements ContainerControl {
     for (const output of this.#attached) output[stream].write(text);
   }
 
-  #missing([name = '']: readonly string[]): string | undefined {
+  #notFoundMessage([name = '']: readonly string[]): string | undefined {
     if (programNamed(this.#task, name) !== undefined) return undefined;
     return `exec: "${name}": executable file not found in $PATH of the simulated image`;
   }
 
-  #require(command: readonly string[]): void {
+  #assertCanExec(command: readonly string[]): void {
     if (this.freezer.isFrozen) throw new RuntimeError('cannot exec in a paused container');
-    const message = this.#missing(command);
+    const message = this.#notFoundMessage(command);
     if (message !== undefined) throw new RuntimeError(message);
   }
 }

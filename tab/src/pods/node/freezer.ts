@@ -5,11 +5,11 @@ export class Freezer {
   /** The world for the container's programs. */
   readonly world: World;
   /** Undefined while the container runs. */
-  #held: (() => void)[] | undefined;
+  #deferredCallbacks: (() => void)[] | undefined;
 
   constructor(world: World) {
     const { timers } = world;
-    const later = (callback: () => void, delayMs: number) => {
+    const schedule = (callback: () => void, delayMs: number) => {
       let isCanceled = false;
       const timer = timers.setTimeout(() => this.whenRunning(() => isCanceled || callback()), delayMs);
       const cancel = () => {
@@ -26,22 +26,22 @@ export class Freezer {
     };
     const setInterval = (callback: () => void, periodMs: number) =>
       timers.setInterval(() => this.isFrozen || callback(), periodMs);
-    const setImmediate = (callback: () => void) => later(callback, 0);
-    this.world = { ...world, timers: { setTimeout: later, setInterval, setImmediate, sleep } };
+    const setImmediate = (callback: () => void) => schedule(callback, 0);
+    this.world = { ...world, timers: { setTimeout: schedule, setInterval, setImmediate, sleep } };
   }
 
   get isFrozen(): boolean {
-    return this.#held !== undefined;
+    return this.#deferredCallbacks !== undefined;
   }
 
   setFrozen(isFrozen: boolean): void {
-    const held = this.#held ?? [];
-    this.#held = isFrozen ? held : undefined;
-    for (const callback of isFrozen ? [] : held) callback();
+    const deferred = this.#deferredCallbacks ?? [];
+    this.#deferredCallbacks = isFrozen ? deferred : undefined;
+    for (const callback of isFrozen ? [] : deferred) callback();
   }
 
   whenRunning(callback: () => void): void {
-    if (this.#held === undefined) callback();
-    else this.#held.push(callback);
+    if (this.#deferredCallbacks === undefined) callback();
+    else this.#deferredCallbacks.push(callback);
   }
 }

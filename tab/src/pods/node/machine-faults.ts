@@ -27,13 +27,15 @@ export class MachineFaults implements FaultableNode {
   }
 
   set(faults: readonly NodeFault[]): void {
-    const begin = ({ id, fault }: NodeFault): ActiveFault => ({
+    const activate = ({ id, fault }: NodeFault): ActiveFault => ({
       id,
       fault,
       hits: 0,
-      frozen: fault.action === 'freeze' ? this.#running(fault.pods) : [],
+      frozen: fault.action === 'freeze' ? this.#runningContainers(fault.pods) : [],
     });
-    this.#faults = faults.map((wanted) => this.#faults.find(({ id }) => id === wanted.id) ?? begin(wanted));
+    this.#faults = faults.map(
+      (wanted) => this.#faults.find(({ id }) => id === wanted.id) ?? activate(wanted),
+    );
     for (const container of this.#machine.containersOf()) {
       container.freezer.setFrozen(
         container.isRunning && this.#faults.some(({ frozen }) => frozen.includes(container)),
@@ -56,20 +58,20 @@ export class MachineFaults implements FaultableNode {
       uid,
       key: `${namespace}/${name}`,
       hasOwnNetwork: !hostNetwork,
-      isRunning: this.#running([uid]).length > 0,
+      isRunning: this.#runningContainers([uid]).length > 0,
     }));
     return { ranges: this.#ranges, sharesNetwork: false, pods };
   }
 
   async crash(podUids: readonly string[]): Promise<void> {
-    for (const container of this.#running(podUids)) container.exit(killedCode);
+    for (const container of this.#runningContainers(podUids)) container.exit(killedCode);
   }
 
   get #ranges(): string[] {
     return [this.#machine.podCidr, `${this.#machine.ip}/32`];
   }
 
-  #running(podUids: readonly string[]): Container[] {
+  #runningContainers(podUids: readonly string[]): Container[] {
     return podUids.flatMap((uid) => this.#machine.containersOf(uid)).filter(({ isRunning }) => isRunning);
   }
 
@@ -78,8 +80,8 @@ export class MachineFaults implements FaultableNode {
     const hit = this.#faults.find(({ fault }) => {
       if (fault.action === 'freeze') return false;
       const { pods, peers } = fault.action === 'cut' ? fault : {};
-      const isPeer = (host: string, at?: number) =>
-        peers?.some(({ range, port = at }) => port === at && contains(range, host)) ?? true;
+      const isPeer = (host: string, peerPort?: number) =>
+        peers?.some(({ range, port = peerPort }) => port === peerPort && contains(range, host)) ?? true;
       const crosses = (ranges: readonly string[]) => {
         const [leaves, enters] = [source, target.host].map((host) =>
           ranges.some((range) => contains(range, host)),

@@ -39,7 +39,7 @@ export class Machine {
   }
 
   addSandbox(config: PodSandboxConfig): PodSandbox {
-    const ip = config.hostNetwork ? this.ip : this.#freeAddress();
+    const ip = config.hostNetwork ? this.ip : this.#allocateAddress();
     const sandbox = { ...config, id: config.uid, ip, directory: '', createdAtMs: this.world.clock.nowMs() };
     this.sandboxes.set(sandbox.id, sandbox);
     this.network.attach(ip, this.ip);
@@ -80,7 +80,7 @@ export class Machine {
       this.sandboxes.set(id, { ...sandbox, attempt: (sandbox.attempt ?? 0) + 1 });
   }
 
-  #freeAddress(): string {
+  #allocateAddress(): string {
     const used = new Set([...this.sandboxes.values()].map(({ ip }) => ip));
     const index = nextAddress(this.podCidr, used, this.#lastAddress);
     const address = index === undefined ? undefined : addressAt(this.podCidr, index);

@@ -55,7 +55,7 @@ export class MachineRuntime implements SimulatedRuntime {
     const node = this.#machine;
     const sandbox = node.sandboxes.get(sandboxId);
     if (sandbox === undefined) throw new RuntimeError(`sandbox "${sandboxId}" not found`);
-    const image = existingImage(config.image);
+    const image = requireImage(config.image);
     const { runAsNonRoot, runAsUser = Number(image.user ?? 0) } = config.linux?.securityContext ?? {};
     if (runAsNonRoot === true && runAsUser === 0)
       throw new RuntimeError('container has runAsNonRoot and image will run as root', {
@@ -128,12 +128,12 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async ImageStatus(name: string) {
-    return this.#has(name) ? findImage(name) : undefined;
+    return this.#hasImage(name) ? findImage(name) : undefined;
   }
 
   async PullImage(name: string) {
-    await this.#timers.sleep(this.#has(name) ? delaysMs.laterPull : delaysMs.firstPull);
-    const image = existingImage(name);
+    await this.#timers.sleep(this.#hasImage(name) ? delaysMs.laterPull : delaysMs.firstPull);
+    const image = requireImage(name);
     this.#machine.pulledImages.add(name);
     return image;
   }
@@ -155,7 +155,7 @@ export class MachineRuntime implements SimulatedRuntime {
   #withImageFiles(mount: Mount, hostPath: string): Mount {
     if (mount.image === undefined) return mount;
     const { reference, subPath } = mount.image;
-    const { files } = existingImage(reference);
+    const { files } = requireImage(reference);
     const folder = diskPath(subPath);
     if (folder !== '' && !Object.keys(files).some((path) => path.startsWith(`/${folder}/`)))
       throw new RuntimeError(`the subPath "${subPath}" is not a folder of the image "${reference}"`, {
@@ -165,7 +165,7 @@ export class MachineRuntime implements SimulatedRuntime {
     return { ...mount, hostPath: `${hostPath}/${folder}` };
   }
 
-  #has(image: string): boolean {
+  #hasImage(image: string): boolean {
     return isPreloaded(image) || this.#machine.pulledImages.has(image);
   }
 
@@ -176,7 +176,7 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 }
 
-function existingImage(name: string): SimulatedImage {
+function requireImage(name: string): SimulatedImage {
   const image = findImage(name);
   if (image !== undefined) return image;
   throw new RuntimeError(

@@ -5,8 +5,8 @@ import { Interpreter } from '../sh/interpreter.js';
 import { assign, type ShellOption, takeOptions } from '../sh/state.js';
 import type { Program } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
-import { numberOf, Options } from '../system/options.js';
-import { wholeText } from '../system/pipe.js';
+import { Options, parseNumber } from '../system/options.js';
+import { readAllText } from '../system/pipe.js';
 import {
   containerOf,
   forever,
@@ -29,7 +29,7 @@ const unitSeconds = new Map([
 ]);
 
 function durationMs(text = ''): number {
-  return numberOf(text.replace(/[smhd]$/, '')) * (unitSeconds.get(text.slice(-1)) ?? 1) * 1000;
+  return parseNumber(text.replace(/[smhd]$/, '')) * (unitSeconds.get(text.slice(-1)) ?? 1) * 1000;
 }
 
 const sh: Program = async (task, args) => {
@@ -42,7 +42,7 @@ const sh: Program = async (task, args) => {
   // A shell never inherits IFS.
   task.env.delete('IFS');
   if ((inline ?? file) === undefined && task.stdin instanceof Tty) return interact(task, task.stdin);
-  const script = inline ?? (file === undefined ? await wholeText(task.stdin) : readFile(task, file));
+  const script = inline ?? (file === undefined ? await readAllText(task.stdin) : readFile(task, file));
   const hasName = (inline ?? file) !== undefined && words.length > 0;
   const [firstTask] = task.system.tasks;
   const isInit = task.system.container !== undefined && firstTask === task;
@@ -117,9 +117,9 @@ const date: Program = (task, args) => {
 };
 
 const seq: Program = (task, args) => {
-  const first = args.length > 1 ? numberOf(args[0]) : 1;
-  const step = args.length > 2 ? numberOf(args[1]) : 1;
-  const length = Math.floor((numberOf(args.at(-1)) - first) / step) + 1;
+  const first = args.length > 1 ? parseNumber(args[0]) : 1;
+  const step = args.length > 2 ? parseNumber(args[1]) : 1;
+  const length = Math.floor((parseNumber(args.at(-1)) - first) / step) + 1;
   if (length > sequenceMax) throw new ProgramError(`a sequence may have at most ${sequenceMax} numbers`);
   return printLines(
     task,

@@ -17,11 +17,11 @@ const cat: Program = async (task, args) => {
 /** Returns a path and all below it, spelled as the user did. Throws ProgramError if it does not exist. */
 function treeOf(task: Task, name: string): string[] {
   return task.system.files
-    .walk(existing(task, name))
+    .walk(requirePath(task, name))
     .map((inner) => (inner === '' ? name : name.replace(/\/$/, '') + inner));
 }
 
-function existing(task: Task, name: string): string {
+function requirePath(task: Task, name: string): string {
   if (task.system.files.exists(pathOf(task, name))) return pathOf(task, name);
   throw new ProgramError(`${name}: No such file or directory`);
 }
@@ -40,7 +40,7 @@ const ls: Program = (task, args) => {
       : name,
   );
   for (const [at, name] of names.entries()) {
-    const path = existing(task, name);
+    const path = requirePath(task, name);
     const entries = options.has('d')
       ? undefined
       : files.list(path)?.filter((entry) => options.has('a') || !entry.startsWith('.'));
@@ -73,7 +73,7 @@ const find: Program = (task, args) => {
 
 /** Files have neither modes nor owners, so only their existence is checked. */
 const changeMode: Program = (task, args) => {
-  for (const name of args.filter((word) => word !== '-R').slice(1)) existing(task, name);
+  for (const name of args.filter((word) => word !== '-R').slice(1)) requirePath(task, name);
   return 0;
 };
 
@@ -93,8 +93,8 @@ const du: Program = (task, args) => {
 };
 
 const rmdir: Program = (task, names) => {
-  const full = names.find((name) => task.system.files.list(existing(task, name))?.length !== 0);
-  if (full !== undefined) throw new ProgramError(`'${full}' is not an empty directory`);
+  const nonEmpty = names.find((name) => task.system.files.list(requirePath(task, name))?.length !== 0);
+  if (nonEmpty !== undefined) throw new ProgramError(`'${nonEmpty}' is not an empty directory`);
   return rm(task, ['-r', ...names]);
 };
 

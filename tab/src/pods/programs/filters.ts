@@ -2,10 +2,10 @@ import { unifiedHunks } from '@kubelab/kubectl';
 import { md5 } from '@noble/hashes/legacy.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Program } from '../system/contract.js';
-import { limited, ProgramError } from '../system/errors.js';
+import { checkLength, ProgramError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
-import { wholeText } from '../system/pipe.js';
+import { readAllText } from '../system/pipe.js';
 import { inputOf, printLines } from '../system/task.js';
 import { allLines } from './text.js';
 
@@ -21,7 +21,7 @@ const classes = new Map(
   }),
 );
 
-function charactersOf(set = ''): string[] {
+function expandCharacterSet(set = ''): string[] {
   const range = (_all: string, first: string, last: string) =>
     Array.from({ length: last.charCodeAt(0) - first.charCodeAt(0) + 1 }, (_, at) =>
       String.fromCharCode(first.charCodeAt(0) + at),
@@ -35,7 +35,7 @@ function charactersOf(set = ''): string[] {
 
 const tr: Program = async (task, args) => {
   const options = new Options(args, 'd s c');
-  const [from, to] = [charactersOf(options.words[0]), charactersOf(options.words[1])];
+  const [from, to] = [expandCharacterSet(options.words[0]), expandCharacterSet(options.words[1])];
   const setsMin = options.has('d') === options.has('s') ? 2 : 1;
   const setsMax = options.has('d') ? setsMin : 2;
   if (from.length === 0 || options.words.length < setsMin || options.words.length > setsMax)
@@ -68,7 +68,7 @@ export function tableLines(rows: readonly (readonly string[])[]): string[] {
       .map((cell, at) => cell.padEnd(widths[at] ?? 0))
       .join('  ')
       .trimEnd();
-    all = limited(all + line);
+    all = checkLength(all + line);
     return line;
   });
 }
@@ -93,7 +93,7 @@ const diff: Program = async (task, args) => {
   const options = new Options(args, 'u q');
   const [first, second] = options.words;
   if (first === undefined || second === undefined) throw new ProgramError('specify two files', 2);
-  const read = (name: string) => wholeText(inputOf(task, [name]));
+  const read = (name: string) => readAllText(inputOf(task, [name]));
   const lines = unifiedHunks({ before: await read(first), after: await read(second) });
   if (lines.length === 0) return 0;
   printLines(
@@ -103,14 +103,14 @@ const diff: Program = async (task, args) => {
   return 1;
 };
 
-const envsubst: Program = async (task, [chosen]) => {
+const envsubst: Program = async (task, [shellFormat]) => {
   const value = (all: string, braced?: string, name = braced ?? '') =>
-    chosen === undefined || chosen.split(/\W+/).includes(name) ? (task.env.get(name) ?? '') : all;
+    shellFormat === undefined || shellFormat.split(/\W+/).includes(name) ? (task.env.get(name) ?? '') : all;
   for await (const text of task.stdin) task.stdout(text.replace(/\$\{(\w+)\}|\$([A-Za-z_]\w*)/g, value));
   return 0;
 };
 
-const byLines =
+const lineFilter =
   (change: (lines: string[]) => string[]): Program =>
   async (task, args) =>
     printLines(task, change(await allLines(task, new Options(args, '').words)));
@@ -119,7 +119,7 @@ const checksum =
   (hash: (bytes: Uint8Array) => Uint8Array): Program =>
   async (task, args) => {
     for (const name of args.length > 0 ? args : ['-']) {
-      const sum = hash(Buffer.from(await wholeText(inputOf(task, [name]))));
+      const sum = hash(Buffer.from(await readAllText(inputOf(task, [name]))));
       task.stdout(`${Buffer.from(sum).toString('hex')}  ${name}\n`);
     }
     return 0;
@@ -131,8 +131,8 @@ export const filters: Readonly<Record<string, Program>> = {
   paste,
   diff,
   envsubst,
-  tac: byLines((lines) => lines.reverse()),
-  rev: byLines((lines) => lines.map((line) => [...line].reverse().join(''))),
+  tac: lineFilter((lines) => lines.reverse()),
+  rev: lineFilter((lines) => lines.map((line) => [...line].reverse().join(''))),
   md5sum: checksum(md5),
   sha256sum: checksum(sha256),
 };

@@ -6,43 +6,47 @@ import { compilePosix, compileRe2, literalPattern, translateRegex } from '../sys
 import { inputOf, pathOf, printLines } from '../system/task.js';
 
 const contextLinesMax = 1_000;
-const known =
+const optionSpec =
   'i|ignore-case v|invert-match c|count q|quiet n o w x l h H r|R E P F line-buffered e= m= A|after-context= B|before-context= C|context=';
 
 function patternOf(options: Options) {
-  const given = options.has('e') ? options.all('e') : options.words.splice(0, 1);
-  if (given.length === 0) throw new ProgramError('specify a pattern', 2);
-  const sources = given.map((text) => {
+  const patterns = options.has('e') ? options.all('e') : options.words.splice(0, 1);
+  if (patterns.length === 0) throw new ProgramError('specify a pattern', 2);
+  const sources = patterns.map((text) => {
     if (options.has('F')) return literalPattern(text);
     if (options.has('P')) return text;
     return translateRegex(text, { program: 'grep', isExtended: options.has('E') }).source;
   });
-  const edge = options.has('w') ? '\\b' : '';
-  const source = `${options.has('i') ? '(?i)' : ''}${edge}(?:${sources.join('|')})${edge}`;
+  const wordBoundary = options.has('w') ? '\\b' : '';
+  const source = `${options.has('i') ? '(?i)' : ''}${wordBoundary}(?:${sources.join('|')})${wordBoundary}`;
   const compile = options.has('P') ? compileRe2 : compilePosix;
   return compile(options.has('x') ? `^${source}$` : source);
 }
 
 /** Returns a function that takes each line, and prints the matches with their context. */
-function printer(task: Task, options: Options, label: readonly string[]) {
+function createPrinter(task: Task, options: Options, label: readonly string[]) {
   const context = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
   const before: string[] = [];
-  let number = 0;
-  let printed = 0;
-  let leftAfter = 0;
+  let lineNumber = 0;
+  let lastPrintedLine = 0;
+  let afterContextLeft = 0;
   return (texts: readonly string[], isMatch: boolean) => {
-    number += 1;
+    lineNumber += 1;
     const shown = texts.map((text) =>
-      [...label, ...(options.has('n') ? [number] : []), text].join(isMatch ? ':' : '-'),
+      [...label, ...(options.has('n') ? [lineNumber] : []), text].join(isMatch ? ':' : '-'),
     );
-    if (isMatch || leftAfter > 0) {
-      if (printed > 0 && number - before.length > printed + 1 && context('A') + context('B') > 0)
+    if (isMatch || afterContextLeft > 0) {
+      if (
+        lastPrintedLine > 0 &&
+        lineNumber - before.length > lastPrintedLine + 1 &&
+        context('A') + context('B') > 0
+      )
         task.stdout('--\n');
       printLines(task, [...before.splice(0), ...shown]);
-      printed = number;
+      lastPrintedLine = lineNumber;
     } else if (before.push(...shown) > context('B')) before.shift();
-    leftAfter = isMatch ? context('A') : leftAfter - 1;
-    return leftAfter;
+    afterContextLeft = isMatch ? context('A') : afterContextLeft - 1;
+    return afterContextLeft;
   };
 }
 
@@ -57,15 +61,15 @@ function filesOf(task: Task, options: Options): string[] {
 export const grep: Program = async (task, args) => {
   const options = new Options(
     args.filter((word) => !/^--colou?r/.test(word)),
-    known,
+    optionSpec,
   );
   const pattern = patternOf(options);
   const names = filesOf(task, options);
-  const needsOne = options.has('q') || options.has('l');
-  const matchesMax = needsOne ? 1 : options.number('m', Number.POSITIVE_INFINITY);
+  const stopsAtFirstMatch = options.has('q') || options.has('l');
+  const matchesMax = stopsAtFirstMatch ? 1 : options.number('m', Number.POSITIVE_INFINITY);
   const showsNames = (names.length > 1 || options.has('H') || options.has('r')) && !options.has('h');
   const search = async (name: string, label: readonly string[]) => {
-    const print = needsOne || options.has('c') ? () => 0 : printer(task, options, label);
+    const print = stopsAtFirstMatch || options.has('c') ? () => 0 : createPrinter(task, options, label);
     let matches = 0;
     for await (const line of linesOf(inputOf(task, [name]))) {
       const isMatch = matches < matchesMax && pattern.test(line) !== options.has('v');

@@ -2,7 +2,7 @@ import { asFailure, ConnectError, type Failure, type HttpResponse } from '../net
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { wholeText } from '../system/pipe.js';
+import { readAllText } from '../system/pipe.js';
 import { inputOf, pathOf } from '../system/task.js';
 
 /** Much shorter than in the real curl and wget, which wait for minutes. */
@@ -24,7 +24,7 @@ const reasons = new Map([
 
 export const statusText = (status: number): string => `${status} ${reasons.get(status) ?? ''}`.trim();
 
-interface Fetch {
+interface FetchOptions {
   readonly url: string | undefined;
   readonly timeoutMs: number;
   readonly agent: string;
@@ -45,7 +45,7 @@ export function parseUrl(url: string) {
 
 export function fetchUrl(
   task: Task,
-  { url = '', timeoutMs, agent, method = 'GET', headers = [], body }: Fetch,
+  { url = '', timeoutMs, agent, method = 'GET', headers = [], body }: FetchOptions,
 ): Promise<HttpResponse | ConnectError> {
   if (url.startsWith('https:'))
     throw new ProgramError('the simulated network has no HTTPS and no internet access');
@@ -66,19 +66,23 @@ export function fetchUrl(
 }
 
 /** After too many redirects, it returns the last one. */
-async function fetchFollowing(
+async function fetchWithRedirects(
   task: Task,
-  fetch: Fetch,
-  left = redirectsMax,
+  fetch: FetchOptions,
+  redirectsLeft = redirectsMax,
 ): Promise<HttpResponse | ConnectError> {
   const response = await fetchUrl(task, fetch);
   const location = response instanceof ConnectError ? undefined : response.headers?.Location;
-  if (location === undefined || left === 0) return response;
+  if (location === undefined || redirectsLeft === 0) return response;
   const { host, port } = parseUrl(fetch.url ?? '') ?? {};
-  return fetchFollowing(task, { ...fetch, url: location.replace(/^\//, `${host}:${port}/`) }, left - 1);
+  return fetchWithRedirects(
+    task,
+    { ...fetch, url: location.replace(/^\//, `${host}:${port}/`) },
+    redirectsLeft - 1,
+  );
 }
 
-function headOf({ status, headers = {}, body }: HttpResponse): string {
+function formatResponseHead({ status, headers = {}, body }: HttpResponse): string {
   const lines = Object.entries({ ...headers, 'Content-Length': Buffer.byteLength(body) }).map(
     ([name, value]) => `${name}: ${value}\n`,
   );
@@ -116,15 +120,15 @@ const curl: Program = async (task, args) => {
   const timeoutMs = options.number('m', timeoutSecondsDefault) * 1000;
   const method = options.has('I') ? 'HEAD' : (options.text('X') ?? (options.has('d') ? 'POST' : 'GET'));
   const data = options.text('d');
-  const response = await (options.has('L') ? fetchFollowing : fetchUrl)(task, {
+  const response = await (options.has('L') ? fetchWithRedirects : fetchUrl)(task, {
     url: options.words[0],
-    body: data?.startsWith('@') ? await wholeText(inputOf(task, [data.slice(1)])) : data,
+    body: data?.startsWith('@') ? await readAllText(inputOf(task, [data.slice(1)])) : data,
     timeoutMs,
     agent: options.text('A') ?? 'curl/8',
     method,
     headers: options.all('H'),
   });
-  const end = (status: number, code = 0, error = '') => {
+  const finish = (status: number, code = 0, error = '') => {
     if (code !== 0 && (!options.has('s') || options.has('S'))) task.stderr(`curl: (${code}) ${error}\n`);
     const summary = (options.text('w') ?? '')
       .replaceAll('%{http_code}', String(status).padStart(3, '0'))
@@ -132,14 +136,14 @@ const curl: Program = async (task, args) => {
     task.stdout(summary.replaceAll('\\n', '\n'));
     return code;
   };
-  if (response instanceof ConnectError) return end(0, ...curlFailure(response, timeoutMs));
+  if (response instanceof ConnectError) return finish(0, ...curlFailure(response, timeoutMs));
   const { status, body } = response;
-  if (options.has('v')) task.stderr(headOf(response).replace(/^(?=.)/gm, '< '));
+  if (options.has('v')) task.stderr(formatResponseHead(response).replace(/^(?=.)/gm, '< '));
   if (options.has('f') && status >= 400)
-    return end(status, 22, `The requested URL returned error: ${status}`);
-  const head = options.has('i') || options.has('I') ? headOf(response) : '';
+    return finish(status, 22, `The requested URL returned error: ${status}`);
+  const head = options.has('i') || options.has('I') ? formatResponseHead(response) : '';
   save(task, options.text('o') ?? '-', options.has('I') ? head : head + body);
-  return end(status);
+  return finish(status);
 };
 
 const wget: Program = async (task, args) => {
@@ -149,7 +153,7 @@ const wget: Program = async (task, args) => {
   );
   const [url] = options.words;
   const timeoutMs = options.number('T', timeoutSecondsDefault) * 1000;
-  const response = await fetchFollowing(task, {
+  const response = await fetchWithRedirects(task, {
     url,
     timeoutMs,
     agent: 'Wget',
@@ -167,7 +171,7 @@ const wget: Program = async (task, args) => {
     };
     throw new ProgramError(texts[response.failure]);
   }
-  if (options.has('S')) task.stderr(headOf(response));
+  if (options.has('S')) task.stderr(formatResponseHead(response));
   if (response.status >= 400)
     throw new ProgramError(`server returned error: HTTP/1.1 ${statusText(response.status)}`);
   const name =

@@ -2,9 +2,9 @@ import { ApiError, jsonText, parseExact, parseYaml } from '@kubelab/api';
 import { yamlOutput } from '@kubelab/kubectl';
 import { loadJq } from 'jq-wasm';
 import type { Task } from '../system/contract.js';
-import { limited, ProgramError } from '../system/errors.js';
+import { checkLength, ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { wholeText } from '../system/pipe.js';
+import { readAllText } from '../system/pipe.js';
 import { inputOf, pathOf } from '../system/task.js';
 import { jqBinary } from './jq-binary.adapter.js';
 
@@ -42,7 +42,7 @@ async function evaluate(task: Task, filter: string, { input, flags }: { input: s
       flags,
     );
     if (stderr !== '') task.stderr(`${stderr}\n`);
-    return { lines: stdout === '' ? [] : limited(stdout).split('\n'), exitCode };
+    return { lines: stdout === '' ? [] : checkLength(stdout).split('\n'), exitCode };
   } catch (error) {
     if (error instanceof WebAssembly.RuntimeError || error instanceof RangeError)
       throw new ProgramError('out of memory', 2);
@@ -58,7 +58,7 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(others, jqOptions);
   const [filter = '.', ...names] = options.words;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
-  const input = options.has('n') && !filter.includes('input') ? '' : await wholeText(inputOf(task, names));
+  const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, names));
   const { lines, exitCode } = await evaluate(task, filter, { input, flags });
   // Texts are unquoted here, because the library trims the output.
   const isRaw = options.has('r') || options.has('j');
@@ -78,7 +78,7 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
   const [filter = '.', ...names] =
     files.read(pathOf(task, first)) === undefined ? options.words : ['.', ...options.words];
   if (options.has('i') && names.length !== 1) throw new ProgramError('-i takes exactly one file');
-  const documents = (await wholeText(inputOf(task, names)))
+  const documents = (await readAllText(inputOf(task, names)))
     .split(/^---\s*$/m)
     .filter((text) => text.trim() !== '');
   const isJson = options.text('o')?.includes('j') === true;

@@ -10,7 +10,7 @@ import { tableLines } from './filters.js';
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
 const nameOf = (id: number) => (id === 0 ? 'root' : String(id));
 /** Packages whose programs have other names. */
-const bundles =
+const toolPackages =
   /^((bind9?-)?(dnsutils|tools|utils)|procps|net-tools|iproute2|iputils(-ping)?|netcat.*|gawk|coreutils)$/;
 
 const id: Program = (task, args) => {
@@ -18,9 +18,9 @@ const id: Program = (task, args) => {
   const { uid, gid, groups } = userOf(task);
   const all = [...new Set([gid, ...groups])];
   const [, chosen] = Object.entries({ u: [uid], g: [gid], G: all }).find(([name]) => options.has(name)) ?? [];
-  const whole = `uid=${uid} gid=${gid} groups=${all}`.replace(/\b0\b/g, '0(root)');
+  const fullOutput = `uid=${uid} gid=${gid} groups=${all}`.replace(/\b0\b/g, '0(root)');
   return printLines(task, [
-    chosen?.map((number) => (options.has('n') ? nameOf(number) : number)).join(' ') ?? whole,
+    chosen?.map((number) => (options.has('n') ? nameOf(number) : number)).join(' ') ?? fullOutput,
   ]);
 };
 
@@ -75,11 +75,11 @@ const mount: Program = (task, args) => {
 
 const df: Program = (task, args) => {
   const { mounts } = task.system.files;
-  const holders = new Options(args, 'h k').words.flatMap(
+  const matchingMounts = new Options(args, 'h k').words.flatMap(
     (name) =>
       mounts.find(({ path }) => `${pathOf(task, name)}/`.startsWith(`${path}/`)) ?? mounts.slice(0, 1),
   );
-  const rows = (holders.length > 0 ? holders : mounts).map(({ path, used, free }) => [
+  const rows = (matchingMounts.length > 0 ? matchingMounts : mounts).map(({ path, used, free }) => [
     'simulated',
     ...[used + free, used, free].map((length) => `${Math.ceil(length / 1_024)}K`),
     path,
@@ -116,7 +116,7 @@ const netstat: Program = (task, args) => {
 const packageManager: Program = (task, args) => {
   const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
   if (verb === 'update') return printLines(task, ['A simulated image has no package lists to update.']);
-  const missing = names.find((name) => !bundles.test(name) && programNamed(task, name) === undefined);
+  const missing = names.find((name) => !toolPackages.test(name) && programNamed(task, name) === undefined);
   if (missing !== undefined || !['install', 'add'].includes(verb))
     throw new ProgramError(
       `a simulated image cannot ${verb} ${missing ?? 'packages'}; 'help shell' lists its programs`,

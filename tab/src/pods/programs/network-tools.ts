@@ -3,7 +3,7 @@ import type { Answer } from 'dns-packet';
 import { asFailure, ConnectError } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
-import { numberOf, Options } from '../system/options.js';
+import { Options, parseNumber } from '../system/options.js';
 import { printLines, sleep } from '../system/task.js';
 
 const podsAndNodes = /^(10\.244|192\.168|127)\./;
@@ -139,7 +139,7 @@ const nc: Program = async (task, args) => {
   if (!options.has('z')) task.stderr('The simulated network only tests the port, and sends no data.\n');
   const connectOptions = { timeoutMs: options.number('w', 10) * 1000, signal: task.signal };
   const server = await task.system.client
-    .connect({ host, port: numberOf(port) }, connectOptions)
+    .connect({ host, port: parseNumber(port) }, connectOptions)
     .catch(asFailure);
   const failure = server instanceof ConnectError ? server.failure : undefined;
   if (failure === 'noName' || failure === 'noDns') throw new ProgramError(`bad address '${host}'`);

@@ -2,7 +2,7 @@ import { parseInteger } from '../sh/arithmetic.js';
 import type { Program } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
-import { type FormatArguments, formatted } from '../system/format.js';
+import { applyFormat, type FormatArguments } from '../system/format.js';
 
 export const echo: Program = (task, args) => {
   const words = [...args];
@@ -22,7 +22,7 @@ export const printf: Program = (task, args) => {
   if (format === undefined) throw new ProgramError('usage: printf FORMAT [ARGUMENT...]', 2);
   for (;;) {
     const countBefore = values.length;
-    task.stdout(formatted(format, formatArguments(values)));
+    task.stdout(applyFormat(format, formatArguments(values)));
     if (values.length === 0 || values.length === countBefore) return 0;
   }
 };

@@ -1,9 +1,9 @@
 // Programs that run other programs.
 import type { Program } from '../system/contract.js';
-import { limited, ProgramError } from '../system/errors.js';
+import { checkLength, ProgramError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
-import { Pipe, wholeText } from '../system/pipe.js';
+import { Pipe, readAllText } from '../system/pipe.js';
 import { printLines, programNamed, runProgram, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 
@@ -18,7 +18,7 @@ const watch: Program = async (task, args) => {
   for (;;) {
     let text = options.has('t') ? '' : `Every ${seconds.toFixed(1)}s: ${command}\n\n`;
     const collect = (piece: string) => {
-      text = limited(text + piece);
+      text = checkLength(text + piece);
     };
     await runProgram({ ...task, stdin: Pipe.of(''), stdout: collect, stderr: collect }, [
       'sh',
@@ -57,7 +57,7 @@ const xargs: Program = async (task, args) => {
   const words = options.words.length > 0 ? options.words : ['echo'];
   const marker = options.has('i') ? '{}' : options.text('I');
   let code = 0;
-  for (const batch of batchesOf(await wholeText(task.stdin), options)) {
+  for (const batch of batchesOf(await readAllText(task.stdin), options)) {
     const command = marker
       ? words.map((word) => word.split(marker).join(batch.join(' ')))
       : [...words, ...batch];

@@ -1,14 +1,14 @@
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
-import { numberOf, Options } from '../system/options.js';
-import { linesOf, wholeText } from '../system/pipe.js';
+import { Options, parseNumber } from '../system/options.js';
+import { linesOf, readAllText } from '../system/pipe.js';
 import { inputOf, pathOf, printLines, sleep } from '../system/task.js';
 import { grep } from './grep.js';
 
 const followMs = 1_000;
 
 export async function allLines(task: Task, names: readonly string[]): Promise<string[]> {
-  const text = await wholeText(inputOf(task, names));
+  const text = await readAllText(inputOf(task, names));
   return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }
 
@@ -19,7 +19,7 @@ const withCount = (args: readonly string[]) =>
 const head: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n|lines= c=');
   if (options.has('c')) {
-    task.stdout((await wholeText(inputOf(task, options.words))).slice(0, options.number('c', 0)));
+    task.stdout((await readAllText(inputOf(task, options.words))).slice(0, options.number('c', 0)));
     return 0;
   }
   let left = options.number('n', 10);
@@ -53,7 +53,7 @@ const tail: Program = async (task, args) => {
 
 const wc: Program = async (task, args) => {
   const options = new Options(args, 'l w c');
-  const text = await wholeText(inputOf(task, options.words));
+  const text = await readAllText(inputOf(task, options.words));
   const counts = Object.entries({
     l: text.split('\n').length - 1,
     w: text.match(/\S+/g)?.length ?? 0,
@@ -67,13 +67,14 @@ const wc: Program = async (task, args) => {
 const sort: Program = async (task, args) => {
   const options = new Options(args, 'n|numeric|numeric-sort h V f r|reverse u k|key= t=');
   const flags = ['n', 'h', 'V', 'f', 'r'].filter((name) => options.has(name)).join('');
-  const orders = (options.has('k') ? options.all('k') : ['']).map((key) =>
-    orderOf(key, flags, options.text('t')),
+  const comparators = (options.has('k') ? options.all('k') : ['']).map((key) =>
+    comparatorFor(key, flags, options.text('t')),
   );
-  const byKeys = (a: string, b: string) => orders.reduce((result, order) => result || order(a, b), 0);
-  const lastResort = orderOf('', options.has('r') ? 'r' : '', undefined);
+  const byKeys = (a: string, b: string) =>
+    comparators.reduce((result, compare) => result || compare(a, b), 0);
+  const tieBreaker = comparatorFor('', options.has('r') ? 'r' : '', undefined);
   const lines = (await allLines(task, options.words)).sort(
-    (a, b) => byKeys(a, b) || (options.has('u') ? 0 : lastResort(a, b)),
+    (a, b) => byKeys(a, b) || (options.has('u') ? 0 : tieBreaker(a, b)),
   );
   return printLines(
     task,
@@ -82,10 +83,10 @@ const sort: Program = async (task, args) => {
 };
 
 /** `key` is like `2,3nr`, or empty for the whole line. */
-function orderOf(key: string, commonFlags: string, separator: string | undefined) {
+function comparatorFor(key: string, commonFlags: string, separator: string | undefined) {
   const [first, last] = key.match(/\d+/g)?.map(Number) ?? [];
   const flags = key.replace(/[\d,]/g, '') || commonFlags;
-  const rank = (line: string) => {
+  const sortKey = (line: string) => {
     const fields = separator === undefined ? line.trim().split(/\s+/) : line.split(separator);
     const text = first === undefined ? line : fields.slice(first - 1, last).join(separator ?? ' ');
     const unit = flags.includes('h') ? 'KMGT'.indexOf(/^ *[\d.]+(.)/.exec(text)?.[1] ?? ' ') + 1 : 0;
@@ -94,7 +95,7 @@ function orderOf(key: string, commonFlags: string, separator: string | undefined
     return flags.includes('f') ? text.toUpperCase() : text;
   };
   return (a: string, b: string) =>
-    (Number(rank(a) > rank(b)) - Number(rank(a) < rank(b))) * (flags.includes('r') ? -1 : 1);
+    (Number(sortKey(a) > sortKey(b)) - Number(sortKey(a) < sortKey(b))) * (flags.includes('r') ? -1 : 1);
 }
 
 const uniq: Program = async (task, args) => {
@@ -118,7 +119,7 @@ const cut: Program = async (task, args) => {
   const delimiter = options.has('c') ? '' : (options.text('d') ?? '\t');
   const ranges = (options.text('c') ?? options.text('f') ?? '').split(',').map((range) => {
     const [first, last = first] = range.replace(/^-/, '1-').split('-');
-    return { first: numberOf(first), last: last === '' ? Number.POSITIVE_INFINITY : numberOf(last) };
+    return { first: parseNumber(first), last: last === '' ? Number.POSITIVE_INFINITY : parseNumber(last) };
   });
   for await (const line of linesOf(inputOf(task, options.words))) {
     const fields = line
@@ -131,7 +132,7 @@ const cut: Program = async (task, args) => {
 
 const base64: Program = async (task, args) => {
   const options = new Options(args, 'd|D|decode w|wrap=');
-  const text = await wholeText(inputOf(task, options.words));
+  const text = await readAllText(inputOf(task, options.words));
   if (!options.has('d')) return printLines(task, [Buffer.from(text).toString('base64')]);
   if (/[^A-Za-z\d+/=\s]/.test(text)) throw new ProgramError('invalid input');
   task.stdout(Buffer.from(text, 'base64').toString());

@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
-import { limited, ProgramError, UnsupportedError } from '../system/errors.js';
+import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
 import { compileRe2, replaceMatches } from '../system/regex.js';
 import { wildcardSource } from '../system/wildcards.js';
 import { calculate } from './arithmetic.js';
@@ -57,7 +57,7 @@ export async function expandFields(words: readonly Word[], shell: Expansions): P
     for (const variant of variants) {
       const word = expandTilde(variant, homeFolder(shell), { inValue: variant === original });
       const pieces = await expandPieces(word, shell);
-      line = limited(line + joinPieces(pieces));
+      line = checkLength(line + joinPieces(pieces));
       const separators = shell.get('IFS') ?? defaultSeparators;
       refuseSplitBeforeDollar(pieces, separators);
       for (const field of splitFields(pieces, separators)) {
@@ -86,7 +86,7 @@ export async function expandPieces(word: Word, shell: Expansions): Promise<Piece
   let text = '';
   for (const part of expandTilde(word, homeFolder(shell))) {
     const added = await expandPart(part, shell);
-    text = limited(text + joinPieces(added));
+    text = checkLength(text + joinPieces(added));
     pieces.push(...added);
   }
   return pieces;
@@ -103,21 +103,24 @@ async function expandPart(part: Part, shell: Expansions): Promise<Piece[]> {
         ? expandArguments(part, shell)
         : expandVariable(part, shell);
     case 'outputFile':
-      return result(part, await shell.outputFile(part.command));
+      return toPieces(part, await shell.outputFile(part.command));
     case 'output':
-      return result(part, (await shell.output(part.command)).replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''));
+      return toPieces(
+        part,
+        (await shell.output(part.command)).replaceAll('\0', '').replace(/(?<!\n)\n+$/, ''),
+      );
     case 'arithmetic':
-      return result(part, String(await expandArithmetic(part.expression, shell)));
+      return toPieces(part, String(await expandArithmetic(part.expression, shell)));
   }
 }
 
-function result({ isQuoted }: Part, text: string): Piece[] {
+function toPieces({ isQuoted }: Part, text: string): Piece[] {
   return text === '' ? [] : [{ kind: isQuoted ? 'quoted' : 'expanded', text }];
 }
 
 function expandArguments(part: VariablePart, shell: Expansions): Piece[] {
   const separators = shell.get('IFS') ?? defaultSeparators;
-  if (part.isQuoted && part.name === '*') return result(part, shell.args.join(separators.charAt(0)));
+  if (part.isQuoted && part.name === '*') return toPieces(part, shell.args.join(separators.charAt(0)));
   if (!part.isQuoted && separators !== defaultSeparators) {
     throw new UnsupportedError(`an unquoted $${part.name} after changing IFS`);
   }
@@ -136,16 +139,16 @@ async function expandVariable(part: VariablePart, shell: Expansions): Promise<Pi
   const { name, modifier } = part;
   if (modifier?.kind === 'fallback') return expandFallback(part, modifier, shell);
   const value = requiredValue(name, shell);
-  if (modifier === undefined) return result(part, value);
-  if (modifier.kind === 'length') return result(part, String([...value].length));
+  if (modifier === undefined) return toPieces(part, value);
+  if (modifier.kind === 'length') return toPieces(part, String([...value].length));
   if (shell.get(name) === undefined) return [];
   switch (modifier.kind) {
     case 'trim':
-      return value === '' ? [] : result(part, await trim(value, modifier, shell));
+      return value === '' ? [] : toPieces(part, await trim(value, modifier, shell));
     case 'replace':
-      return result(part, await replace(value, modifier, shell));
+      return toPieces(part, await replace(value, modifier, shell));
     case 'substring':
-      return result(part, await substring(value, modifier, shell));
+      return toPieces(part, await substring(value, modifier, shell));
   }
 }
 
@@ -157,7 +160,7 @@ async function expandFallback(
   const { name } = part;
   const value = shell.get(name);
   const isPresent = value !== undefined && (value !== '' || !operator.startsWith(':'));
-  if (isPresent !== operator.endsWith('+')) return result(part, value ?? '');
+  if (isPresent !== operator.endsWith('+')) return toPieces(part, value ?? '');
   if (word.some((inner) => inner.kind === 'variable' && /[@*]/.test(inner.name))) {
     throw new UnsupportedError('$@ and $* inside ${NAME:-...}');
   }
@@ -169,7 +172,7 @@ async function expandFallback(
   }
   if (/^\d/.test(name)) throw new ProgramError(`$${name}: cannot assign in this way`);
   shell.set(name, text);
-  return result(part, text);
+  return toPieces(part, text);
 }
 
 async function trim(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: Expansions) {

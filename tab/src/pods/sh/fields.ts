@@ -1,5 +1,5 @@
 // Field splitting (POSIX, Shell Command Language, 2.6.5).
-import { withoutWildcards } from '../system/wildcards.js';
+import { escapeWildcards } from '../system/wildcards.js';
 
 export const defaultSeparators = ' \t\n';
 
@@ -23,7 +23,7 @@ export const joinPieces = (pieces: readonly Piece[]): string => pieces.map(({ te
 
 /** Returns a pattern in which only unquoted wildcards count. */
 export function piecesToPattern(pieces: readonly Piece[]): string {
-  return pieces.map(({ kind, text }) => (kind === 'quoted' ? withoutWildcards(text) : text)).join('');
+  return pieces.map(({ kind, text }) => (kind === 'quoted' ? escapeWildcards(text) : text)).join('');
 }
 
 /**

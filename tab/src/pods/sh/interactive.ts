@@ -1,5 +1,5 @@
 import type { Task } from '../system/contract.js';
-import { limited } from '../system/errors.js';
+import { checkLength } from '../system/errors.js';
 import { linesOf } from '../system/pipe.js';
 import { interruptible, pathOf, unlessKilled } from '../system/task.js';
 import { Tty } from '../system/tty.js';
@@ -11,25 +11,25 @@ import { isIncomplete } from './parse.js';
 export async function interact(task: Task, tty: Tty): Promise<number> {
   const shell = new Interpreter({ jobs: new Jobs(task.signal) });
   const { state } = shell;
-  const next = async (child: Task) => {
+  const runNextCommand = async (child: Task) => {
     if (!tty.hasUnread) task.stdout(promptOf(task));
     const { done, value: line } = await linesOf(tty).next();
-    if (!done && line.trim() !== '') return shell.runScript(child, await continued(child, line));
+    if (!done && line.trim() !== '') return shell.runScript(child, await readContinuationLines(child, line));
     shell.hasExited = done === true;
     return state.lastCode;
   };
-  while (!shell.hasExited) state.lastCode = await interruptible(task, next);
+  while (!shell.hasExited) state.lastCode = await interruptible(task, runNextCommand);
   return state.lastCode;
 }
 
 /** On a terminal, prompts for further lines until the command is complete. */
-export async function continued({ stdin, stdout, signal }: Task, line: string): Promise<string> {
+export async function readContinuationLines({ stdin, stdout, signal }: Task, line: string): Promise<string> {
   let script = line;
   while (stdin instanceof Tty && isIncomplete(`${script}\n`)) {
     if (!stdin.hasUnread) stdout('> ');
     const next = await unlessKilled(signal, linesOf(stdin).next());
     if (next.done) break;
-    script = limited(`${script}\n${next.value}`);
+    script = checkLength(`${script}\n${next.value}`);
   }
   return script;
 }

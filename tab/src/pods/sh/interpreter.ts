@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
-import { limited, ProgramError, UnsupportedError } from '../system/errors.js';
+import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { containerOf, fork, ifKilled, killable, runProgram, sleep } from '../system/task.js';
+import { containerOf, exitCodeIfKilled, fork, killable, runProgram, sleep } from '../system/task.js';
 import { matchesWildcards, matchingPaths } from '../system/wildcards.js';
 import { expandBraces } from './braces.js';
 import type { RunningShell } from './builtins/contract.js';
@@ -54,8 +54,8 @@ export class Interpreter implements RunningShell {
   readonly state: ShellState;
   hasExited = false;
   /** The number of enclosing conditions. Inside them, `set -e` does not apply. */
-  #conditions = 0;
-  #calls = 0;
+  #conditionDepth = 0;
+  #callDepth = 0;
   #substitutions = 0;
   #outputFiles = 0;
   /** The aliases that are running, and so are not expanded again. */
@@ -75,7 +75,7 @@ export class Interpreter implements RunningShell {
 
   runTrap(task: Task, script: string): void {
     void this.#runReporting(task, script)
-      .catch(ifKilled(task.signal, 0))
+      .catch(exitCodeIfKilled(task.signal, 0))
       .catch((error: unknown) => containerOf(task).exit(exitCodeAfter(error)));
   }
 
@@ -93,11 +93,12 @@ export class Interpreter implements RunningShell {
   }
 
   async #call(task: Task, body: Command): Promise<number> {
-    if (this.#calls >= callsMax) throw new ProgramError(`calls may be nested at most ${callsMax} deep`, 2);
+    if (this.#callDepth >= callsMax)
+      throw new ProgramError(`calls may be nested at most ${callsMax} deep`, 2);
     await sleep(task, 1);
-    this.#calls += 1;
+    this.#callDepth += 1;
     return this.#run(task, body).finally(() => {
-      this.#calls -= 1;
+      this.#callDepth -= 1;
     });
   }
 
@@ -138,7 +139,7 @@ export class Interpreter implements RunningShell {
   async #dispatch(task: Task, command: Command): Promise<number> {
     switch (command.kind) {
       case 'simple':
-        return this.#simple(task, command);
+        return this.#runSimple(task, command);
       case 'redirected': {
         const inner = await this.#redirect(task, command.redirects);
         return inner === undefined ? this.#exitIfFailed(1) : this.#run(inner, command.command);
@@ -153,7 +154,7 @@ export class Interpreter implements RunningShell {
       case 'chain':
         return this.#chain(task, command.first, command.rest);
       case 'not':
-        return (await this.#holds(task, command.command)) ? 1 : 0;
+        return (await this.#runCondition(task, command.command)) ? 1 : 0;
       case 'subshell':
         return this.#subshell(task, command.command);
       case 'background':
@@ -177,14 +178,14 @@ export class Interpreter implements RunningShell {
       case 'if':
         return this.#run(
           task,
-          (await this.#holds(task, command.condition)) ? command.body : command.otherwise,
+          (await this.#runCondition(task, command.condition)) ? command.body : command.otherwise,
         );
       case 'while':
       case 'until':
         return this.#loop(
           task,
           command.body,
-          async () => (await this.#holds(task, command.condition)) === (command.kind === 'while'),
+          async () => (await this.#runCondition(task, command.condition)) === (command.kind === 'while'),
         );
       case 'countingLoop':
         return this.#countingLoop(task, command);
@@ -199,12 +200,12 @@ export class Interpreter implements RunningShell {
     }
   }
 
-  async #holds(task: Task, condition: Command): Promise<boolean> {
-    this.#conditions += 1;
+  async #runCondition(task: Task, condition: Command): Promise<boolean> {
+    this.#conditionDepth += 1;
     try {
       return (await this.#run(task, condition)) === 0;
     } finally {
-      this.#conditions -= 1;
+      this.#conditionDepth -= 1;
     }
   }
 
@@ -220,7 +221,7 @@ export class Interpreter implements RunningShell {
   }
 
   /** Expands the words, then the assignments, and only then applies the redirections. */
-  async #simple(task: Task, { words, redirects }: SimpleCommand): Promise<number> {
+  async #runSimple(task: Task, { words, redirects }: SimpleCommand): Promise<number> {
     const expansions = this.#expansions(task);
     const substitutionsBefore = this.#substitutions;
     const nameIndex = words.findIndex((word) => !isAssignment(word));
@@ -230,8 +231,8 @@ export class Interpreter implements RunningShell {
     const shadowed = new Map<string, string | undefined>();
     const traced: string[] = [];
     // The targets of redirections do not see the assignments before a command.
-    const targets = name === undefined ? undefined : await this.#redirect(task, redirects);
-    if (name !== undefined && targets === undefined) return 1;
+    const redirectedTask = name === undefined ? undefined : await this.#redirect(task, redirects);
+    if (name !== undefined && redirectedTask === undefined) return 1;
     for (const word of assignments) {
       const assignment = await expandAssignment(word, expansions);
       const [variable = ''] = assignment.split('=');
@@ -241,18 +242,19 @@ export class Interpreter implements RunningShell {
     }
     if (this.state.options.has('xtrace'))
       task.stderr(`+ ${[...traced, name ?? [], ...args].flat().join(' ')}\n`);
-    if (name === undefined || targets === undefined) {
+    if (name === undefined || redirectedTask === undefined) {
       if ((await this.#redirect(task, redirects)) === undefined) return 1;
       return this.#substitutions > substitutionsBefore ? this.state.lastCode : 0;
     }
     const mayBeAlias = commandWords[0]?.length === 1 && plainText(commandWords[0][0]) === name;
     const running =
-      (mayBeAlias ? this.#alias(targets, name, args) : undefined) ?? this.#named(targets, name, args);
+      (mayBeAlias ? this.#runAlias(redirectedTask, name, args) : undefined) ??
+      this.#runByName(redirectedTask, name, args);
     return running.finally(() => restoreVariables(task, shadowed));
   }
 
   /** Returns undefined if the name is not an alias. */
-  #alias(task: Task, name: string, args: readonly string[]): Promise<number> | undefined {
+  #runAlias(task: Task, name: string, args: readonly string[]): Promise<number> | undefined {
     const alias = this.state.aliases.get(name);
     if (alias === undefined || this.#activeAliases.has(name)) return undefined;
     const quotedArgs = args.map((word) => `'${word.replaceAll("'", "'\\''")}'`);
@@ -261,7 +263,7 @@ export class Interpreter implements RunningShell {
     return this.#call(task, command).finally(() => this.#activeAliases.delete(name));
   }
 
-  async #named(task: Task, name: string, args: readonly string[]): Promise<number> {
+  async #runByName(task: Task, name: string, args: readonly string[]): Promise<number> {
     const body = this.state.functions.get(name);
     if (body !== undefined) return this.#callFunction(task, body, args);
     if (unsupportedBuiltins.has(name)) throw new UnsupportedError(`the builtin ${name}`);
@@ -291,17 +293,17 @@ export class Interpreter implements RunningShell {
 
   /** Applies `set -e`. */
   #exitIfFailed(code: number): number {
-    if (code !== 0 && this.#conditions === 0 && this.state.options.has('errexit'))
+    if (code !== 0 && this.#conditionDepth === 0 && this.state.options.has('errexit'))
       throw new Jump('exit', code);
     return code;
   }
 
   async #chain(task: Task, first: Command, rest: readonly ChainLink[]): Promise<number> {
-    let hasSucceeded = await this.#holds(task, first);
+    let hasSucceeded = await this.#runCondition(task, first);
     for (const link of rest) {
       if (hasSucceeded !== (link.operator === '&&')) continue;
       if (link === rest.at(-1)) return this.#run(task, link.command);
-      hasSucceeded = await this.#holds(task, link.command);
+      hasSucceeded = await this.#runCondition(task, link.command);
     }
     return this.state.lastCode;
   }
@@ -331,7 +333,7 @@ export class Interpreter implements RunningShell {
 
   #subshell(task: Task, command: Command): Promise<number> {
     const shell = new Interpreter(subshellState(this.state));
-    shell.#conditions = this.#conditions;
+    shell.#conditionDepth = this.#conditionDepth;
     shell.#activeAliases = new Set(this.#activeAliases);
     return fork(task, 'sh', (child) =>
       shell.#run(child, command).catch((error: unknown) => {
@@ -402,7 +404,7 @@ export class Interpreter implements RunningShell {
   async #capture(task: Task, command: Command): Promise<{ text: string; code: number }> {
     let text = '';
     const stdout = (piece: string) => {
-      text = limited(text + piece);
+      text = checkLength(text + piece);
     };
     const code = await this.#subshell({ ...task, stdout }, command);
     return { text, code };

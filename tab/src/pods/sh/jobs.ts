@@ -1,12 +1,12 @@
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { ifKilled, killable, terminatedCode } from '../system/task.js';
+import { exitCodeIfKilled, killable, terminatedCode } from '../system/task.js';
 
 const jobsMax = 64;
 const firstPid = 1_000;
 
-export interface Job {
+export interface ShellJob {
   readonly number: number;
   readonly pid: number;
   readonly text: string;
@@ -16,16 +16,16 @@ export interface Job {
 
 /** The background jobs of one shell. */
 export class Jobs {
-  running: readonly Job[] = [];
+  running: readonly ShellJob[] = [];
   /** `$!` */
   lastPid: number | undefined;
   /** The latest jobs, also those that have exited, so that `wait` can report their exit codes. */
-  #recent: readonly Job[] = [];
-  readonly #life: AbortSignal | undefined;
+  #recent: readonly ShellJob[] = [];
+  readonly #lifetime: AbortSignal | undefined;
 
-  /** Jobs end with `life`, or else with the task that starts them. */
-  constructor(life?: AbortSignal) {
-    this.#life = life;
+  /** Jobs end with `lifetime`, or else with the task that starts them. */
+  constructor(lifetime?: AbortSignal) {
+    this.#lifetime = lifetime;
   }
 
   /** Returns the jobs of a subshell, which can list and kill those of its parent, but not wait for them. */
@@ -34,17 +34,17 @@ export class Jobs {
     return Object.assign(new Jobs(), { running, lastPid: this.lastPid });
   }
 
-  start(task: Task, text: string, work: (task: Task) => Promise<number>): Job {
+  start(task: Task, text: string, work: (task: Task) => Promise<number>): ShellJob {
     if (this.running.length >= jobsMax) throw new ProgramError(`can't fork: ${jobsMax} jobs are running`, 2);
-    const signal = this.#life ?? task.signal;
+    const signal = this.#lifetime ?? task.signal;
     const killer = new AbortController();
     const ended = killable({ ...task, signal, stdin: Pipe.of('') }, killer, terminatedCode, work)
-      .catch(ifKilled(signal, terminatedCode))
+      .catch(exitCodeIfKilled(signal, terminatedCode))
       .finally(() => {
         this.running = this.running.filter((other) => other !== job);
       });
     this.lastPid = (this.lastPid ?? firstPid) + 1;
-    const job: Job = {
+    const job: ShellJob = {
       number: (this.running.at(-1)?.number ?? 0) + 1,
       pid: this.lastPid,
       text,
@@ -62,7 +62,7 @@ export class Jobs {
   }
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */
-  find(word: string): Job | undefined {
+  find(word: string): ShellJob | undefined {
     return this.running.findLast(({ number, pid }) => [`%${number}`, String(pid), '%%', '%'].includes(word));
   }
 }

@@ -19,7 +19,7 @@ export class UnsupportedError extends ProgramError {
   }
 }
 
-export function limited(text: string): string {
+export function checkLength(text: string): string {
   if (text.length > textLengthMax) {
     throw new ProgramError(`text exceeds the limit of ${textLengthMax} characters`);
   }

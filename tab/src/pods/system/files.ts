@@ -1,5 +1,5 @@
 import type { Mount } from '@kubelab/kubelet/machine';
-import { limited, ProgramError, textLengthMax } from './errors.js';
+import { checkLength, ProgramError, textLengthMax } from './errors.js';
 
 const filesMax = 2_000;
 const diskLengthMax = 8 * textLengthMax;
@@ -25,7 +25,7 @@ export function removeTree(disk: TextDisk, folder: string): void {
   for (const path of [...disk.keys()]) if (isWithin(path, folder)) disk.delete(path);
 }
 
-interface Place {
+interface DiskLocation {
   readonly disk: TextDisk;
   readonly path: string;
   readonly isReadOnly: boolean;
@@ -39,31 +39,33 @@ interface FilesOptions {
 
 /** The files of a container or of the user's machine. Paths are absolute. Changes throw ProgramError. */
 export class Files {
-  readonly #root: Place;
+  readonly #root: DiskLocation;
   /** The files below /dev/fd, which the dashboard's editor does not list. */
   readonly #descriptors: TextDisk = new Map();
   /** By their paths in the container. The deepest comes first. */
-  readonly #mounts: ReadonlyMap<string, Place>;
+  readonly #mounts: ReadonlyMap<string, DiskLocation>;
 
   constructor(root: TextDisk, { isReadOnly = false, node }: FilesOptions = {}) {
     this.#root = { disk: root, path: '', isReadOnly };
-    const mounts = node?.mounts.map(({ containerPath, hostPath, readonly = false }): [string, Place] => [
-      diskPath(containerPath),
-      { disk: node.disk, path: diskPath(hostPath), isReadOnly: readonly },
-    ]);
+    const mounts = node?.mounts.map(
+      ({ containerPath, hostPath, readonly = false }): [string, DiskLocation] => [
+        diskPath(containerPath),
+        { disk: node.disk, path: diskPath(hostPath), isReadOnly: readonly },
+      ],
+    );
     this.#mounts = new Map(mounts?.sort(([a], [b]) => b.length - a.length));
   }
 
   /** Returns undefined if the path is not a file. */
   read(file: string): string | undefined {
-    const { disk, path } = this.#placeOf(file);
+    const { disk, path } = this.#locate(file);
     return file === '/dev/null' ? '' : disk.get(path);
   }
 
   /** Returns the sorted names in a folder, or undefined if the path is not a folder. */
   list(folder: string): string[] | undefined {
     if (this.read(folder) !== undefined) return undefined;
-    const { disk, path } = this.#placeOf(folder);
+    const { disk, path } = this.#locate(folder);
     const namesBelow = (paths: Iterable<string>, top: string) =>
       [...paths]
         .filter((inner) => isWithin(inner, top))
@@ -95,33 +97,33 @@ export class Files {
   write(file: string, text: string): void {
     if (file === '/dev/null') return;
     if (this.list(file) !== undefined) throw new ProgramError(`can't create ${file}: Is a directory`);
-    const { disk, path } = this.#writable(file, 'create');
-    store(disk, path, limited(text));
+    const { disk, path } = this.#locateWritable(file, 'create');
+    store(disk, path, checkLength(text));
   }
 
   makeFolder(folder: string): void {
     if (this.exists(folder)) return;
-    const { disk, path } = this.#writable(folder, 'create');
+    const { disk, path } = this.#locateWritable(folder, 'create');
     store(disk, `${path}/`, '');
   }
 
   remove(tree: string): void {
-    const { disk, path } = this.#writable(tree, 'remove');
+    const { disk, path } = this.#locateWritable(tree, 'remove');
     removeTree(disk, path);
   }
 
-  #writable(path: string, action: string): Place {
-    const place = this.#placeOf(path);
-    if (place.isReadOnly && !path.startsWith('/dev/'))
+  #locateWritable(path: string, action: string): DiskLocation {
+    const location = this.#locate(path);
+    if (location.isReadOnly && !path.startsWith('/dev/'))
       throw new ProgramError(`can't ${action} ${path}: Read-only file system`);
-    return place;
+    return location;
   }
 
-  #placeOf(absolute: string): Place {
+  #locate(absolute: string): DiskLocation {
     const path = diskPath(absolute);
     if (path.startsWith('dev/fd/')) return { disk: this.#descriptors, path, isReadOnly: false };
-    const [top, place] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
-    return { ...place, path: diskPath(`${place.path}/${path.slice(top.length)}`) };
+    const [top, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
+    return { ...location, path: diskPath(`${location.path}/${path.slice(top.length)}`) };
   }
 }
 

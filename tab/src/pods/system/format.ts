@@ -1,5 +1,5 @@
 import { exponentNotation, fixedNotation, generalNotation } from './decimals.js';
-import { limited, UnsupportedError } from './errors.js';
+import { checkLength, UnsupportedError } from './errors.js';
 
 /** The arguments of a format. The shell's printf and awk convert them by different rules. */
 export interface FormatArguments {
@@ -24,13 +24,13 @@ const notations = new Map(Object.entries({ f: fixedNotation, e: exponentNotation
 const supportedConversion = /^%([-+ 0]*)([1-9]\d{0,2})?(?:\.(\d{0,2}))?([sbcdiuoxXfeEgG])$/;
 
 /** Applies a format once, like printf(3). */
-export function formatted(format: string, args: FormatArguments): string {
+export function applyFormat(format: string, args: FormatArguments): string {
   let output = '';
   for (const [piece] of format.matchAll(/[^%]+|%[-+ #'\d.*$]*.?/gs)) {
     if (piece === '%%') output += '%';
     else if (piece.startsWith('%')) output += convert(parseConversion(piece), args);
     else output += args.literal(piece);
-    limited(output);
+    checkLength(output);
   }
   return output;
 }

@@ -7,12 +7,12 @@ export class Options {
   readonly #values = new Map<string, string[]>();
 
   /**
-   * `known` is like `q|quiet O=`: `|` separates the spellings of an option, and `=` marks one with a value.
+   * `spec` is like `q|quiet O=`: `|` separates the spellings of an option, and `=` marks one with a value.
    * Options are read by their first spelling. With `endAtWord`, option parsing stops at the first positional
    * argument.
    */
-  constructor(args: readonly string[], known: string, { endAtWord = false } = {}) {
-    const options = known
+  constructor(args: readonly string[], spec: string, { endAtWord = false } = {}) {
+    const options = spec
       .split(' ')
       .filter((text) => text !== '')
       .map((text) => ({ names: text.replace('=', '').split('|'), hasValue: text.endsWith('=') }));
@@ -50,15 +50,15 @@ export class Options {
     return this.all(name).at(-1);
   }
 
-  number(name: string, otherwise: number): number {
+  number(name: string, fallback: number): number {
     const text = this.text(name);
-    return text === undefined ? otherwise : numberOf(text);
+    return text === undefined ? fallback : parseNumber(text);
   }
 }
 
 const dashed = (name: string) => (name.length === 1 ? `-${name}` : `--${name}`);
 
-export function numberOf(text = ''): number {
+export function parseNumber(text = ''): number {
   if (!/^[+-]?(\d{1,15}|\d{0,15}\.\d+)$/.test(text)) throw new ProgramError(`invalid number '${text}'`, 2);
   return Number(text);
 }

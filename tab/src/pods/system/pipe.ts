@@ -1,4 +1,4 @@
-import { limited } from './errors.js';
+import { checkLength } from './errors.js';
 
 /** Text from one program to another. write() throws ProgramError if too much is unread. */
 export class Pipe implements AsyncIterable<string> {
@@ -15,7 +15,7 @@ export class Pipe implements AsyncIterable<string> {
 
   readonly write = (text: string): void => {
     if (this.#isClosed) return;
-    this.#unread = limited(this.#unread + text);
+    this.#unread = checkLength(this.#unread + text);
     for (const wake of this.#readers.splice(0)) wake();
   };
 
@@ -35,9 +35,9 @@ export class Pipe implements AsyncIterable<string> {
   }
 }
 
-export async function wholeText(input: AsyncIterable<string>): Promise<string> {
+export async function readAllText(input: AsyncIterable<string>): Promise<string> {
   let text = '';
-  for await (const piece of input) text = limited(text + piece);
+  for await (const piece of input) text = checkLength(text + piece);
   return text;
 }
 
@@ -45,7 +45,7 @@ export async function wholeText(input: AsyncIterable<string>): Promise<string> {
 export async function* linesOf(input: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = '';
   for await (const piece of input) {
-    const lines = limited(rest + piece).split('\n');
+    const lines = checkLength(rest + piece).split('\n');
     rest = lines.pop() ?? '';
     yield* lines;
   }

@@ -1,7 +1,7 @@
 // POSIX regular expressions. They are translated to RE2, whose matching takes linear time.
 import { compilePattern } from '@kubelab/api';
 import { translateBracket } from './brackets.js';
-import { limited, ProgramError, UnsupportedError } from './errors.js';
+import { checkLength, ProgramError, UnsupportedError } from './errors.js';
 import { controlCharacters } from './escapes.js';
 import { Scanner } from './scanner.js';
 
@@ -52,10 +52,10 @@ export function replaceMatches(
   let inserted = '';
   const result = regex.replace(text, (groups, index) => {
     const piece = replacement(groups, index);
-    inserted = limited(inserted + piece);
+    inserted = checkLength(inserted + piece);
     return piece;
   });
-  return limited(result);
+  return checkLength(result);
 }
 
 class Translator {

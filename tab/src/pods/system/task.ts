@@ -55,8 +55,8 @@ export async function fork(
 
 export function unlessKilled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const forget = onAbort(signal, () => reject(signal.reason));
-    work.finally(forget).then(resolve, reject);
+    const removeAbortListener = onAbort(signal, () => reject(signal.reason));
+    work.finally(removeAbortListener).then(resolve, reject);
   });
 }
 
@@ -68,7 +68,7 @@ export function onAbort(signal: AbortSignal, handler: () => void): () => void {
 }
 
 /** Returns a handler for `catch` that gives a killed program its exit code. */
-export function ifKilled(signal: AbortSignal, exitCode: number): (error: unknown) => number {
+export function exitCodeIfKilled(signal: AbortSignal, exitCode: number): (error: unknown) => number {
   return (error) => {
     if (signal.aborted && error === signal.reason) return exitCode;
     throw error;
@@ -85,13 +85,13 @@ export async function killable(
   work: (task: Task) => Promise<number>,
 ): Promise<number> {
   const { signal } = killer;
-  const forget = onAbort(parent.signal, () => killer.abort());
+  const removeAbortListener = onAbort(parent.signal, () => killer.abort());
   try {
-    const code = await work({ ...parent, signal }).catch(ifKilled(signal, exitCode));
+    const code = await work({ ...parent, signal }).catch(exitCodeIfKilled(signal, exitCode));
     parent.signal.throwIfAborted();
     return code;
   } finally {
-    forget();
+    removeAbortListener();
     // Background jobs end with the program that started them.
     killer.abort();
   }

@@ -1,4 +1,4 @@
-import { limited } from './errors.js';
+import { checkLength } from './errors.js';
 
 export const keys = { interrupt: '\x03', endOfInput: '\x04' };
 
@@ -34,7 +34,7 @@ export class Tty implements AsyncIterable<string> {
       this.#unread = '';
       this.#interrupts.at(-1)?.();
     } else {
-      this.#unread = limited(this.#unread + text);
+      this.#unread = checkLength(this.#unread + text);
       this.#wake?.();
       this.dropReader();
     }

@@ -8,7 +8,7 @@ import { pathOf } from './task.js';
 const pathsMax = 2_000;
 
 /** Escapes every character that has a meaning in a pattern, in a bracket expression or after `${NAME/`. */
-export const withoutWildcards = (text: string): string => text.replace(/[\\*?[\]!^#%:=.-]/g, '\\$&');
+export const escapeWildcards = (text: string): string => text.replace(/[\\*?[\]!^#%:=.-]/g, '\\$&');
 
 const withoutEscapes = (pattern: string): string => pattern.replace(/\\(.)/gs, '$1');
 const hasWildcards = (pattern: string): boolean => /[*?]|^[^[]*\[.*\]/s.test(pattern.replace(/\\./gs, '_'));

@@ -7,7 +7,7 @@ import type { TabVerb } from '../session.js';
 const sections: readonly Section[] = ['cluster', 'context', 'user'];
 
 /** `work` returns the text to print. */
-const reading = (
+const readVerb = (
   name: string,
   usage: string,
   flags: string[],
@@ -24,14 +24,14 @@ const reading = (
   },
 });
 
-const changing: typeof reading = (name, usage, flags, work) =>
-  reading(name, usage, flags, (config, kubectl) => {
+const writeVerb: typeof readVerb = (name, usage, flags, work) =>
+  readVerb(name, usage, flags, (config, kubectl) => {
     const text = work(config, kubectl);
     config.save();
     return text;
   });
 
-function existing(config: Kubeconfig, section: Section, name: string) {
+function requireEntry(config: Kubeconfig, section: Section, name: string) {
   const entry = config.entries(section).get(name);
   if (entry === undefined) throw new KubectlError(`no ${section} exists with the name: "${name}"`);
   return entry;
@@ -45,13 +45,13 @@ function merge(config: Kubeconfig, section: Section, name: string, { args }: Kub
   });
 }
 
-const view = reading(
+const view = readVerb(
   'view',
   '[--minify]',
   ['--minify', '--raw', '--flatten', outputFlag],
   (config, { args, printer }) => {
     if (args.has('minify')) {
-      const { cluster, user } = existing(config, 'context', config.current);
+      const { cluster, user } = requireEntry(config, 'context', config.current);
       const retained = { cluster, user, context: config.current };
       for (const section of sections)
         for (const name of config.entries(section).keys())
@@ -68,14 +68,14 @@ const view = reading(
   },
 );
 
-const getContexts = reading(
+const getContexts = readVerb(
   'get-contexts',
   '[NAME...]',
   ['-o, --output=name', '--no-headers'],
   (config, { args }) => {
     const names = args.words.length > 0 ? args.words : [...config.entries('context').keys()];
     const rows = names.map((name) => {
-      const { cluster, user, namespace } = existing(config, 'context', name);
+      const { cluster, user, namespace } = requireEntry(config, 'context', name);
       return [name === config.current ? '*' : '', name, cluster, user, namespace].map((cell) =>
         String(cell ?? ''),
       );
@@ -87,20 +87,20 @@ const getContexts = reading(
 
 export const configVerbs: readonly TabVerb[] = [
   view,
-  reading('current-context', '', [], ({ current }) => {
+  readVerb('current-context', '', [], ({ current }) => {
     if (current === '') throw new KubectlError('current-context is not set');
     return current;
   }),
   getContexts,
   ...(['cluster', 'user'] as const).map((section) =>
-    reading(`get-${section}s`, '', [], (config) => ['NAME', ...config.entries(section).keys()].join('\n')),
+    readVerb(`get-${section}s`, '', [], (config) => ['NAME', ...config.entries(section).keys()].join('\n')),
   ),
-  changing('use-context|use', 'NAME', [], (config, kubectl) => {
-    existing(config, 'context', kubectl.newName());
+  writeVerb('use-context|use', 'NAME', [], (config, kubectl) => {
+    requireEntry(config, 'context', kubectl.newName());
     config.fields['current-context'] = kubectl.newName();
     return `Switched to context "${config.current}".`;
   }),
-  changing(
+  writeVerb(
     'set-context',
     '(NAME | --current) [--namespace=NAME]',
     ['--current', '--cluster=NAME', '--user=NAME'],
@@ -111,11 +111,11 @@ export const configVerbs: readonly TabVerb[] = [
       return `Context "${name}" ${outcome}.`;
     },
   ),
-  changing('set-cluster', 'NAME --server=URL', ['--certificate-authority=FILE'], (config, kubectl) => {
+  writeVerb('set-cluster', 'NAME --server=URL', ['--certificate-authority=FILE'], (config, kubectl) => {
     merge(config, 'cluster', kubectl.newName(), kubectl);
     return `Cluster "${kubectl.newName()}" set.`;
   }),
-  changing(
+  writeVerb(
     'set-credentials',
     'NAME',
     ['--token=TOKEN', '--username=NAME', '--password=TEXT', '--client-certificate=FILE', '--client-key=FILE'],
@@ -124,30 +124,30 @@ export const configVerbs: readonly TabVerb[] = [
       return `User "${kubectl.newName()}" set.`;
     },
   ),
-  changing('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
+  writeVerb('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
     const [old = '', name] = kubectl.args.words;
     if (name === undefined || config.entries('context').has(name))
       throw kubectl.usageError('NEW_NAME is required, and must not be an existing context');
-    config.set('context', name, existing(config, 'context', old));
+    config.set('context', name, requireEntry(config, 'context', old));
     config.set('context', old, undefined);
     if (config.current === old) config.fields['current-context'] = name;
     return `Context "${old}" renamed to "${name}".`;
   }),
-  changing('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
+  writeVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
     const [first = '', name, field] = kubectl.newName().split('.');
     const section = sections.find((known) => `${known}s` === first);
     if (section && name)
       config.set(
         section,
         name,
-        field ? { ...existing(config, section, name), [field]: undefined } : undefined,
+        field ? { ...requireEntry(config, section, name), [field]: undefined } : undefined,
       );
     else delete config.fields[first];
     return `Property "${kubectl.newName()}" unset.`;
   }),
   ...sections.map((section) =>
-    changing(`delete-${section}`, 'NAME', [], (config, kubectl) => {
-      existing(config, section, kubectl.newName());
+    writeVerb(`delete-${section}`, 'NAME', [], (config, kubectl) => {
+      requireEntry(config, section, kubectl.newName());
       config.set(section, kubectl.newName(), undefined);
       return `deleted ${section} ${kubectl.newName()} from ${config.path}`;
     }),

@@ -1,6 +1,6 @@
 import { KubectlError, type Session as KubectlSession } from '@kubelab/kubectl';
 import type { Task } from '../../pods/system/contract.js';
-import { limited } from '../../pods/system/errors.js';
+import { checkLength } from '../../pods/system/errors.js';
 import { Pipe } from '../../pods/system/pipe.js';
 import { runProgram } from '../../pods/system/task.js';
 import type { TabVerb } from '../session.js';
@@ -8,14 +8,14 @@ import type { TabVerb } from '../session.js';
 /**
  * Returns the path of `[[NAMESPACE/]POD:]PATH`, and a function that runs a command in that pod, or locally.
  */
-function placeOf({ args, namespace: current }: KubectlSession, task: Task, word: string) {
+function parseLocation({ args, namespace: current }: KubectlSession, task: Task, word: string) {
   const [, namespace = current, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
   const prefix =
     pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.given, `--namespace=${namespace}`, '--'];
   const run = async (command: readonly string[], input = '') => {
     const output = { stdout: '', stderr: '' };
     const writer = (name: keyof typeof output) => (text: string) => {
-      output[name] = limited(output[name] + text);
+      output[name] = checkLength(output[name] + text);
     };
     const streams = { stdin: Pipe.of(input), stdout: writer('stdout'), stderr: writer('stderr') };
     if ((await runProgram({ ...task, ...streams }, [...prefix, ...command])) === 0) return output.stdout;
@@ -30,7 +30,7 @@ export const cp: TabVerb = {
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],
   async run(kubectl, task) {
-    const [from, to, more] = kubectl.args.words.map((word) => placeOf(kubectl, task, word));
+    const [from, to, more] = kubectl.args.words.map((word) => parseLocation(kubectl, task, word));
     if (!from?.path || !to?.path || more) throw new KubectlError('source and destination are required');
     if (from.isLocal === to.isLocal)
       throw new KubectlError(
@@ -39,10 +39,10 @@ export const cp: TabVerb = {
     const files = (await from.run(['find', from.path, '-type', 'f'])).split('\n').filter(Boolean);
     const isFolder = (await to.run(['sh', '-c', 'test ! -d "$0" || echo yes', to.path])) !== '';
     const keepsName = isFolder && (from.isLocal || files[0] === from.path);
-    const top = keepsName ? `${to.path}/${from.path.split('/').at(-1)}` : to.path;
+    const destination = keepsName ? `${to.path}/${from.path.split('/').at(-1)}` : to.path;
     for (const file of files)
       await to.run(
-        ['sh', '-c', 'cat > "$0"', `${top}/${file.slice(from.path.length)}`],
+        ['sh', '-c', 'cat > "$0"', `${destination}/${file.slice(from.path.length)}`],
         await from.run(['cat', file]),
       );
   },

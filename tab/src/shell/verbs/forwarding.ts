@@ -2,9 +2,9 @@
 // then call the pod's server themselves.
 
 import { ApiError, isObject, type Pod, podKind, type Service, serviceKind } from '@kubelab/api';
-import { KubectlError, type Session as KubectlSession, podsCalled } from '@kubelab/kubectl';
+import { KubectlError, type Session as KubectlSession, resolvePods } from '@kubelab/kubectl';
 import { ConnectError, type HttpRequest, type HttpResponse } from '../../pods/network/contract.js';
-import { limited } from '../../pods/system/errors.js';
+import { checkLength } from '../../pods/system/errors.js';
 import type { Session, TabVerb } from '../session.js';
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
@@ -33,11 +33,13 @@ async function requireAccess(
 }
 
 /** Resolves the name or number of a port, which is the Service's if there is one. Empty means the first. */
-function portOf(pod: Pod, service: Service | undefined, wanted: string): number {
-  const offered = service?.spec?.ports?.find(({ name, port }) => ['', name, String(port)].includes(wanted));
-  if (service && !offered)
+function resolvePort(pod: Pod, service: Service | undefined, wanted: string): number {
+  const servicePort = service?.spec?.ports?.find(({ name, port }) =>
+    ['', name, String(port)].includes(wanted),
+  );
+  if (service && !servicePort)
     throw new KubectlError(`Service ${service.metadata.name} does not have a service port ${wanted}`);
-  const target = String(offered?.targetPort ?? wanted);
+  const target = String(servicePort?.targetPort ?? wanted);
   const declared = pod.spec?.containers
     .flatMap(({ ports = [] }) => ports)
     .find(({ name }) => ['', name].includes(target));
@@ -46,8 +48,8 @@ function portOf(pod: Pod, service: Service | undefined, wanted: string): number 
   throw new KubectlError(`Pod '${pod.metadata.name}' does not have a named port '${target}'`);
 }
 
-async function targetOf(kubectl: KubectlSession, word: string, namespace = kubectl.namespace) {
-  const [pod] = await podsCalled(kubectl, word, namespace);
+async function resolveTarget(kubectl: KubectlSession, word: string, namespace = kubectl.namespace) {
+  const [pod] = await resolvePods(kubectl, word, namespace);
   const name = /^(?:svc|services?)\/(.*)/.exec(word)?.[1];
   const service =
     name === undefined ? undefined : await kubectl.client.for<Service>(serviceKind).get(namespace, name);
@@ -76,7 +78,7 @@ export const portForward: TabVerb = {
     const [word, ...pairs] = kubectl.args.words;
     if (word === undefined || pairs.length === 0 || !pairs.every((pair) => /^(\d{0,5}:)?[\w-]+$/.test(pair)))
       throw kubectl.usageError('TYPE/NAME and list of ports are required for port-forward');
-    const { pod, service } = await targetOf(kubectl, word);
+    const { pod, service } = await resolveTarget(kubectl, word);
     const { namespace, name } = pod.metadata;
     if (pod.status?.phase !== 'Running')
       throw new KubectlError(
@@ -92,7 +94,7 @@ export const portForward: TabVerb = {
     await new Promise<void>((stop, fail) => {
       for (const pair of pairs) {
         const [local = '', remote = local] = pair.split(':');
-        const port = portOf(pod, service, remote);
+        const port = resolvePort(pod, service, remote);
         const http = async (request: HttpRequest) => {
           try {
             await kubectl.client.for(podKind).get(namespace, name);
@@ -120,18 +122,23 @@ export const proxy: TabVerb = {
   run: (kubectl, task, session) =>
     new Promise<void>((stop) => {
       const http = (request: HttpRequest) =>
-        (proxyPath.test(request.path) ? toPod(kubectl, session, request) : toApi(kubectl, request)).catch(
-          (error: unknown) => {
-            if (!isFailure(error)) throw error;
-            return { status: error instanceof ApiError ? error.code : 503, body: `${error.message}\n` };
-          },
-        );
+        (proxyPath.test(request.path)
+          ? proxyToPod(kubectl, session, request)
+          : proxyToApi(kubectl, request)
+        ).catch((error: unknown) => {
+          if (!isFailure(error)) throw error;
+          return { status: error instanceof ApiError ? error.code : 503, body: `${error.message}\n` };
+        });
       const port = session.ports.listen(task, kubectl.args.integer('port') ?? 8001, { http, stop });
       kubectl.print(`Starting to serve on 127.0.0.1:${port}`);
     }),
 };
 
-async function toPod(kubectl: KubectlSession, session: Session, request: HttpRequest): Promise<HttpResponse> {
+async function proxyToPod(
+  kubectl: KubectlSession,
+  session: Session,
+  request: HttpRequest,
+): Promise<HttpResponse> {
   const [, namespace, resource, name, port = '', rest] = proxyPath.exec(request.path) ?? [];
   await requireAccess(kubectl, {
     verb: request.method === 'GET' ? 'get' : 'create',
@@ -140,11 +147,11 @@ async function toPod(kubectl: KubectlSession, session: Session, request: HttpReq
     namespace,
     name,
   });
-  const { pod, service } = await targetOf(kubectl, `${resource}/${name}`, namespace);
-  return sendRequest(session, pod, portOf(pod, service, port), { ...request, path: `/${rest}` });
+  const { pod, service } = await resolveTarget(kubectl, `${resource}/${name}`, namespace);
+  return sendRequest(session, pod, resolvePort(pod, service, port), { ...request, path: `/${rest}` });
 }
 
-async function toApi({ link }: KubectlSession, request: HttpRequest): Promise<HttpResponse> {
+async function proxyToApi({ link }: KubectlSession, request: HttpRequest): Promise<HttpResponse> {
   const [path = '/', search] = request.path.split('?');
   const query = Object.fromEntries(new URLSearchParams(search));
   const method = methods.find((known) => known === request.method.replace('HEAD', 'GET'));
@@ -162,6 +169,6 @@ async function toApi({ link }: KubectlSession, request: HttpRequest): Promise<Ht
   });
   const decoder = new TextDecoder();
   let body = '';
-  for await (const { bytes } of stream) body = limited(body + decoder.decode(bytes, { stream: true }));
+  for await (const { bytes } of stream) body = checkLength(body + decoder.decode(bytes, { stream: true }));
   return { status: stream.code, headers: stream.headers, body };
 }

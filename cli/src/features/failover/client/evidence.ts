@@ -4,7 +4,7 @@ import { liveMethods, observationsPerCallMax } from '@kubelab/chaos';
 import type { Observation } from '@kubelab/telemetry/connections';
 import { WireError } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import { callChaos } from '../../faults/engine.js';
 import type { Period } from '../contract.js';
 import type { Session } from '../session.js';
@@ -87,7 +87,7 @@ export class EvidenceFeed {
   readonly #operations: readonly Operation[];
   readonly #target: ServicePort;
   readonly #timer: Timer;
-  readonly #inTurn = takingTurns();
+  readonly #serialize = createSerialQueue();
   #sentToMs: number;
   #isSending = false;
 
@@ -97,14 +97,14 @@ export class EvidenceFeed {
     this.#target = target;
     this.#sentToMs = sinceMs;
     this.#timer = session.host.world.timers.setInterval(() => {
-      if (!this.#isSending) void this.#inTurn(() => this.#send(0));
+      if (!this.#isSending) void this.#serialize(() => this.#send(0));
     }, periodMs);
   }
 
   /** Sends the remaining observations. Returns the reason if that failed. */
   close(endMs = 0): Promise<string | undefined> {
     this.#timer.cancel();
-    return this.#inTurn(() => this.#send(endMs));
+    return this.#serialize(() => this.#send(endMs));
   }
 
   async #send(endMs: number): Promise<string | undefined> {

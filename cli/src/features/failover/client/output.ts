@@ -1,7 +1,7 @@
 /** Prepares a client's output for reports, which people share. */
 import { type Pod, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { printable } from '@kubelab/telemetry';
 import { outputRedactor, secretNames } from '@kubelab/telemetry/redaction';
 
@@ -18,7 +18,7 @@ export type Redact = (text: string) => string;
 export async function redactorFor(api: Client, pod: Pod): Promise<Redact> {
   const secrets = await Promise.all(
     secretNames(pod).map((name) =>
-      api.for<Secret>(secretKind).get(pod.metadata.namespace, name).catch(ifNotFound),
+      api.for<Secret>(secretKind).get(pod.metadata.namespace, name).catch(ignoreNotFound),
     ),
   );
   const secretValues = secrets
@@ -39,10 +39,10 @@ export function redactLines(lines: readonly string[], redact: Redact): string[] 
 
 /** Leaves out successes, reads and immediate repetitions, so that they do not push out a stack trace. */
 export function excerptOf(lines: readonly string[]): string[] {
-  const essence = (line = '') => line.replace(/^\S+ | (write|ms)=\S+/g, '');
+  const withoutVaryingParts = (line = '') => line.replace(/^\S+ | (write|ms)=\S+/g, '');
   return lines
     .filter((line) => !/^\S+ kubelab (ok( (write|ms)=\S+){0,2}$|read\b)/.test(line))
-    .filter((line, index, retained) => essence(line) !== essence(retained[index + 1]))
+    .filter((line, index, retained) => withoutVaryingParts(line) !== withoutVaryingParts(retained[index + 1]))
     .slice(-excerptLinesMax)
     .map(shorten);
 }

@@ -10,7 +10,7 @@ import { UsageError } from '@kubelab/terminal';
 import { type ClientSpec, clientKey } from '../contract.js';
 import { probeResources } from '../install/quota.js';
 import { kindInfo } from '../readiness.js';
-import { type Session, waitOut } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 
 /** Stops the client if the kubelab command is killed before it can delete the pod. */
 const lifetimeSecondsMax = 4 * 3_600;
@@ -69,7 +69,7 @@ export function clientPod(
  * user only if necessary, as some machines cannot map a second one. Rejects with UsageError or ApiError.
  */
 export async function createClientPod(session: Session, pod: Pod): Promise<void> {
-  const findRefusal = async (): Promise<string | undefined> => {
+  const tryCreate = async (): Promise<string | undefined> => {
     let refusal = '';
     for (const variant of session.test.client?.probe ? await probeVariants(session, pod) : [pod]) {
       try {
@@ -83,7 +83,7 @@ export async function createClientPod(session: Session, pod: Pod): Promise<void>
     if (/(exceeded|unknown for) quota/.test(refusal)) return refusal;
     throw new UsageError(`${refusal}; with client.job, you can specify the whole pod`);
   };
-  const refusal = await waitOut(session, findRefusal, quotaWaitMs);
+  const refusal = await pollUntilClear(session, tryCreate, quotaWaitMs);
   if (refusal !== undefined) throw new UsageError(refusal);
 }
 

@@ -1,10 +1,17 @@
 import { ApiError, configMapKind, objectPath, type Pod, podKind } from '@kubelab/api';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { redactOutput } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import type { ClientSpec } from '../contract.js';
 import { hasFinished, isReady, podState } from '../readiness.js';
-import { persist, pollMs, type Session, TestFailure, uninterruptible, waitOut } from '../session.js';
+import {
+  pollMs,
+  pollUntilClear,
+  retryWhileUnavailable,
+  type Session,
+  TestFailure,
+  uninterruptible,
+} from '../session.js';
 import { ClientLog } from './log.js';
 import { healthyMs, isHealthy } from './metrics.js';
 import { clientPod, createClientPod } from './pod.js';
@@ -54,7 +61,7 @@ export class RunningClient {
     }
     await createClientPod(this.#session, this.pod);
     const hasStarted = () => (this.#state?.running ?? this.#state?.terminated) !== undefined;
-    await waitOut(this.#session, async () => {
+    await pollUntilClear(this.#session, async () => {
       await this.#refresh();
       return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${podState(this.pod)}`;
     });
@@ -123,17 +130,17 @@ export class RunningClient {
   async remove(): Promise<void> {
     this.#unfollow.abort();
     await this.#following;
-    await persist(uninterruptible(this.#session), async () => {
-      await this.#pods.delete(this.pod.metadata, { gracePeriodSeconds: 0 }).catch(ifNotFound);
-      await this.#session.api.for(configMapKind).delete(this.pod.metadata).catch(ifNotFound);
+    await retryWhileUnavailable(uninterruptible(this.#session), async () => {
+      await this.#pods.delete(this.pod.metadata, { gracePeriodSeconds: 0 }).catch(ignoreNotFound);
+      await this.#session.api.for(configMapKind).delete(this.pod.metadata).catch(ignoreNotFound);
     });
   }
 
   /** An expired deadline sends SIGTERM as a deletion does, but keeps the exit code and the log. */
   async #terminate(): Promise<void> {
     const expire = { spec: { activeDeadlineSeconds: 1 } };
-    await persist(this.#session, () =>
-      this.#pods.patch(this.pod.metadata, 'merge', expire).catch(ifNotFound),
+    await retryWhileUnavailable(this.#session, () =>
+      this.#pods.patch(this.pod.metadata, 'merge', expire).catch(ignoreNotFound),
     );
     const obstacle = await this.#awaitExit((this.pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000);
     if (obstacle !== undefined) throw new TestFailure(obstacle);
@@ -144,11 +151,13 @@ export class RunningClient {
       await this.#refresh();
       return this.#state?.terminated === undefined ? 'the client has not exited' : undefined;
     };
-    return waitOut(this.#session, findObstacle, expectedMs + this.#session.test.timeoutMs);
+    return pollUntilClear(this.#session, findObstacle, expectedMs + this.#session.test.timeoutMs);
   }
 
   async #refresh(): Promise<void> {
-    const pod = await this.#pods.get(this.pod.metadata.namespace, this.pod.metadata.name).catch(ifNotFound);
+    const pod = await this.#pods
+      .get(this.pod.metadata.namespace, this.pod.metadata.name)
+      .catch(ignoreNotFound);
     if (pod === undefined) throw new TestFailure("the client's pod was deleted");
     this.pod = pod;
   }
@@ -169,7 +178,7 @@ export class RunningClient {
   async #finishLog(): Promise<void> {
     this.#unfollow.abort();
     await this.#following;
-    const obstacle = await waitOut(this.#session, () =>
+    const obstacle = await pollUntilClear(this.#session, () =>
       this.#readLog({ follow: false, signal: this.#session.signal }),
     );
     if (obstacle !== undefined) throw new TestFailure(`the client's output could not be read: ${obstacle}`);

@@ -1,8 +1,8 @@
 /** A temporary cluster reserves a node for the client. It must not affect the application's placement. */
 import { type KubeObject, type Node, nodeKind, tolerates } from '@kubelab/api';
 import { clientKey } from '../contract.js';
-import { persist, type Session } from '../session.js';
-import { decoded, hostnameLabel, podTemplateOf } from './placement.js';
+import { retryWhileUnavailable, type Session } from '../session.js';
+import { hostnameLabel, normalizedCopy, podTemplateOf } from './placement.js';
 
 const taint = { key: clientKey, value: 'true', effect: 'NoSchedule' } as const;
 
@@ -11,7 +11,7 @@ export const clientNode = { labels: { [clientKey]: 'true' }, taints: [`${clientK
 /** Topology spread counts a tainted node as an empty domain, but ignores a node without the topology key. */
 export async function hideFromTopology(session: Session): Promise<void> {
   const nodes = session.api.for<Node>(nodeKind);
-  await persist(session, async () => {
+  await retryWhileUnavailable(session, async () => {
     for (const { metadata } of (await nodes.list({ labelSelector: clientKey })).items)
       await nodes.patch({ name: metadata.name }, 'merge', {
         metadata: { labels: { [hostnameLabel]: null } },
@@ -21,7 +21,7 @@ export async function hideFromTopology(session: Session): Promise<void> {
 
 /** Adds a node affinity to a workload that tolerates every taint, as many DaemonSets do. */
 export function avoidingClientNode(object: KubeObject): KubeObject {
-  const copy = decoded(object);
+  const copy = normalizedCopy(object);
   const spec = podTemplateOf(copy)?.spec;
   if (!spec?.tolerations?.some((toleration) => !toleration.key && tolerates(toleration, taint)))
     return object;

@@ -22,8 +22,8 @@ export function withOverrides(test: FailoverTest, overrides: Config): FailoverTe
 /** Completes the configuration of a strict test's temporary cluster. Pure. */
 export function strictConfig(test: FailoverTest, machine: Machine): Config {
   const config = test.cluster;
-  const given = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, workersMin(test));
-  const nodes = typeof given === 'number' ? Array(given).fill({}) : listOf(given);
+  const requestedNodes = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, workersMin(test));
+  const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
   if (test.client === undefined || nodes.some((node) => valueAt(node, 'labels', clientKey) !== undefined))
     return { ...config, strict: true, nodes };
   if (nodes.length >= nodesMax)

@@ -7,7 +7,7 @@ import {
   requiredNodeAffinity,
 } from '@kubelab/api';
 import { nodesMax } from '@kubelab/supervisor/cluster';
-import type { NodeWishes } from '../../reconfigure/node-settings.js';
+import type { NodeSettingsInput } from '../../reconfigure/node-settings.js';
 import { hostnameLabel, nodesNeeded, type PodGroup, topologyKeysOf } from './placement.js';
 
 /** One node is reserved for the client. */
@@ -34,7 +34,11 @@ interface PlannedNode {
  * Returns the nodes on which the groups can run, roll out and lose a node. Groups share nodes unless their
  * selectors contradict each other. The scheduler later reports rules that no such node can meet. Pure.
  */
-export function planNodes(groups: readonly PodGroup[], machine: Machine, nodesMin: number): NodeWishes[] {
+export function planNodes(
+  groups: readonly PodGroup[],
+  machine: Machine,
+  nodesMin: number,
+): NodeSettingsInput[] {
   const candidates = Array.from({ length: workersMax }, (_, index): PlannedNode => {
     const name = `node-${index + 1}`;
     return { name, builtIn: { ...machine.labels, [hostnameLabel]: name }, labels: {}, groups: [] };
@@ -110,7 +114,10 @@ function domainsOf(groups: readonly PodGroup[], index: number): Map<string, stri
 const domainName = (index: number): string => String.fromCodePoint(0x61 + index);
 
 /** Production requests often exceed a test machine. Each node then has room for all pods and a surge. */
-function capacityFor(groups: readonly PodGroup[], machine: Machine): Pick<NodeWishes, 'cpu' | 'memory'> {
+function capacityFor(
+  groups: readonly PodGroup[],
+  machine: Machine,
+): Pick<NodeSettingsInput, 'cpu' | 'memory'> {
   const total = (resource: string) =>
     groups.reduce((sum, { spec, replicas }) => {
       // A missing request defaults to the limit.

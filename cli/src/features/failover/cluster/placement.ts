@@ -36,14 +36,14 @@ export function podTemplateOf(object: KubeObject): PodTemplateSpec | undefined {
 }
 
 /** Returns a copy without nulls, which charts often print, and with quantities as strings. */
-export function decoded(object: KubeObject): KubeObject {
+export function normalizedCopy(object: KubeObject): KubeObject {
   const kind = builtInKind(object);
   return kind === undefined ? object : decodeObject(kind, structuredClone(object)).object;
 }
 
 export function podGroupsOf(objects: readonly KubeObject[]): PodGroup[] {
   return objects.flatMap((object) => {
-    const template = podTemplateOf(decoded(object));
+    const template = podTemplateOf(normalizedCopy(object));
     const replicas = replicasOf(object, objects);
     if (!template?.spec?.containers || replicas < 1) return [];
     return { kind: object.kind, replicas, labels: template.metadata?.labels ?? {}, spec: template.spec };
@@ -90,9 +90,13 @@ export function topologyKeysOf(spec: PodSpec): Record<'apart' | 'together' | 'pr
 }
 
 function conflicts(a: PodGroup, b: PodGroup): boolean {
-  const repels = ({ spec }: PodGroup, { labels }: PodGroup) =>
+  const hasAntiAffinityTo = ({ spec }: PodGroup, { labels }: PodGroup) =>
     requiredAntiAffinity(spec).some(({ labelSelector }) => matchesSelector(labelSelector, labels));
-  return repels(a, b) || repels(b, a) || hostPorts(a.spec).some((port) => hostPorts(b.spec).includes(port));
+  return (
+    hasAntiAffinityTo(a, b) ||
+    hasAntiAffinityTo(b, a) ||
+    hostPorts(a.spec).some((port) => hostPorts(b.spec).includes(port))
+  );
 }
 
 function requiredAntiAffinity({ affinity }: PodSpec) {

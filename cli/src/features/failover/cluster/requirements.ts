@@ -10,22 +10,22 @@ import type { CommandHost } from '../../../host/command-host.js';
 import { tryRules } from '../../machine/nftables.js';
 import type { FailoverTest, TestCase } from '../contract.js';
 
-const filter = (rule: string): string =>
+const filterRuleset = (rule: string): string =>
   `table inet check {\nchain forward {\ntype filter hook forward priority 0;\n${rule}\n}\n}\n`;
 
 /** A sample of the nftables rules that need each kernel feature. */
 const features = {
-  CONFIG_NF_TABLES_INET: filter('counter drop'),
-  CONFIG_NFT_CT: filter('ct direction original drop'),
-  CONFIG_NFT_NUMGEN: filter('numgen random mod 2 == 0 drop'),
-  CONFIG_NFT_REJECT_INET: filter('meta l4proto tcp reject with tcp reset'),
+  CONFIG_NF_TABLES_INET: filterRuleset('counter drop'),
+  CONFIG_NFT_CT: filterRuleset('ct direction original drop'),
+  CONFIG_NFT_NUMGEN: filterRuleset('numgen random mod 2 == 0 drop'),
+  CONFIG_NFT_REJECT_INET: filterRuleset('meta l4proto tcp reject with tcp reset'),
   CONFIG_NFT_FWD_NETDEV: 'table netdev check {\nchain deliver {\nfwd to lo\n}\n}\n',
 };
 type Feature = keyof typeof features;
 
 const podNetworkFaults = ['podPartition', 'podDelay', 'podLink'];
 
-interface Need {
+interface KernelRequirement {
   readonly fault: string;
   readonly feature: Feature;
 }
@@ -61,12 +61,14 @@ export async function requireMachine(
   if (!(await host.world.disk.exists('/proc/self/ns')))
     throw new UsageError("a temporary cluster needs Linux; in Docker Compose, use './kubelab scenario run'");
   // Without nftables, faults between pods still affect Services, and warn about other connections.
-  const needs = cases.flatMap(needsOf).filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
-  const users = [
+  const needs = cases
+    .flatMap(kernelRequirementsOf)
+    .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
+  const nftUsers = [
     ...needs.map(({ fault }) => fault),
     ...(cluster.proxyMode === 'nftables' ? ['the proxy mode'] : []),
   ];
-  await requirePrograms(host, [...new Set(users)]);
+  await requirePrograms(host, [...new Set(nftUsers)]);
   const problems: string[] = [];
   for (const feature of new Set(needs.map((need) => need.feature))) {
     const support = await tryRules(host.world, features[feature]);
@@ -101,7 +103,7 @@ async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]
   throw new UsageError(`missing programs: ${missing.join(', ')}. ${advice}`);
 }
 
-function needsOf(testCase: TestCase): Need[] {
+function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
   if (testCase.name === 'power-off' || testCase.name === 'isolation')
     return [{ fault: testCase.name, feature: 'CONFIG_NF_TABLES_INET' }];
   if (testCase.name !== 'steps') return [];

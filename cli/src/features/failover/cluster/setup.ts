@@ -1,12 +1,18 @@
 import { type KubeObject, knownKind, type Pod, podKind, type StorageClass } from '@kubelab/api';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { type ComponentStatus, connectSupervisor } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import { clusterFlag } from '../../../cluster/data-directory.js';
 import { clusterOf } from '../../../cluster/running-cluster.js';
 import { invokedCommand } from '../../../host/invoked-command.js';
-import { isSetupError, persist, type Session, uninterruptible, waitOut } from '../session.js';
+import {
+  isSetupError,
+  pollUntilClear,
+  retryWhileUnavailable,
+  type Session,
+  uninterruptible,
+} from '../session.js';
 import { avoidingClientNode, hideFromTopology } from './client-node.js';
 import { differencesNote, hasShortTolerations, requireStrict } from './fidelity.js';
 import { isStorageClass, planStorage } from './storage-plan.js';
@@ -57,7 +63,7 @@ export class ClusterSetup {
       }
       return test.isStrict ? requireStrict(components, restart) : undefined;
     };
-    const obstacle = await waitOut(this.#session, findObstacle, statusTimeoutMs).finally(() =>
+    const obstacle = await pollUntilClear(this.#session, findObstacle, statusTimeoutMs).finally(() =>
       supervisor.close(),
     );
     if (obstacle !== undefined)
@@ -90,7 +96,7 @@ export class ClusterSetup {
 
   /** Restores the cluster's StorageClasses. Returns the obstacle if that fails. */
   restore(): Promise<string | undefined> {
-    return waitOut(uninterruptible(this.#session), async () => {
+    return pollUntilClear(uninterruptible(this.#session), async () => {
       for (const [name, original] of this.#replaced) await this.#replaceClass(name, original);
       return undefined;
     });
@@ -98,7 +104,7 @@ export class ClusterSetup {
 
   async #warnOfOldPods(): Promise<void> {
     const { api, test, warn } = this.#session;
-    await persist(this.#session, async () => {
+    await retryWhileUnavailable(this.#session, async () => {
       const { items } = await api.for<Pod>(podKind).list({ namespace: test.namespace });
       const name = items.find(hasShortTolerations)?.metadata.name;
       if (name !== undefined)
@@ -113,7 +119,7 @@ export class ClusterSetup {
     const { containers } = (await clusterOf(host, dataDirectory)).cluster;
     const existing: KubeObject[] = [];
     for (const kind of storageKinds) {
-      await persist(this.#session, async () => {
+      await retryWhileUnavailable(this.#session, async () => {
         const { items } = await api.for(kind).list();
         const type = { apiVersion: [kind.group, kind.version].filter(Boolean).join('/'), kind: kind.kind };
         existing.push(
@@ -128,7 +134,7 @@ export class ClusterSetup {
         name,
         existing.filter(isStorageClass).find(({ metadata }) => metadata.name === name),
       );
-      await persist(this.#session, () => this.#replaceClass(name, storageClass));
+      await retryWhileUnavailable(this.#session, () => this.#replaceClass(name, storageClass));
       progress(`created StorageClass ${name} with the provisioner ${storageClass.provisioner}`);
     }
     for (const name of containers ? shared : [])
@@ -142,7 +148,7 @@ export class ClusterSetup {
   /** A class's provisioner is immutable. Deleting a class does not affect its volumes. */
   async #replaceClass(name: string, wanted: StorageClass | undefined): Promise<void> {
     const classes = this.#session.api.for<StorageClass>(classKind);
-    await classes.delete({ name }).catch(ifNotFound);
+    await classes.delete({ name }).catch(ignoreNotFound);
     if (wanted === undefined) return;
     const { labels, annotations } = wanted.metadata;
     await classes.create({ ...wanted, metadata: { name, labels, annotations } });

@@ -10,7 +10,7 @@ const builtInProvisioners = [diskDriver, localProvisioner, 'kubernetes.io/no-pro
 /** The volumes of these provisioners cannot move in production either. */
 const nodeLocalProvisioners = /local|hostpath|lvm|zfs/i;
 
-interface Claim {
+interface PvcRequest {
   /** Undefined: the default class. */
   readonly className: string | undefined;
   readonly isShared: boolean;
@@ -38,7 +38,7 @@ export function planStorage(
   const defined = objects.filter(isStorageClass);
   const definedDefault = defined.find(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true');
   const defaultName = definedDefault?.metadata.name ?? defaultClass;
-  const claims = objects.flatMap(claimsOf);
+  const claims = objects.flatMap(pvcRequestsOf);
   const chosen = new Map(Object.entries(storage?.classes ?? {}));
   if (storage?.default !== undefined) chosen.set(defaultName, storage.default);
   const names = new Set([
@@ -69,7 +69,7 @@ export function planStorage(
   }
   return {
     classes: [...chosen].map(([name, type]) => ({
-      ...classOf(name, type, name === defaultName),
+      ...buildStorageClass(name, type, name === defaultName),
       ...(nodesShareFiles && shared.includes(name) && { parameters: { shared: 'true' } }),
     })),
     missing,
@@ -91,7 +91,7 @@ function canProvision({ provisioner }: StorageClass, all: readonly KubeObject[])
 }
 
 /** Of several default classes, the newest one applies, so the cluster's default class can stay. */
-function classOf(name: string, type: VolumeType, isDefault: boolean): StorageClass {
+function buildStorageClass(name: string, type: VolumeType, isDefault: boolean): StorageClass {
   return {
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
@@ -102,14 +102,16 @@ function classOf(name: string, type: VolumeType, isDefault: boolean): StorageCla
   };
 }
 
-function claimsOf(object: KubeObject): Claim[] {
-  if (object.kind === 'PersistentVolumeClaim') return claimsIn(object);
-  return ['PersistentVolume', 'CustomResourceDefinition'].includes(object.kind) ? [] : claimsIn(object.spec);
+function pvcRequestsOf(object: KubeObject): PvcRequest[] {
+  if (object.kind === 'PersistentVolumeClaim') return findPvcRequests(object);
+  return ['PersistentVolume', 'CustomResourceDefinition'].includes(object.kind)
+    ? []
+    : findPvcRequests(object.spec);
 }
 
 /** Finds PVC templates at any depth, and the class names in custom resources. */
-function claimsIn(value: unknown): Claim[] {
-  if (!isRecord(value)) return listOf(value).flatMap(claimsIn);
+function findPvcRequests(value: unknown): PvcRequest[] {
+  if (!isRecord(value)) return listOf(value).flatMap(findPvcRequests);
   const spec = valueAt(value, 'spec', 'accessModes') ? value.spec : value;
   const modes = listOf(valueAt(spec, 'accessModes'));
   const className = [
@@ -117,7 +119,7 @@ function claimsIn(value: unknown): Claim[] {
     valueAt(spec, 'storageClassName'),
     valueAt(spec, 'storageClass'),
   ].find((name) => typeof name === 'string');
-  if (className === undefined && modes.length === 0) return Object.values(value).flatMap(claimsIn);
+  if (className === undefined && modes.length === 0) return Object.values(value).flatMap(findPvcRequests);
   // Other text is not a class name: a custom resource may mean an S3 storage class, such as STANDARD_IA.
   if (className !== undefined && !/^([a-z0-9][-a-z0-9.]*)?$/.test(className)) return [];
   return [{ className, isShared: modes.some((mode) => String(mode).endsWith('Many')) }];

@@ -9,9 +9,9 @@ import { type Attempt, type Finding, type Row, rowOf } from './row.js';
 import { blockedDrain, blockedReplacement, blockedRollout } from './rules/blocked.js';
 import { apiDependency, hungClient, persistentErrors } from './rules/callers.js';
 import { exitingContainer, killingProbe, stuckContainer } from './rules/containers.js';
-import { appliedFailures, lostWrites } from './rules/data.js';
+import { appliedFailedWrites, lostWrites } from './rules/data.js';
 import { partialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
-import { doubtTimeouts, overloadedMachine, unlessOverloaded } from './rules/overload.js';
+import { downgradeTimeoutFindings, overloadedMachine, unlessOverloaded } from './rules/overload.js';
 import { frozenEndpoint, prematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
 import { abruptShutdown, earlySidecar, lingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
@@ -28,7 +28,7 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
  */
 const causeRules: readonly Rule[] = [
   lostWrites,
-  appliedFailures,
+  appliedFailedWrites,
   perWorkload(blockedDrain, blockedRollout, blockedReplacement),
   perWorkload(killingProbe, exitingContainer, stuckContainer),
   perWorkload(unreadyBystanders),
@@ -47,9 +47,9 @@ const causeRules: readonly Rule[] = [
 
 /** Returns at least one cause of a failed row. `lines` is the client's log. */
 export function diagnose(result: CaseResult, lines: readonly string[], evidence: Evidence): Cause[] {
-  const whole = rowOf(result, lines, evidence);
+  const fullRow = rowOf(result, lines, evidence);
   const findings: Finding[] = [];
-  let row = whole;
+  let row = fullRow;
   for (const rule of causeRules) {
     const candidates = rule(row)
       .filter(({ explains }) => explains?.length !== 0)
@@ -59,13 +59,13 @@ export function diagnose(result: CaseResult, lines: readonly string[], evidence:
     findings.push(...found);
     row = { ...row, symptoms: row.symptoms.filter((symptom) => !explained.has(symptom)) };
   }
-  if (findings.length === 0 || row.symptoms.length > whole.symptoms.length / 2)
-    findings.push(unexplained(row));
-  return doubtTimeouts(mergeRepeated(findings)).map(
+  if (findings.length === 0 || row.symptoms.length > fullRow.symptoms.length / 2)
+    findings.push(fallbackFinding(row));
+  return downgradeTimeoutFindings(mergeRepeated(findings)).map(
     ({ explains = [], workload, symptom, changes = [], ...finding }) => ({
       ...finding,
       workload: workload && { kind: workload.kind, namespace: workload.namespace, name: workload.name },
-      symptom: symptom ?? symptomText(whole, explains),
+      symptom: symptom ?? symptomText(fullRow, explains),
       changes,
     }),
   );
@@ -99,7 +99,7 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
     );
   return findings.flatMap((finding): Finding[] => {
     const { explains = [], certainty, workload } = finding;
-    const rivals = findings.filter((other) =>
+    const competing = findings.filter((other) =>
       other.certainty === 'observed'
         ? certainty === 'likely' || other.workload !== workload
         : certainty === 'likely' &&
@@ -107,15 +107,15 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
           calls(finding, other) &&
           !calls(other, finding),
     );
-    const shared = new Set(rivals.flatMap((other) => other.explains ?? []));
+    const shared = new Set(competing.flatMap((other) => other.explains ?? []));
     if (explains.filter((symptom) => shared.has(symptom)).length <= 0.8 * explains.length) return [finding];
     return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
   });
 }
 
-function unexplained({ result, symptoms, services, why, gaps, overload }: Row): Finding {
-  const doubts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
-  const isUndecided = result.failures.every((text) => doubts.includes(text));
+function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Row): Finding {
+  const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
+  const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
   const impact = result.incidents.flatMap(({ effect }) => effect?.impact ?? []);
   const context = [
     ...(why[0]?.sentences ??

@@ -3,7 +3,7 @@ import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
 import { type Row, requestSeconds } from './row.js';
-import { graceSeconds, hasPersistentVolume, preStopSeconds, serverOf, signOfState } from './settings.js';
+import { graceSeconds, hasPersistentVolume, preStopSeconds, serverOf, statefulReason } from './settings.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
 
 export const hostnameKey = 'kubernetes.io/hostname';
@@ -133,7 +133,7 @@ export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): C
 }
 
 export function addReplica(row: Row, workload: WorkloadRecord): Remedy {
-  const sign = signOfState(row, workload);
+  const sign = statefulReason(row, workload);
   if (sign !== undefined)
     return {
       advice: `${workload.name} may hold state (${sign}), so do not just add replicas. Set up its replication and failover, or allow the outage with expect in a scenario file.`,

@@ -37,7 +37,7 @@ export function hasPersistentVolume({ mounts }: WorkloadRecord): boolean {
  * Returns why the workload may hold state. If in doubt, it assumes state, because adding a replica to a
  * stateful workload would split its data.
  */
-export function signOfState(row: Row, workload: WorkloadRecord): string | undefined {
+export function statefulReason(row: Row, workload: WorkloadRecord): string | undefined {
   const { kind, name, mounts, spec } = workload;
   if (kind === 'StatefulSet') return 'it is a StatefulSet';
   const mount = mounts.find(({ type, path }) => type !== 'emptyDir' || !scratchPaths.test(path));
@@ -73,7 +73,7 @@ export function budgetsOf({ budgets }: Evidence, { namespace, labels }: Workload
 }
 
 /** Resolves a number or a percentage of the replicas, without rounding. */
-export function scaled(value: number | string, { replicas }: WorkloadRecord): number {
+export function resolveIntOrPercent(value: number | string, { replicas }: WorkloadRecord): number {
   return typeof value === 'number' ? value : (Number.parseFloat(value) * replicas) / 100;
 }
 

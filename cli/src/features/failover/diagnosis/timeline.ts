@@ -81,7 +81,7 @@ export function isEndpoint(
 export function periodsWhere(
   row: Row,
   pods: readonly PodRecord[],
-  holds: (timeMs: number) => boolean,
+  condition: (timeMs: number) => boolean,
 ): Period[] {
   const timesMs = [
     ...row.result.faults.flatMap(({ fromMs, toMs, healedMs }) => [fromMs, healedMs ?? toMs]),
@@ -91,7 +91,7 @@ export function periodsWhere(
   const periods: Period[] = [];
   let fromMs: number | undefined;
   for (const timeMs of timesMs.filter((ms) => ms >= row.startMs).sort((a, b) => a - b)) {
-    if (holds(timeMs)) {
+    if (condition(timeMs)) {
       fromMs ??= timeMs;
     } else if (fromMs !== undefined) {
       periods.push({ fromMs, toMs: timeMs });

@@ -19,17 +19,17 @@ export class EvidenceArchive {
     hasFailed: (result: T) => boolean = () => false,
   ): Promise<T> {
     const recorder = new Recorder(session);
-    let isWanted = false;
+    let shouldSave = false;
     try {
       const result = await work();
-      isWanted = hasFailed(result);
+      shouldSave = hasFailed(result);
       return result;
     } catch (error) {
-      isWanted = isSetupError(error);
+      shouldSave = isSetupError(error);
       throw error;
     } finally {
       await recorder.stop();
-      if (isWanted) await this.#save(session, name, recorder);
+      if (shouldSave) await this.#save(session, name, recorder);
     }
   }
 

@@ -31,7 +31,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
   const { namespaces, endpoints, nodes, events } = recorder;
   const pods = [...recorder.pods.values()];
   const gaps = [...recorder.gaps];
-  const orGap = <T>(subject: string, reading: Promise<T[]>): Promise<T[]> =>
+  const readOrRecordGap = <T>(subject: string, reading: Promise<T[]>): Promise<T[]> =>
     reading.catch((error: unknown) => {
       if (!isSetupError(error)) throw error;
       // The part after a semicolon is advice for a cluster that may no longer exist.
@@ -39,7 +39,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
       return [];
     });
   const inNamespaces = async <T>(subject: string, read: (namespace: string) => Promise<T[]>): Promise<T[]> =>
-    (await Promise.all(namespaces.map((name) => orGap(subject, read(name))))).flat();
+    (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
   const logs = new Map<RecordedPod, ContainerLog[]>();
   const reading = withSession(host, dataDirectory, async ({ evidence, history }) => {
     const wanted = pods.filter((pod) => !isClient(pod)).sort((a, b) => b.changes.length - a.changes.length);
@@ -47,12 +47,12 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
       gaps.push(`Only the logs of the ${podsWithLogsMax} pods that changed most were saved.`);
     for (const pod of wanted.slice(0, podsWithLogsMax)) {
       signal.throwIfAborted();
-      logs.set(pod, await orGap(`The logs of ${keyOf(pod.pod)}`, readLogs(session, history, pod)));
+      logs.set(pod, await readOrRecordGap(`The logs of ${keyOf(pod.pod)}`, readLogs(session, history, pod)));
     }
     const services = await inNamespaces('Services', (name) => readServices(session, evidence, pods, name));
     return [{ services, why: await inNamespaces('Findings', (name) => readFindings(evidence, name)) }];
   });
-  const [found = { services: [], why: [] }] = await orGap('Logs and Services', reading);
+  const [found = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', reading);
   return {
     workloads: await inNamespaces('Workloads', (name) => readWorkloads(session, name)),
     budgets: await inNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),

@@ -26,15 +26,15 @@ export async function readLogs(
   });
   const logs: ContainerLog[] = [];
   for (const source of sources) {
-    let lines = source.run === 'deleted' ? undefined : await fromNode(session, recorded, source);
+    let lines = source.run === 'deleted' ? undefined : await readFromNode(session, recorded, source);
     // The lines in history-0 include those of previous runs.
-    lines ??= source.run === 'previous' ? [] : await fromHistory(history, recorded, source);
+    lines ??= source.run === 'previous' ? [] : await readFromHistory(history, recorded, source);
     if (lines.length > 0) logs.push({ ...source, lines: redactLines(lines, redact).map(shorten) });
   }
   return logs;
 }
 
-async function fromNode(
+async function readFromNode(
   { api, signal }: Session,
   { pod: { metadata } }: RecordedPod,
   { container, run }: Source,
@@ -65,7 +65,7 @@ async function fromNode(
   }
 }
 
-async function fromHistory(
+async function readFromHistory(
   history: HistoryClient,
   { pod: { metadata }, removedMs }: RecordedPod,
   { container }: Source,
@@ -74,13 +74,13 @@ async function fromHistory(
   const period = { sinceMs: Date.parse(creationTimestamp), untilMs: removedMs };
   const query = { namespace, pod: name, container, limit: linesMax, ...period };
   const { lines } = await history.query<LogResponse>('logs', query, deadlineMs);
-  const started = new Map<string | undefined, string>();
+  const partialLines = new Map<string | undefined, string>();
   const complete: string[] = [];
   for (const { timeMs, stream, text, partial } of lines) {
-    const line = `${started.get(stream) ?? `${new Date(timeMs).toISOString()} `}${text}`;
-    started.delete(stream);
-    if (partial) started.set(stream, line);
+    const line = `${partialLines.get(stream) ?? `${new Date(timeMs).toISOString()} `}${text}`;
+    partialLines.delete(stream);
+    if (partial) partialLines.set(stream, line);
     else complete.push(line);
   }
-  return [...complete, ...started.values()];
+  return [...complete, ...partialLines.values()];
 }

@@ -1,6 +1,6 @@
 import { ApiError, parseLabelSelector, type YamlMap } from '@kubelab/api';
 import { errorAt, type ObjectName, type ScenarioFile, type Step } from '@kubelab/chaos-engine/scenario';
-import { lasts } from '../../faults/engine.js';
+import { lastsUntilHealed } from '../../faults/engine.js';
 import { stallMs } from '../client/metrics.js';
 import {
   type FailoverTest,
@@ -25,13 +25,13 @@ const durationMarginMs = 10_000;
 const strictReplicasMax = 5;
 const observationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
-type Subject = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client'>;
+type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client'>;
 
-export function suiteCases(top: YamlMap, subject: Subject): SuiteCase[] {
+export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
   const { isStrict, client } = subject;
-  const suite = testFormat.read(top, 'suite');
-  const expect = testFormat.read(top, 'expect');
-  const common = commonLimits(top, expect, subject);
+  const suite = testFormat.read(root, 'suite');
+  const expect = testFormat.read(root, 'expect');
+  const common = commonLimits(root, expect, subject);
   const all = suiteFaults.flatMap((name): SuiteCase[] => {
     const specific = limitsOf(faultLimits.read(expect, name));
     const isFailure = !plannedFaults.includes(name) && name !== 'api-outage';
@@ -58,7 +58,11 @@ export function suiteCases(top: YamlMap, subject: Subject): SuiteCase[] {
 }
 
 /** A pod fault has a row for each workload. The other faults affect several workloads at once. */
-function rowsOf(name: SuiteFault, subject: Subject, suite: YamlMap): Pick<SuiteCase, 'id' | 'workloads'>[] {
+function rowsOf(
+  name: SuiteFault,
+  subject: TestSettings,
+  suite: YamlMap,
+): Pick<SuiteCase, 'id' | 'workloads'>[] {
   const { workloads, isStrict } = subject;
   const hasSeveral = workloads.length > 1;
   if (hasSeveral && !nodeFaults.includes(name) && name !== 'api-outage')
@@ -74,32 +78,32 @@ function rowsOf(name: SuiteFault, subject: Subject, suite: YamlMap): Pick<SuiteC
 }
 
 function uniqueName(workload: ObjectName, all: readonly ObjectName[]): string {
-  const namesakes = all.filter(({ name }) => name === workload.name);
-  return namesakes.length === 1 ? workload.name : `${workload.name}.${namesakes.indexOf(workload) + 1}`;
+  const sameName = all.filter(({ name }) => name === workload.name);
+  return sameName.length === 1 ? workload.name : `${workload.name}.${sameName.indexOf(workload) + 1}`;
 }
 
 function allowsErrors({ errorRate, outage, recovery }: Limits): boolean {
   return (errorRate ?? outage ?? recovery) !== undefined;
 }
 
-export function stepsCase(top: YamlMap, file: ScenarioFile, subject: Subject): StepsCase {
+export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettings): StepsCase {
   const { client, isStrict } = subject;
-  if (top.fields.has('suite')) throw fieldError(top, 'suite', 'a test has either steps or a suite');
-  const given = commonLimits(top, mapOf(top, 'expect', limitsFormat.names), subject);
+  if (root.fields.has('suite')) throw fieldError(root, 'suite', 'a test has either steps or a suite');
+  const given = commonLimits(root, mapOf(root, 'expect', limitsFormat.names), subject);
   const { steps } = file.scenario;
   if (client !== undefined) {
     if (!steps.some(isDisruptive))
-      throw fieldError(top, 'steps', 'no step disrupts anything; add a fault, delete, patch or apply');
-    const fleeting = steps.find(
+      throw fieldError(root, 'steps', 'no step disrupts anything; add a fault, delete, patch or apply');
+    const healedImmediately = steps.find(
       (step, index) => isOpenEnded(step) && (steps[index + 1]?.do ?? 'heal') === 'heal',
     );
-    if (fleeting !== undefined)
+    if (healedImmediately !== undefined)
       throw errorAt(
-        fleeting,
+        healedImmediately,
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
     const undone = steps.find(
-      (step, index) => isUndone(step) && certainMs(step, steps.slice(index + 1)) < stallMs,
+      (step, index) => isUndone(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallMs,
     );
     if (undone !== undefined)
       throw errorAt(
@@ -130,7 +134,7 @@ function isUndone(step: Step): boolean {
  * Returns the minimum time for which the later steps leave a change in place. A `wait` may take no time at
  * all.
  */
-function certainMs(change: Step, later: readonly Step[]): number {
+function minimumLifetimeMs(change: Step, later: readonly Step[]): number {
   let totalMs = 0;
   for (const step of later) {
     if (step.do === 'inService' && change.do === 'outOfService' && step.node === change.node) break;
@@ -142,14 +146,14 @@ function certainMs(change: Step, later: readonly Step[]): number {
 }
 
 function isOpenEnded(step: Step): boolean {
-  return step.do === 'fault' && lasts(step.fault) && step.fault.durationMs === undefined;
+  return step.do === 'fault' && lastsUntilHealed(step.fault) && step.fault.durationMs === undefined;
 }
 
-function commonLimits(top: YamlMap, expect: YamlMap, { client, isStrict }: Subject): Limits {
+function commonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: TestSettings): Limits {
   if (client?.printsOperations) return limitsOf(expect);
-  if (isStrict) throw fieldError(top, 'client', 'the strict rules need a client that prints its operations');
-  if (top.fields.has('expect'))
-    throw fieldError(top, 'expect', 'expect needs a client that prints its operations');
+  if (isStrict) throw fieldError(root, 'client', 'the strict rules need a client that prints its operations');
+  if (root.fields.has('expect'))
+    throw fieldError(root, 'expect', 'expect needs a client that prints its operations');
   return {};
 }
 

@@ -1,13 +1,13 @@
 import { basename } from 'node:path';
 import type { Container, Job, KubeObject, PodTemplateSpec, YamlMap } from '@kubelab/api';
-import { errorAt, onlyFields } from '@kubelab/chaos-engine/scenario';
+import { errorAt, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
 import { readUserFile } from '@kubelab/world';
 import type { ClientSpec } from '../contract.js';
 import { ingressAddress, routeFor } from '../install/ingress.js';
 import { ofKind } from '../install/objects.js';
 import { clientFields, clientFormat, clientKinds } from './format.js';
 import { readHttpRequest } from './http-request.js';
-import { objectsOf } from './manifests.js';
+import { readManifestItem } from './manifests.js';
 import { existingPath, fieldError, type TestFolder } from './values.js';
 
 const pendingRequestsMax = 1_000;
@@ -24,7 +24,7 @@ export async function readClient(
   const [kind, second] = clientKinds.filter((name) => map.fields.has(name));
   if (kind === undefined || second !== undefined)
     throw errorAt(map, `client needs exactly one of ${clientKinds.join(', ')}`);
-  onlyFields(map, Object.keys(clientFields[kind]), `a client with '${kind}'`);
+  rejectUnknownFields(map, Object.keys(clientFields[kind]), `a client with '${kind}'`);
   const common = {
     files: await readFiles(folder, map),
     printsOperations: clientFormat.read(map, 'operations'),
@@ -112,7 +112,7 @@ function imageContainer(map: YamlMap): Container {
 
 async function jobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplateSpec> {
   const isJob = (object: KubeObject): object is Job => object.kind === 'Job';
-  const [job, other] = await objectsOf(folder, clientFormat.read(map, 'job') ?? map);
+  const [job, other] = await readManifestItem(folder, clientFormat.read(map, 'job') ?? map);
   if (job === undefined || other !== undefined || !isJob(job))
     throw fieldError(map, 'job', 'job must be a single Job; list other objects under manifests');
   const template = job.spec?.template;

@@ -2,7 +2,7 @@ import type { YamlMap } from '@kubelab/api';
 import { plainValue } from '@kubelab/chaos-engine/scenario';
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
-import { clusterConfigOf } from '../../reconfigure/config-file.js';
+import { parseClusterNode } from '../../reconfigure/config-file.js';
 import { endpointDelayMsMax } from '../../settings/tuning.js';
 import { clientNode } from '../cluster/client-node.js';
 import type { FailoverTest } from '../contract.js';
@@ -14,9 +14,9 @@ const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManag
 const defaultNodes = 3;
 
 /** Returns the file for `kubelab up --config`. It is written elsewhere, so its paths are made absolute. */
-export function clusterOf(top: YamlMap, folder: string, isStrict: boolean): FailoverTest['cluster'] {
-  const map = testFormat.read(top, 'cluster');
-  const { options, instances, without } = clusterConfigOf(map, folder);
+export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): FailoverTest['cluster'] {
+  const map = testFormat.read(root, 'cluster');
+  const { options, instances, without } = parseClusterNode(map, folder);
   // These values are only validated here, and passed on as they are.
   for (const name of ['runtime', 'proxyMode', 'ipFamilies'] as const) clusterFormat.read(map, name);
   requireValidBehaviour(map, isStrict);
@@ -28,11 +28,11 @@ export function clusterOf(top: YamlMap, folder: string, isStrict: boolean): Fail
       .some(({ program }) => program !== undefined)
   )
     throw fieldError(
-      top,
+      root,
       'cluster',
       "start a cluster that has your own components with 'kubelab up', then use 'kubelab scenario run'",
     );
-  const hasClient = top.fields.has('client');
+  const hasClient = root.fields.has('client');
   const cluster: Record<string, unknown> = {
     ...(hasClient && lightCluster),
     ...propertiesOf(plainValue(map)),
@@ -44,7 +44,7 @@ export function clusterOf(top: YamlMap, folder: string, isStrict: boolean): Fail
   cluster.nodes ??= defaultNodes;
   const nodes = typeof cluster.nodes === 'number' ? Array(cluster.nodes).fill({}) : listOf(cluster.nodes);
   // The suite knows its victim in advance, and runs the client elsewhere. Steps may hit any node.
-  const needsClientNode = top.fields.has('steps') || nodes.length === 1;
+  const needsClientNode = root.fields.has('steps') || nodes.length === 1;
   return needsClientNode && nodes.length < nodesMax ? { ...cluster, nodes: [...nodes, clientNode] } : cluster;
 }
 
@@ -58,9 +58,9 @@ function requireValidBehaviour(map: YamlMap, isStrictTest: boolean): void {
     throw fieldError(map, 'endpointDelay', 'endpointDelay must be at most 60s');
 }
 
-export function storageOf(top: YamlMap): FailoverTest['storage'] {
-  if (!top.fields.has('storage')) return undefined;
-  const storage = testFormat.read(top, 'storage');
+export function readStorage(root: YamlMap): FailoverTest['storage'] {
+  if (!root.fields.has('storage')) return undefined;
+  const storage = testFormat.read(root, 'storage');
   const classes = Object.fromEntries(storageFormat.read(storage, 'classes'));
   return { default: storageFormat.read(storage, 'default'), classes };
 }

@@ -14,10 +14,17 @@ import {
   type YamlNode,
   yamlNodes,
 } from '@kubelab/api';
-import { errorAt, fieldOf, objectOf, onlyFields, plainValue, textOf } from '@kubelab/chaos-engine/scenario';
+import {
+  errorAt,
+  fieldOf,
+  objectOf,
+  plainValue,
+  rejectUnknownFields,
+  textOf,
+} from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { valueAt } from '@kubelab/world/helpers';
-import { layoutOf, manifestFiles } from '../install/layout.js';
+import { detectSource, manifestFiles } from '../install/layout.js';
 import { existingPath, optionalItems, stringOf, type TestFolder } from './values.js';
 
 const chartFields = ['chart', 'release', 'values', 'set'];
@@ -56,7 +63,10 @@ export function builtInKind({ apiVersion, kind }: KubeObject): KindInfo | undefi
 }
 
 /** Reads an item of `manifests`: a path, a chart with its values, or an inline object. */
-export async function objectsOf(folder: TestFolder & ManifestContext, node: YamlNode): Promise<KubeObject[]> {
+export async function readManifestItem(
+  folder: TestFolder & ManifestContext,
+  node: YamlNode,
+): Promise<KubeObject[]> {
   if (node.is === 'scalar')
     return readObjects(folder, node.value === '-' ? '-' : await existingPath(folder, node));
   if (node.is === 'map' && node.fields.has('chart')) return chartObjects(folder, node);
@@ -67,9 +77,10 @@ export async function objectsOf(folder: TestFolder & ManifestContext, node: Yaml
 }
 
 async function chartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<KubeObject[]> {
-  onlyFields(map, chartFields, 'a chart');
+  rejectUnknownFields(map, chartFields, 'a chart');
   const path = await existingPath(folder, fieldOf(map, 'chart') ?? map);
-  if ((await layoutOf(folder.disk, path)).type !== 'chart') throw errorAt(map, `${path} has no Chart.yaml`);
+  if ((await detectSource(folder.disk, path)).type !== 'chart')
+    throw errorAt(map, `${path} has no Chart.yaml`);
   return readObjects(folder, path, {
     release: textOf(map, 'release'),
     values: await Promise.all(optionalItems(map, 'values').map((item) => existingPath(folder, item))),
@@ -84,7 +95,7 @@ export async function readObjects(
   chart: ChartSettings = {},
 ): Promise<KubeObject[]> {
   const { disk, renderer, namespace = 'default', kubernetesVersion } = context;
-  const { type, path } = await layoutOf(disk, given);
+  const { type, path } = await detectSource(disk, given);
   if (type === 'file' || type === 'folder') {
     const objects: KubeObject[] = [];
     let count = 0;
@@ -181,15 +192,15 @@ function nodeFinder(text: string): (object: KubeObject) => YamlNode | undefined 
 }
 
 /** Checks field names and types. The values are left to the apiserver, because admission may change them. */
-function requireValid(object: KubeObject, refuse: (path: string, reason: string) => Error): void {
-  if (!object.metadata.name) throw refuse('metadata', `this ${object.kind} needs metadata.name`);
+function requireValid(object: KubeObject, createError: (path: string, reason: string) => Error): void {
+  if (!object.metadata.name) throw createError('metadata', `this ${object.kind} needs metadata.name`);
   const kind = builtInKind(object);
   if (kind === undefined) return;
   try {
     const [unknown] = decodeObject(kind, object).unknownFields;
     if (unknown !== undefined)
-      throw refuse(unknown, `${object.kind} ${object.metadata.name}: unknown field "${unknown}"`);
+      throw createError(unknown, `${object.kind} ${object.metadata.name}: unknown field "${unknown}"`);
   } catch (error) {
-    throw error instanceof ApiError ? refuse('', error.message) : error;
+    throw error instanceof ApiError ? createError('', error.message) : error;
   }
 }

@@ -5,18 +5,18 @@ import {
   failoverFields,
   fieldOf,
   type ObjectName,
-  onlyFields,
+  parseRootMap,
   readScenarioFile,
+  rejectUnknownFields,
   scenarioFields,
-  topOf,
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, withFileName } from '@kubelab/world';
 import type { FailoverTest } from '../contract.js';
 import { stepsCase, suiteCases } from './cases.js';
 import { readClient } from './client.js';
-import { clusterOf, storageOf } from './cluster.js';
+import { clusterOf, readStorage } from './cluster.js';
 import { imageFormat, testFormat } from './format.js';
-import { builtInKind, objectsOf, type Renderer, readObjects } from './manifests.js';
+import { builtInKind, type Renderer, readManifestItem, readObjects } from './manifests.js';
 import { existingPath, fieldError, stringOf, type TestFolder } from './values.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'];
@@ -53,58 +53,59 @@ export function readFailoverTest(
   options: ReadOptions = {},
 ): Promise<FailoverTest> {
   const { path, text } = source;
-  return withDocument(source, async (top) => {
-    onlyFields(top, [...failoverFields, ...scenarioFields], 'a scenario');
+  return withDocument(source, async (root) => {
+    rejectUnknownFields(root, [...failoverFields, ...scenarioFields], 'a scenario');
     const folder = { disk, path: dirname(path) };
-    const setup = await readSetup(folder, top, options);
-    const client = top.fields.has('client')
-      ? await readClient(folder, testFormat.read(top, 'client'), setup.objects)
+    const setup = await readSetup(folder, root, options);
+    const client = root.fields.has('client')
+      ? await readClient(folder, testFormat.read(root, 'client'), setup.objects)
       : undefined;
     const test = {
       ...setup,
       client,
       isDerived: source.isDerived,
-      title: testFormat.read(top, 'title') ?? basename(path),
+      title: testFormat.read(root, 'title') ?? basename(path),
     };
-    if (top.fields.has('steps')) {
+    if (root.fields.has('steps')) {
       const file = await readScenarioFile(disk, path, { isFailoverTest: true }, text);
-      return { ...test, cases: [stepsCase(top, file, test)] };
+      return { ...test, cases: [stepsCase(root, file, test)] };
     }
     if (client === undefined || test.workload === undefined)
-      throw errorAt(top, 'a test needs steps, or a workload and a client for the standard suite');
-    return { ...test, cases: suiteCases(top, test) };
+      throw errorAt(root, 'a test needs steps, or a workload and a client for the standard suite');
+    return { ...test, cases: suiteCases(root, test) };
   });
 }
 
-async function withDocument<T>({ path, text }: TestSource, read: (top: YamlMap) => Promise<T>): Promise<T> {
+async function withDocument<T>({ path, text }: TestSource, read: (root: YamlMap) => Promise<T>): Promise<T> {
   try {
-    return await read(topOf(text));
+    return await read(parseRootMap(text));
   } catch (error) {
     throw withFileName(path, error);
   }
 }
 
-async function readSetup(folder: TestFolder, top: YamlMap, options: ReadOptions) {
-  const namespace = testFormat.read(top, 'namespace');
+async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions) {
+  const namespace = testFormat.read(root, 'namespace');
   if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace))
-    throw fieldError(top, 'namespace', "namespace must consist of lowercase letters, digits and '-'");
-  const version = fieldOf(testFormat.read(top, 'cluster'), 'kubernetesVersion');
+    throw fieldError(root, 'namespace', "namespace must consist of lowercase letters, digits and '-'");
+  const version = fieldOf(testFormat.read(root, 'cluster'), 'kubernetesVersion');
   const kubernetesVersion = version?.is === 'scalar' ? String(version.value) : undefined;
   const context = { ...folder, namespace, kubernetesVersion, renderer: options.renderer };
   const objects: KubeObject[] = [];
-  for (const item of testFormat.read(top, 'manifests')) objects.push(...(await objectsOf(context, item)));
+  for (const item of testFormat.read(root, 'manifests'))
+    objects.push(...(await readManifestItem(context, item)));
   for (const path of options.manifests ?? []) objects.push(...(await readObjects(context, path)));
-  const workloads = workloadsOf(top, namespace);
-  for (const workload of options.isNewCluster ? workloads : []) requireWorkload(top, workload, objects);
-  const isStrict = testFormat.read(top, 'strict') || options.isStrict === true;
+  const workloads = workloadsOf(root, namespace);
+  for (const workload of options.isNewCluster ? workloads : []) requireWorkload(root, workload, objects);
+  const isStrict = testFormat.read(root, 'strict') || options.isStrict === true;
   return {
     isStrict,
-    cluster: clusterOf(top, folder.path, isStrict),
-    storage: storageOf(top),
-    images: await imagesOf(folder, top),
-    timeoutMs: testFormat.read(top, 'timeout'),
-    setupTimeoutMs: testFormat.read(top, 'setupTimeout'),
-    skipsUnknownKinds: testFormat.read(top, 'skipUnknownKinds'),
+    cluster: clusterOf(root, folder.path, isStrict),
+    storage: readStorage(root),
+    images: await imagesOf(folder, root),
+    timeoutMs: testFormat.read(root, 'timeout'),
+    setupTimeoutMs: testFormat.read(root, 'setupTimeout'),
+    skipsUnknownKinds: testFormat.read(root, 'skipUnknownKinds'),
     namespace,
     objects,
     workloads,
@@ -112,9 +113,9 @@ async function readSetup(folder: TestFolder, top: YamlMap, options: ReadOptions)
   };
 }
 
-function workloadsOf(top: YamlMap, defaultNamespace: string): ObjectName[] {
+function workloadsOf(root: YamlMap, defaultNamespace: string): ObjectName[] {
   const workloads = new Map<string, ObjectName>();
-  for (const item of testFormat.read(top, 'workload')) {
+  for (const item of testFormat.read(root, 'workload')) {
     const text = stringOf(item, 'workload').trim();
     const [, resource = '', namespace = defaultNamespace, name = ''] =
       /^([\w.]+)\/(?:([-a-z0-9]+)\/)?([a-z0-9][-a-z0-9.]*)$/.exec(text) ?? [];
@@ -129,7 +130,7 @@ function workloadsOf(top: YamlMap, defaultNamespace: string): ObjectName[] {
 }
 
 function requireWorkload(
-  top: YamlMap,
+  root: YamlMap,
   { kind, namespace, name }: ObjectName,
   objects: readonly KubeObject[],
 ): void {
@@ -141,17 +142,17 @@ function requireWorkload(
     .map((object) => `${object.kind} ${object.metadata.namespace ?? namespace}/${object.metadata.name}`);
   if (!found.includes(wanted))
     throw fieldError(
-      top,
+      root,
       'workload',
       `the manifests have no ${wanted}; they have ${found.join(', ') || 'no workload'}`,
     );
 }
 
-function imagesOf(folder: TestFolder, top: YamlMap): Promise<FailoverTest['images']> {
+function imagesOf(folder: TestFolder, root: YamlMap): Promise<FailoverTest['images']> {
   return Promise.all(
-    testFormat.read(top, 'images').map(async (item) => {
+    testFormat.read(root, 'images').map(async (item) => {
       if (item.is !== 'map') return { path: await existingPath(folder, item), name: undefined };
-      onlyFields(item, imageFormat.names, 'an image');
+      rejectUnknownFields(item, imageFormat.names, 'an image');
       const file = imageFormat.read(item, 'file');
       if (file === undefined) throw errorAt(item, 'an image needs a file');
       return { path: await existingPath(folder, file), name: imageFormat.read(item, 'name') };

@@ -1,7 +1,7 @@
 /** Readers for the fields of a test. They throw UserFileError with the line. */
 import { isAbsolute, join } from 'node:path';
 import type { YamlMap, YamlNode } from '@kubelab/api';
-import { errorAt, fieldOf, itemsOf, onlyFields, plainValue } from '@kubelab/chaos-engine/scenario';
+import { errorAt, fieldOf, itemsOf, plainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
 import type { Disk } from '@kubelab/world';
 
 const itemsMax = 100;
@@ -17,7 +17,7 @@ export function mapOf(parent: YamlMap, field: string, known?: readonly string[])
   const node = fieldOf(parent, field) ?? { is: 'map', line: parent.line, fields: new Map() };
   if (node.is !== 'map')
     throw errorAt(node, `${field} must be a map${known ? ` of ${known.join(', ')}` : ''}`);
-  if (known !== undefined) onlyFields(node, known, field);
+  if (known !== undefined) rejectUnknownFields(node, known, field);
   return node;
 }
 

@@ -18,7 +18,7 @@ const mergeKeys: Readonly<Record<string, string>> = {
 const handlerNames = ['httpGet', 'tcpSocket'];
 const oneLineLengthMax = 60;
 
-function find({ objects, namespace }: Manifests, target: ObjectId): KubeObject | undefined {
+function findManifest({ objects, namespace }: Manifests, target: ObjectId): KubeObject | undefined {
   return objects.findLast(({ kind, metadata }) =>
     isSameObject({ kind, namespace: metadata.namespace || namespace, name: metadata.name }, target),
   );
@@ -27,7 +27,7 @@ function find({ objects, namespace }: Manifests, target: ObjectId): KubeObject |
 /** Drops changes with redacted values, and those of objects outside the manifests, such as an operator's. */
 export function withApplicableChanges(cause: Cause, manifests: Manifests): Cause {
   const changes = cause.changes
-    .filter(({ target, isNew }) => isNew || manifests.objects.length === 0 || find(manifests, target))
+    .filter(({ target, isNew }) => isNew || manifests.objects.length === 0 || findManifest(manifests, target))
     .filter(({ spec }) => !JSON.stringify(spec).includes(hiddenValue));
   return {
     ...cause,
@@ -43,7 +43,8 @@ function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Ma
     const field = (...path: string[]): unknown => valueAt(object, 'spec', ...path);
     const scales =
       field('scaleTargetRef', 'kind') === target.kind && field('scaleTargetRef', 'name') === target.name;
-    if (!scales || find(manifests, id) !== object || Number(field('minReplicas')) >= replicas) return [];
+    if (!scales || findManifest(manifests, id) !== object || Number(field('minReplicas')) >= replicas)
+      return [];
     return {
       target: id,
       spec: { minReplicas: replicas, maxReplicas: Math.max(replicas, Number(field('maxReplicas'))) },
@@ -56,14 +57,14 @@ export function patchesOf(causes: readonly Cause[], manifests: Manifests): Patch
   for (const { target, spec, isNew = false } of causes.flatMap(({ changes }) => changes)) {
     const { kind, name, namespace } = target;
     const file = `fixes/${kind.toLowerCase()}-${name}${namespace === manifests.namespace ? '' : `_${namespace}`}.yaml`;
-    const original = find(manifests, target);
+    const original = findManifest(manifests, target);
     const info = findResourceByName(kind);
     // kustomize finds the object only if the patch names the namespace as the manifest does.
-    const given = original ? original.metadata.namespace : namespace !== 'default' && namespace;
+    const patchNamespace = original ? original.metadata.namespace : namespace !== 'default' && namespace;
     const object = {
       apiVersion: original?.apiVersion ?? [info?.group, info?.version].filter(Boolean).join('/'),
       kind,
-      metadata: { name, ...(given && { namespace: given }) },
+      metadata: { name, ...(patchNamespace && { namespace: patchNamespace }) },
       spec: combine(patches.get(file)?.object.spec, spec, ''),
     };
     patches.set(file, { file, target, isNew, object: JSON.parse(JSON.stringify(object)) });
@@ -95,7 +96,7 @@ function combine(first: unknown, second: unknown, field: string): unknown {
 }
 
 export function applyPatches(manifests: Manifests, patches: readonly Patch[]): KubeObject[] {
-  const byOriginal = new Map(patches.map(({ target, object }) => [find(manifests, target), object]));
+  const byOriginal = new Map(patches.map(({ target, object }) => [findManifest(manifests, target), object]));
   const patched = manifests.objects.map((object) => {
     const patch = byOriginal.get(object);
     if (patch === undefined) return object;

@@ -1,8 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { prepareImagesProgram } from '@kubelab/kubelet';
-import { imageStoreOf } from '@kubelab/supervisor/cluster';
-import { availableIds, enter } from '@kubelab/supervisor/rootless';
+import { imageStorePath } from '@kubelab/supervisor/cluster';
+import { availableIds, spawnInNamespaces } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import { withLocalImages } from '../../images/image-access.js';
@@ -65,10 +65,10 @@ export class ImagePreparation {
   /** If the unpacker fails, a kubelet repeats the work with the pod's pull secrets, and reports any error. */
   async #startUnpacker(names: readonly string[]): Promise<void> {
     const { host, dataDirectory } = this.#session;
-    const store = imageStoreOf(dataDirectory);
+    const store = imageStorePath(dataDirectory);
     await host.world.disk.makeDirectory(store, { private: true });
     try {
-      this.#unpacker = await enter({
+      this.#unpacker = await spawnInNamespaces({
         ids: host.uid === 0 ? undefined : await availableIds(),
         command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...names],
         env: host.childEnv,

@@ -4,9 +4,9 @@
  */
 import { type Pod, podKind, type ServiceAccount, serviceAccountKind } from '@kubelab/api';
 import { parseReference } from '@kubelab/registry';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
-import { dockerLogin } from '../../images/docker-login.js';
+import { readRegistryCredentials } from '../../images/docker-login.js';
 import { hasImageStore, withImages } from '../../images/image-access.js';
 import { isSetupError, type Session } from '../session.js';
 import { imageName, imagesOf, similarImages } from './image-names.js';
@@ -48,7 +48,7 @@ export class TestImages {
       const account = await api
         .for<ServiceAccount>(serviceAccountKind)
         .get(test.namespace, template.spec?.serviceAccountName || 'default')
-        .catch(ifNotFound);
+        .catch(ignoreNotFound);
       if (!(template.spec?.imagePullSecrets ?? account?.imagePullSecrets)?.length) await this.#pull(name);
     }
   }
@@ -57,9 +57,9 @@ export class TestImages {
   async resolve(image: string, { reason = '', message = '' }): Promise<void> {
     const name = imageName(image) ?? image;
     if (reason === 'InvalidImageName') throw new UsageError(message);
-    if (reason === 'ErrImageNeverPull') throw await this.#unavailable(name, message);
+    if (reason === 'ErrImageNeverPull') throw await this.#unavailableError(name, message);
     if (!['ErrImagePull', 'ImagePullBackOff'].includes(reason) || this.#pulled.has(name)) return;
-    if (!(await this.#store.exists())) throw await this.#unavailable(name, message);
+    if (!(await this.#store.exists())) throw await this.#unavailableError(name, message);
     await this.#pull(name);
   }
 
@@ -88,13 +88,13 @@ export class TestImages {
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof ToolError)) throw error;
       // The registry client's advice is for a cluster that keeps running.
-      throw await this.#unavailable(name, error.message.replace(/; without a network.*/, ''));
+      throw await this.#unavailableError(name, error.message.replace(/; without a network.*/, ''));
     }
   }
 
   async #pullWithLogin(name: string): Promise<void> {
     const { host, signal } = this.#session;
-    const credentials = await dockerLogin(host, parseReference(name));
+    const credentials = await readRegistryCredentials(host, parseReference(name));
     // With imagePullPolicy Always, the kubelet would ask the registry again, without the login.
     const pin = credentials !== undefined;
     try {
@@ -108,7 +108,7 @@ export class TestImages {
     }
   }
 
-  async #unavailable(name: string, cause: string): Promise<UsageError> {
+  async #unavailableError(name: string, cause: string): Promise<UsageError> {
     const builtIn = await this.#session.host.world.disk.list(this.#local.builtInFolder('kubelab'));
     const stored = (await this.#store.exists()) ? await this.#local.storedNames() : [];
     const similar = similarImages(name, [...stored, ...builtIn.map((folder) => `kubelab/${folder}`)]);

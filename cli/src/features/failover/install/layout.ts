@@ -8,13 +8,13 @@ export const kustomizationFile = /^(kustomization\.ya?ml|Kustomization)$/;
 const toolApis =
   /^(skaffold|backstage\.io|kind\.x-k8s\.io|k3d\.io|kpt\.dev|eksctl\.io|.*\.config\.k8s\.io)\//;
 
-export interface Layout {
+export interface ManifestSource {
   readonly type: 'input' | 'file' | 'folder' | 'chart' | 'kustomization';
   /** For a Chart.yaml or a kustomization.yaml, its folder. */
   readonly path: string;
 }
 
-export async function layoutOf(disk: Disk, path: string): Promise<Layout> {
+export async function detectSource(disk: Disk, path: string): Promise<ManifestSource> {
   if (path === '-') return { type: 'input', path };
   const entries = await entriesOf(disk, path);
   const [names, folder] = entries === undefined ? [[basename(path)], dirname(path)] : [entries, path];

@@ -13,16 +13,16 @@ export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInst
 
 /** Also adds the namespaces that the objects use but do not define. */
 export function phasesOf(objects: readonly KubeObject[], namespace: string): Phases {
-  const isFirst = ({ kind }: KubeObject): boolean => firstKinds.includes(kind);
+  const isInFirstPhase = ({ kind }: KubeObject): boolean => firstKinds.includes(kind);
   const names = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
   const namespaces = [...names]
     .filter((name) => !objects.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name))
     .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
-  const others = objects.filter((object) => !isFirst(object)).sort((a, b) => rankOf(a) - rankOf(b));
+  const others = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));
   const hooks = (name: string): KubeObject[] =>
     others.filter((object) => hooksOf(object).includes(name)).sort(compareHooks);
   return {
-    first: [...namespaces, ...objects.filter(isFirst)],
+    first: [...namespaces, ...objects.filter(isInFirstPhase)],
     preInstall: hooks('pre-install'),
     main: others.filter((object) => !hooksOf(object).some((name) => /^(pre|post)-install$/.test(name))),
     postInstall: hooks('post-install'),

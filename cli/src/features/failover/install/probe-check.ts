@@ -5,7 +5,7 @@ import type { Operation } from '../client/log.js';
 import { RunningClient } from '../client/running-client.js';
 import type { FailoverTest } from '../contract.js';
 import { chooseClientNode } from '../run/application.js';
-import { type Session, waitOut } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import { containersOf, isWorkload, podTemplateOf } from './objects.js';
 
 /** Errors that a server which is still starting does not cause. */
@@ -23,7 +23,7 @@ export async function checkProbe(session: Session): Promise<void> {
     await client.start();
     const findObstacle = async (): Promise<string | undefined> =>
       probeObstacle(test, url, client.log.operations);
-    const obstacle = await waitOut(session, findObstacle, test.setupTimeoutMs);
+    const obstacle = await pollUntilClear(session, findObstacle, test.setupTimeoutMs);
     if (obstacle !== undefined) throw new UsageError(obstacle);
   } finally {
     await client.remove();

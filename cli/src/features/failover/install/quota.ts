@@ -20,11 +20,11 @@ export function probeResources(
   for (const [name, needs] of Object.entries(probeNeeds)) {
     const bounds = (field: 'min' | 'max' | 'maxLimitRequestRatio'): number[] =>
       rules.flatMap((rule) => rule[field]?.[name] ?? []).map(amountOf);
-    const free = quotas.flatMap(({ status }) => {
+    const remainingQuota = quotas.flatMap(({ status }) => {
       const [hard, used] = [status?.hard, status?.used].map((amounts) => amounts?.[`limits.${name}`]);
       return hard === undefined ? [] : [Math.max(needs.least, amountOf(hard) - amountOf(used))];
     });
-    const limit = Math.max(Math.min(needs.limit, ...free, ...bounds('max')), ...bounds('min'));
+    const limit = Math.max(Math.min(needs.limit, ...remainingQuota, ...bounds('max')), ...bounds('min'));
     const hasRatio = bounds('maxLimitRequestRatio').length > 0;
     const request = hasRatio ? limit : Math.min(limit, Math.max(needs.request, ...bounds('min')));
     resources.requests[name] = quantityOf(request);
@@ -38,14 +38,14 @@ export function withRoomForProbe(
   object: KubeObject,
   { objects, namespace, client }: FailoverTest,
 ): KubeObject {
-  const isLocal = (item: KubeObject): boolean =>
+  const isInTestNamespace = (item: KubeObject): boolean =>
     inNamespace(item, namespace).metadata.namespace === namespace;
-  const [quota] = ofKind([object], 'ResourceQuota').filter(isLocal);
+  const [quota] = ofKind([object], 'ResourceQuota').filter(isInTestNamespace);
   if (!quota?.spec?.hard || client?.probe === undefined) return object;
   const scopes = quota.spec.scopes ?? [];
   if (quota.spec.scopeSelector || !scopes.every((scope) => ['Terminating', 'NotBestEffort'].includes(scope)))
     return object;
-  const { requests, limits } = probeResources(ofKind(objects, 'LimitRange').filter(isLocal), []);
+  const { requests, limits } = probeResources(ofKind(objects, 'LimitRange').filter(isInTestNamespace), []);
   const shareOf = (key: string): string | undefined => {
     if (key === 'pods' || key === 'count/pods') return '1';
     return (key.startsWith('limits.') ? limits : requests)[key.replace(/^(limits|requests)\./, '')];

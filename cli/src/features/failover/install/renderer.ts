@@ -1,5 +1,5 @@
 import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/api';
-import { KubectlError, kustomized, userFiles } from '@kubelab/kubectl';
+import { buildKustomization, KubectlError, userFiles } from '@kubelab/kubectl';
 import { parseUserFile, UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../../../host/command-host.js';
 import { type Chart, installedObjects, parseObjects, type Renderer } from '../file/manifests.js';
@@ -39,7 +39,7 @@ function helmCall({ release, path, namespace, values, set }: Chart, version: str
 async function renderKustomization(host: CommandHost, path: string): Promise<KubeObject[]> {
   const context = { readFiles: userFiles(host.world.disk, (name) => name) };
   try {
-    return installedObjects(await kustomized({ context, warn: host.terminal.progress }, path), path);
+    return installedObjects(await buildKustomization({ context, warn: host.terminal.progress }, path), path);
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error;
     return renderWith(host, { tool: 'kustomize', parameters: [path] }, path, error.message);

@@ -1,7 +1,7 @@
 import { type ContainerStateWaiting, type Pod, podKind } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { hooksOf } from '../file/manifests.js';
-import { type Session, waitOut } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
@@ -29,21 +29,21 @@ export async function awaitSetup(
     if (transfer === undefined) remainingMs -= clock.monotonicMs() - lastMs;
     for (const state of waiting) await images.resolve(state.image, state);
     lastMs = clock.monotonicMs();
-    if (remainingMs <= 0) throw notReady(obstacle);
+    if (remainingMs <= 0) throw notReadyError(obstacle);
     return transfer?.message ?? obstacle;
   };
   const startedMs = lastMs;
   for (;;) {
-    const obstacle = await waitOut(session, check, timeoutMs);
+    const obstacle = await pollUntilClear(session, check, timeoutMs);
     if (obstacle === undefined) return;
     const nowMs = clock.monotonicMs();
     // While the API is unavailable, no check completes.
     if (nowMs - lastMs >= remainingMs || nowMs - startedMs >= timeoutMs + imageMsMax)
-      throw notReady(obstacle);
+      throw notReadyError(obstacle);
   }
 }
 
-function notReady(obstacle: string): UsageError {
+function notReadyError(obstacle: string): UsageError {
   return new UsageError(
     `the application did not become ready: ${obstacle}. If it needs more time, set setupTimeout`,
   );

@@ -7,7 +7,7 @@ import { builtInKind, hooksOf } from '../file/manifests.js';
 import { titleOf } from './objects.js';
 
 /** Returns the objects whose kind is neither built in nor defined by the manifests. */
-export function withoutDefinition(objects: readonly KubeObject[]): KubeObject[] {
+export function objectsWithoutCrd(objects: readonly KubeObject[]): KubeObject[] {
   const defined = [faultDefinition, ...objects]
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .map(({ spec }) => `${valueAt(spec, 'group')}/${valueAt(spec, 'names', 'kind')}`);
@@ -19,7 +19,7 @@ export function withoutDefinition(objects: readonly KubeObject[]): KubeObject[] 
 /** For a new cluster, which has no other CRDs unless a hook installs them. Throws UsageError. */
 export function requireKnownKinds(test: FailoverTest): void {
   if (test.objects.some((object) => object.kind === 'Job' && hooksOf(object).includes('pre-install'))) return;
-  for (const object of withoutDefinition(test.objects)) requireSkippable(test, object);
+  for (const object of objectsWithoutCrd(test.objects)) requireSkippable(test, object);
 }
 
 /** Only custom resources are skipped. A misspelled or removed built-in kind fails on Kubernetes too. */

@@ -8,7 +8,7 @@ import { titleOf } from '../install/objects.js';
 import { isAuxiliary, type Protocol, protocolOf } from './ports.js';
 import type { Backend } from './topology.js';
 
-export interface Entry extends Backend {
+export interface EntryPoint extends Backend {
   readonly port: ServicePort;
   readonly protocol: Protocol | undefined;
   readonly route: IngressRoute | undefined;
@@ -17,20 +17,24 @@ export interface Entry extends Backend {
   readonly usesIngress?: boolean;
 }
 
-type Preference = (entry: Entry) => boolean;
+type Preference = (entry: EntryPoint) => boolean;
 
-const entryForm =
+const entryFlagPattern =
   /^(?:(?<scheme>https?|tcp):\/\/)?(?:(?<kind>service|svc|ingress)\/)?(?<name>[-a-z0-9.]*)(?::(?<port>[-a-z0-9]+))?(?<path>\/.*)?$/;
 
 /** `flag` is the value of `--entry`. Throws UsageError with the candidates unless exactly one fits. */
-export function chooseEntry(objects: readonly KubeObject[], backends: readonly Backend[], flag = ''): Entry {
+export function chooseEntry(
+  objects: readonly KubeObject[],
+  backends: readonly Backend[],
+  flag = '',
+): EntryPoint {
   const all = entriesOf(objects, backends);
   if (all.length === 0)
     throw new UsageError(
       'the manifests have no Service with a TCP port that selects a Deployment, StatefulSet or DaemonSet; add one, or write a scenario file (docs/tasks/failover.md)',
       exitCodes.invalid,
     );
-  const parts = entryForm.exec(flag)?.groups;
+  const parts = entryFlagPattern.exec(flag)?.groups;
   if (parts === undefined || (parts.scheme === 'tcp' && (parts.path || parts.kind === 'ingress')))
     throw choiceError(
       '--entry must be [http://|https://]SERVICE[:PORT][/PATH], tcp://SERVICE[:PORT] or ingress/NAME[/PATH]',
@@ -45,7 +49,7 @@ export function chooseEntry(objects: readonly KubeObject[], backends: readonly B
   });
   const candidates = narrow(matching, [
     ...(path === undefined ? [] : [servesPath(matching, path)]),
-    ...frontDoorSigns(objects, backends),
+    ...entryPointPreferences(objects, backends),
   ]);
   const [best] = narrow(candidates, addressPreferences);
   if (best === undefined) throw choiceError(`--entry ${flag} matches nothing in the manifests`, all);
@@ -60,20 +64,20 @@ export function chooseEntry(objects: readonly KubeObject[], backends: readonly B
   };
 }
 
-function entriesOf(objects: readonly KubeObject[], backends: readonly Backend[]): Entry[] {
+function entriesOf(objects: readonly KubeObject[], backends: readonly Backend[]): EntryPoint[] {
   const routes = ingressRoutes(objects);
   return backends.flatMap((backend) => {
     const { metadata, spec } = backend.service;
     const ports = (spec?.ports ?? []).filter(({ protocol }) => (protocol ?? 'TCP') === 'TCP');
     return ports.flatMap((port) => {
-      const leading = routes.filter(
+      const portRoutes = routes.filter(
         (route) =>
           route.service === metadata.name &&
           route.ingress.metadata.namespace === metadata.namespace &&
           hasPort(port, route.port),
       );
       const protocol = protocolOf(backend, port);
-      return (leading.length > 0 ? leading : [undefined]).map((route) => ({
+      return (portRoutes.length > 0 ? portRoutes : [undefined]).map((route) => ({
         port,
         protocol,
         route,
@@ -84,7 +88,7 @@ function entriesOf(objects: readonly KubeObject[], backends: readonly Backend[])
 }
 
 /** Returns the signs that a Service is the application's entry point, strongest first. */
-function frontDoorSigns(objects: readonly KubeObject[], backends: readonly Backend[]): Preference[] {
+function entryPointPreferences(objects: readonly KubeObject[], backends: readonly Backend[]): Preference[] {
   const gatewayBackends = objects
     .filter(({ kind }) => kind === 'HTTPRoute')
     .flatMap(({ spec }) => listOf(valueAt(spec, 'rules')))
@@ -118,19 +122,22 @@ const addressPreferences: readonly Preference[] = [
   ({ route }) => route?.path === '/',
 ];
 
-function servesPath(entries: readonly Entry[], path: string): Preference {
-  const lengthOf = ({ route }: Entry): number =>
+function servesPath(entries: readonly EntryPoint[], path: string): Preference {
+  const lengthOf = ({ route }: EntryPoint): number =>
     route && path.startsWith(route.path) ? route.path.length : 0;
   const longest = Math.max(...entries.map(lengthOf));
   return (entry) => lengthOf(entry) === longest;
 }
 
 /** Applies each preference that leaves at least one entry. */
-function narrow(entries: readonly Entry[], preferences: readonly Preference[]): readonly Entry[] {
-  return preferences.reduce((left, prefers) => (left.some(prefers) ? left.filter(prefers) : left), entries);
+function narrow(entries: readonly EntryPoint[], preferences: readonly Preference[]): readonly EntryPoint[] {
+  return preferences.reduce(
+    (remaining, prefers) => (remaining.some(prefers) ? remaining.filter(prefers) : remaining),
+    entries,
+  );
 }
 
-function speaksHttp({ protocol }: Entry): boolean {
+function speaksHttp({ protocol }: EntryPoint): boolean {
   return protocol?.scheme !== 'tcp';
 }
 
@@ -142,7 +149,7 @@ function sharesPods(a: Backend, b: Backend): boolean {
   return a.workloads.some((workload) => b.workloads.includes(workload));
 }
 
-function choiceError(problem: string, entries: readonly Entry[]): UsageError {
+function choiceError(problem: string, entries: readonly EntryPoint[]): UsageError {
   const hasNamespaces = new Set(entries.map(({ service }) => service.metadata.namespace)).size > 1;
   const rows = entries.map(({ service: { metadata }, port, workloads }) => [
     `  --entry ${metadata.name}${hasNamespaces ? `.${metadata.namespace}` : ''}:${port.port}`,

@@ -6,9 +6,9 @@ import { shellQuote, UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import { exitCodes } from '../contract.js';
 import { builtInKind, type ManifestContext, readObjects } from '../file/manifests.js';
-import type { Layout } from '../install/layout.js';
+import type { ManifestSource } from '../install/layout.js';
 import { inNamespace, isWorkload, titleOf } from '../install/objects.js';
-import { withoutDefinition } from '../install/unknown-kinds.js';
+import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';
 import { policiesFor, probeFor } from './probe.js';
 import { findSources } from './sources.js';
@@ -30,27 +30,28 @@ export interface PlanRequest {
   readonly workingDirectory: string;
 }
 
-interface Source extends Layout {
+interface Source extends ManifestSource {
   readonly objects: readonly KubeObject[];
 }
 
 /** Rejects with UsageError, UserFileError or DiskError. */
 export async function derivePlan(context: ManifestContext, request: PlanRequest): Promise<string> {
   const { layouts: found, patches, alternatives } = await findSources(context.disk, request.app);
-  if (alternatives.length > 0) throw sourceChoice('the folder has several overlays', alternatives, request);
+  if (alternatives.length > 0)
+    throw ambiguousSourceError('the folder has several overlays', alternatives, request);
   const sources = await readSources({ ...context, namespace: request.namespace }, found, request);
   const layouts = sources.filter((source) => !isVariant(source, sources, request.app));
   requireDistinct(layouts, request);
-  const given = layouts.flatMap((source) => source.objects);
+  const manifestObjects = layouts.flatMap((source) => source.objects);
   for (const path of request.manifests)
-    given.push(...(await readObjects({ ...context, namespace: request.namespace }, path)));
+    manifestObjects.push(...(await readObjects({ ...context, namespace: request.namespace }, path)));
   const variants = sources.filter((source) => !layouts.includes(source)).map(({ path }) => path);
-  const namespace = request.namespace ?? commonNamespace(given, layouts);
-  const objects = given.map((object) => inNamespace(object, namespace));
+  const namespace = request.namespace ?? commonNamespace(manifestObjects, layouts);
+  const objects = manifestObjects.map((object) => inNamespace(object, namespace));
   const backends = backendsOf(objects);
   const entry = chooseEntry(objects, backends, request.entry);
   const workloads = workloadsBehind(entry, backends);
-  const unknown = withoutDefinition(objects);
+  const unknown = objectsWithoutCrd(objects);
   const pathOf = (path: string): string => (path === '-' ? path : relative(request.planFolder, path) || '.');
   const settings = {
     ...(request.values.length > 0 && { values: request.values.map(pathOf) }),
@@ -92,7 +93,7 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
 
 async function readSources(
   context: ManifestContext,
-  layouts: readonly Layout[],
+  layouts: readonly ManifestSource[],
   request: PlanRequest,
 ): Promise<Source[]> {
   if (layouts.length === 0)
@@ -132,7 +133,7 @@ function requireDistinct(sources: readonly Source[], request: PlanRequest): void
     );
     const problem = `${titleOf(object)} is defined more than once`;
     if (others.some((other) => other.path !== path))
-      throw sourceChoice(problem, [path, ...others.map((other) => other.path)], request);
+      throw ambiguousSourceError(problem, [path, ...others.map((other) => other.path)], request);
     if (others.some((other) => other.object.metadata.namespace === object.metadata.namespace))
       throw new UserFileError({ file: path }, `${problem}; pass only one version to --app`);
   }
@@ -146,14 +147,14 @@ function unique(texts: readonly string[]): string[] {
  * Returns a namespace other than `default` only if that neither moves an object nor changes how a chart is
  * rendered.
  */
-function commonNamespace(objects: readonly KubeObject[], layouts: readonly Layout[]): string {
+function commonNamespace(objects: readonly KubeObject[], layouts: readonly ManifestSource[]): string {
   const dependsOnDefault =
     layouts.some(({ type }) => type === 'chart') ||
     objects.some((object) => builtInKind(object)?.namespaced && !object.metadata.namespace);
   return (!dependsOnDefault && objects.find(isWorkload)?.metadata.namespace) || 'default';
 }
 
-function sourceChoice(
+function ambiguousSourceError(
   problem: string,
   paths: readonly string[],
   { workingDirectory }: PlanRequest,

@@ -2,14 +2,14 @@
 import { type KubeObject, matchesSelector, type NetworkPolicy } from '@kubelab/api';
 import { clientKey } from '../contract.js';
 import { containersOf, ofKind, podTemplateOf } from '../install/objects.js';
-import type { Entry } from './entry.js';
+import type { EntryPoint } from './entry.js';
 import { labelsOf } from './topology.js';
 
 const clientLabels = { [clientKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
 
 /** By default, the probe bypasses the Ingress, because kubelab's controller ignores its annotations. */
-export function probeFor(entry: Entry, namespace: string): Record<string, unknown> {
+export function probeFor(entry: EntryPoint, namespace: string): Record<string, unknown> {
   const { metadata } = entry.service;
   const name = metadata.namespace === namespace ? metadata.name : `${metadata.name}.${metadata.namespace}`;
   const address = `${name}:${portOf(entry)}`;
@@ -23,7 +23,7 @@ export function probeFor(entry: Entry, namespace: string): Record<string, unknow
 }
 
 /** Nothing translates the port of a headless Service. */
-function portOf({ service, port, workloads }: Entry): number {
+function portOf({ service, port, workloads }: EntryPoint): number {
   if (service.spec?.clusterIP !== 'None' || !port.targetPort) return port.port;
   if (typeof port.targetPort === 'number') return port.targetPort;
   const declared = workloads
@@ -34,7 +34,7 @@ function portOf({ service, port, workloads }: Entry): number {
 }
 
 /** The path that users request. A health path would succeed without the application's dependencies. */
-function pathOf({ route, usesIngress }: Entry): string {
+function pathOf({ route, usesIngress }: EntryPoint): string {
   const isRewritten = Object.keys(route?.ingress.metadata.annotations ?? {}).some((key) =>
     /rewrite|strip/.test(key),
   );
@@ -47,7 +47,7 @@ function pathOf({ route, usesIngress }: Entry): string {
  * isolated.
  */
 export function policiesFor(
-  entry: Entry,
+  entry: EntryPoint,
   objects: readonly KubeObject[],
   namespace: string,
 ): NetworkPolicy[] {

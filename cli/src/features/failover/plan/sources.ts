@@ -3,7 +3,13 @@ import { basename, join } from 'node:path';
 import { isKubeObject, type KubeObject, parseFirstDocument, parseManifests } from '@kubelab/api';
 import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { listOf, propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { entriesOf, kustomizationFile, type Layout, layoutOf, manifestFiles } from '../install/layout.js';
+import {
+  detectSource,
+  entriesOf,
+  kustomizationFile,
+  type ManifestSource,
+  manifestFiles,
+} from '../install/layout.js';
 import { isWorkload } from '../install/objects.js';
 
 /** These limits also stop a cycle of symbolic links. */
@@ -14,7 +20,7 @@ const reportFolders = ['fixes', 'evidence'];
 const ignoredFolder = /^(\.(?!k8s$|helm$|kubernetes$).*|node_modules|vendor|venv|testdata)$/;
 
 export interface Sources {
-  readonly layouts: readonly Layout[];
+  readonly layouts: readonly ManifestSource[];
   /** Files with partial workloads, which only make sense as patches. */
   readonly patches: readonly string[];
   /** Overlays of the same base, of which only one can be meant. */
@@ -22,7 +28,7 @@ export interface Sources {
 }
 
 export async function findSources(disk: Disk, path: string): Promise<Sources> {
-  const root = await layoutOf(disk, path);
+  const root = await detectSource(disk, path);
   if (root.type !== 'folder') return { layouts: [root], patches: [], alternatives: [] };
   const found = await walk(disk, path);
   const includes = new Map<string, string[]>();
@@ -30,7 +36,7 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
     if (type === 'kustomization') includes.set(path, await includedBy(disk, path));
   }
   const included = [...includes.values()].flat();
-  const layouts: Layout[] = [];
+  const layouts: ManifestSource[] = [];
   const patches: string[] = [];
   for (const layout of found.filter(({ path }) => !included.includes(path))) {
     layouts.push(...(layout.type === 'folder' ? await plainSources(disk, layout, patches) : [layout]));
@@ -44,15 +50,15 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
   return { layouts, patches, alternatives };
 }
 
-async function walk(disk: Disk, root: string): Promise<Layout[]> {
-  const found: Layout[] = [];
+async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
+  const found: ManifestSource[] = [];
   const visit = async (path: string, depth: number): Promise<void> => {
     const names = await entriesOf(disk, path).catch(ifInaccessible);
     if (names === undefined) return;
     const isReport = names.includes('report.json') && names.includes('junit.xml');
     const isKubelab = names.includes('kubelab.cmd');
     if (depth > 0 && (isKubelab || ignoredFolder.test(basename(path)))) return;
-    const layout = await layoutOf(disk, path);
+    const layout = await detectSource(disk, path);
     if (found.push(layout) > foldersMax || depth > depthMax)
       throw new UserFileError(
         { file: root },
@@ -84,9 +90,13 @@ async function includedBy(disk: Disk, folder: string): Promise<string[]> {
 }
 
 /** Returns the folder, or its other files if some are patches. */
-async function plainSources(disk: Disk, folder: Layout, patches: string[]): Promise<Layout[]> {
+async function plainSources(
+  disk: Disk,
+  folder: ManifestSource,
+  patches: string[],
+): Promise<ManifestSource[]> {
   const files = await manifestFiles(disk, folder.path);
-  const complete: Layout[] = [];
+  const complete: ManifestSource[] = [];
   for (const path of files) {
     const objects = parseUserFile(path, await readUserBytes(disk, path), (text) =>
       parseManifests(text, isKubeObject),

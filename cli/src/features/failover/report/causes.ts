@@ -15,7 +15,7 @@ export interface Explanation {
   readonly parts: readonly (readonly [label: string, text: string])[];
 }
 
-interface Sighting {
+interface CauseOccurrence {
   readonly row: CaseResult;
   readonly cause: Cause;
 }
@@ -25,22 +25,22 @@ const certainties: readonly Cause['certainty'][] = ['observed', 'likely', 'unkno
 /** Groups the rows by cause. Observed causes come first. */
 export function explanationsOf(report: TestReport): Explanation[] {
   const { masked = [], reruns = [] } = report.fixes ?? {};
-  const rank = ({ cause }: Sighting): number => certainties.indexOf(cause.certainty);
-  const sightings = [...report.cases, ...masked, ...reruns]
+  const rank = ({ cause }: CauseOccurrence): number => certainties.indexOf(cause.certainty);
+  const occurrences = [...report.cases, ...masked, ...reruns]
     .flatMap((row) => (row.causes ?? []).map((cause) => ({ row, cause })))
     .sort((a, b) => rank(a) - rank(b));
-  const groups = new Map<string, [Sighting, ...Sighting[]]>();
-  for (const sighting of sightings) {
+  const groups = new Map<string, [CauseOccurrence, ...CauseOccurrence[]]>();
+  for (const occurrence of occurrences) {
     // Unknown causes need not be the same.
-    const key = sighting.cause.certainty === 'unknown' ? sighting.row.id : causeKey(sighting.cause);
+    const key = occurrence.cause.certainty === 'unknown' ? occurrence.row.id : causeKey(occurrence.cause);
     const group = groups.get(key);
-    if (group === undefined) groups.set(key, [sighting]);
-    else group.push(sighting);
+    if (group === undefined) groups.set(key, [occurrence]);
+    else group.push(occurrence);
   }
   return [...groups.values()].map((group) => explain(report, group));
 }
 
-function explain(report: TestReport, group: readonly [Sighting, ...Sighting[]]): Explanation {
+function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseOccurrence[]]): Explanation {
   const [{ row, cause }] = group;
   const rows = report.cases.map(({ id }) => id).filter((id) => group.some((item) => item.row.id === id));
   const isOriginal = group.some((item) => report.cases.includes(item.row));
@@ -72,7 +72,7 @@ export function partsOf({ symptom, evidence, advice }: Cause): Explanation['part
 
 function patchStatus(
   { fixes }: TestReport,
-  group: readonly Sighting[],
+  group: readonly CauseOccurrence[],
   rows: readonly string[],
 ): string | undefined {
   const { patches = [], reruns = [] } = fixes ?? {};
@@ -100,9 +100,9 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
   const rows = cases.flatMap((before) => {
     const after = fixes?.reruns.find(({ id }) => id === before.id);
     if (after === undefined) return [];
-    const now = shown(cellsOf(after));
+    const afterCells = shown(cellsOf(after));
     const cells = shown(cellsOf(before)).map((old, index) =>
-      old === '-' && now[index] === '-' ? old : `${old} -> ${now[index]}`,
+      old === '-' && afterCells[index] === '-' ? old : `${old} -> ${afterCells[index]}`,
     );
     return [[before.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });

@@ -119,7 +119,7 @@ function fixesMarkup(report: TestReport): Markup | undefined {
     element('h2', {}, 'Patches'),
     rows.length === 0 ? undefined : element('table', {}, ...rows),
     ...paragraphs(trialSummary(report)),
-    ...patches.map((patch) => folded(patch.file, element('pre', {}, patchText(patch)))),
+    ...patches.map((patch) => collapsible(patch.file, element('pre', {}, patchText(patch)))),
   );
 }
 
@@ -151,14 +151,14 @@ function caseMarkup(result: CaseResult): Markup {
     element('p', {}, 'Rerun: ', element('code', {}, rerun)),
     output.length === 0
       ? undefined
-      : folded("Last lines of the client's output", element('pre', {}, output.join('\n'))),
+      : collapsible("Last lines of the client's output", element('pre', {}, output.join('\n'))),
     ...incidents.map((incident) => incidentMarkup(incident, `${id}-${incident.id}-`)),
   );
 }
 
 function incidentMarkup(incident: Incident, prefix: string): Markup {
   const report = element('div', { class: 'story' }, ...savedIncident(incident, { all: false }));
-  return folded(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
+  return collapsible(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
 }
 
 /** Each incident numbers its steps from 1, so their anchors would collide in one file. */
@@ -176,7 +176,7 @@ function withAnchorPrefix(markup: Markup, prefix: string): Markup {
   };
 }
 
-function folded(summary: string, content: Markup): Markup {
+function collapsible(summary: string, content: Markup): Markup {
   return element('details', {}, element('summary', {}, summary), content);
 }
 

@@ -10,32 +10,35 @@ export function markdownReport(report: TestReport): string {
     [...row.failures, ...strictWarnings(row), ...row.notes].map((text) => `${row.id}: ${text}`),
   );
   const blocks = [
-    `## ${literal(title)}: ${totalsOf(report)}`,
-    error === undefined ? '' : `**Error:** ${literal(error)}`,
+    `## ${escapeMarkdown(title)}: ${totalsOf(report)}`,
+    error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
     table([headings, ...cases.map(cellsOf)]),
     ...explanationsOf(report).flatMap(({ title, rows, parts }, index) => [
-      `### ${index + 1}. ${literal(title)}`,
+      `### ${index + 1}. ${escapeMarkdown(title)}`,
       [['Rows', rows.join(', ')] as const, ...parts]
-        .map(([label, text]) => `- **${label}:** ${literal(text)}`)
+        .map(([label, text]) => `- **${label}:** ${escapeMarkdown(text)}`)
         .join('\n'),
     ]),
-    ...trialSummary(report).map((text) => `### Patches\n\n${literal(text)}`),
+    ...trialSummary(report).map((text) => `### Patches\n\n${escapeMarkdown(text)}`),
     table(comparisonTable(report)),
-    folded('Patch files', (fixes?.patches ?? []).map(codeBlock).join('\n\n')),
-    folded('Failures and notes', [...details, ...notes].map((text) => `- ${literal(text)}`).join('\n')),
+    collapsible('Patch files', (fixes?.patches ?? []).map(codeBlock).join('\n\n')),
+    collapsible(
+      'Failures and notes',
+      [...details, ...notes].map((text) => `- ${escapeMarkdown(text)}`).join('\n'),
+    ),
   ];
   return `${blocks.filter(Boolean).join('\n\n')}\n`;
 }
 
 /** Keeps the application's text from becoming markup. */
-function literal(text: string): string {
+function escapeMarkdown(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[\\`*_[\]<|~&#$@]|:(?=\/\/)/g, '\\$&');
 }
 
 function table([names, ...rows]: readonly (readonly string[])[]): string {
   if (names === undefined) return '';
   return [names, names.map(() => '---'), ...rows]
-    .map((cells) => `| ${cells.map(literal).join(' | ')} |`)
+    .map((cells) => `| ${cells.map(escapeMarkdown).join(' | ')} |`)
     .join('\n');
 }
 
@@ -45,6 +48,6 @@ function codeBlock(patch: Patch): string {
   return `${fence}yaml\n${text}${fence}`;
 }
 
-function folded(summary: string, content: string): string {
+function collapsible(summary: string, content: string): string {
   return content && `<details><summary>${summary}</summary>\n\n${content}\n\n</details>`;
 }

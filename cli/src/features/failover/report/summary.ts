@@ -38,10 +38,11 @@ export function cellsOf(row: CaseResult): string[] {
 }
 
 function verdictText({ verdict, failures, violations }: CaseResult): string {
-  const doubts = violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
-  if (verdict === 'failed') return failures.every((text) => doubts.includes(text)) ? 'UNDECIDED' : 'FAILED';
+  const undecidedTexts = violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
+  if (verdict === 'failed')
+    return failures.every((text) => undecidedTexts.includes(text)) ? 'UNDECIDED' : 'FAILED';
   if (violations.length === 0) return verdict;
-  return `${verdict} (--strict: ${doubts.length === violations.length ? 'undecided' : 'fails'})`;
+  return `${verdict} (--strict: ${undecidedTexts.length === violations.length ? 'undecided' : 'fails'})`;
 }
 
 export function detailsOf({ figures, replicas }: CaseResult): string[] {

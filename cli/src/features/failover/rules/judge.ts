@@ -18,7 +18,7 @@ export const recoveredAfterMs = 10_000;
 const interruptionMsMax = 30_000;
 const kindsBySeverity: readonly FaultKind[] = ['planned', 'api', 'crash', 'unresponsive', 'node'];
 
-export interface Trial extends Expectations {
+export interface CaseRecording extends Expectations {
   readonly operations: readonly Operation[];
   readonly endMs: number;
   /** Sorted by their start. */
@@ -38,13 +38,17 @@ interface Effect {
 }
 
 /** Returns at most one violation for each fault. */
-export function judgeOperations(trial: Trial): Violation[] {
-  return effectsOf(trial).flatMap(
-    (effect) => causesNoErrors(effect, trial) ?? recovers(effect, trial) ?? staysUp(effect, trial) ?? [],
+export function judgeOperations(recording: CaseRecording): Violation[] {
+  return effectsOf(recording).flatMap(
+    (effect) =>
+      checkNoErrors(effect, recording) ??
+      checkRecovers(effect, recording) ??
+      checkStaysUp(effect, recording) ??
+      [],
   );
 }
 
-function effectsOf({ operations, endMs, faults, observations }: Trial): Effect[] {
+function effectsOf({ operations, endMs, faults, observations }: CaseRecording): Effect[] {
   const disturbances = disturbancesOf(operations, endMs);
   return mergeOverlapping(faults).map((fault, index, all) => {
     const untilMs = all[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY;
@@ -61,12 +65,12 @@ function effectsOf({ operations, endMs, faults, observations }: Trial): Effect[]
   });
 }
 
-function causesNoErrors({ fault, errors, during }: Effect, trial: Trial): Violation | undefined {
-  if (isFailure(fault) || trial.allowsErrors) return undefined;
+function checkNoErrors({ fault, errors, during }: Effect, recording: CaseRecording): Violation | undefined {
+  if (isFailure(fault) || recording.allowsErrors) return undefined;
   const subject = fault.kind === 'api' ? 'an API outage' : 'a planned operation';
   if (errors > 0)
     return { rule: 'no-errors', text: `${operationsText(errors)} failed; ${subject} must cause no errors` };
-  const stall = during.find((gap) => lengthOf(gap) > (trial.limits.outage ?? interruptionMsMax));
+  const stall = during.find((gap) => lengthOf(gap) > (recording.limits.outage ?? interruptionMsMax));
   return (
     stall && {
       rule: 'no-errors',
@@ -75,13 +79,13 @@ function causesNoErrors({ fault, errors, during }: Effect, trial: Trial): Violat
   );
 }
 
-function recovers({ fault, during }: Effect, trial: Trial): Violation | undefined {
-  const countsErrors = isFailure(fault) || trial.limits.errorRate === undefined;
+function checkRecovers({ fault, during }: Effect, recording: CaseRecording): Violation | undefined {
+  const countsErrors = isFailure(fault) || recording.limits.errorRate === undefined;
   const last = during.findLast((gap) => countsErrors || lengthOf(gap) > stallMs);
-  return last && recoveryViolation(fault, last, trial);
+  return last && recoveryViolation(fault, last, recording);
 }
 
-function staysUp({ fault, onReturn, late }: Effect, { limits }: Trial): Violation | undefined {
+function checkStaysUp({ fault, onReturn, late }: Effect, { limits }: CaseRecording): Violation | undefined {
   const deadlineMs = fault.toMs + Math.max(interruptionMsMax, limits.outage ?? 0);
   const gap = [...onReturn.filter(({ toMs }) => toMs > deadlineMs), ...late].findLast(
     (item) => limits.errorRate === undefined || lengthOf(item) > stallMs,
@@ -138,7 +142,10 @@ export function judgeData(metrics: ClientMetrics, { limits }: Expectations): Vio
 }
 
 /** Reports the errors that no manifest can prevent. */
-export function detectionNotes({ operations, faults }: Pick<Trial, 'operations' | 'faults'>): string[] {
+export function detectionNotes({
+  operations,
+  faults,
+}: Pick<CaseRecording, 'operations' | 'faults'>): string[] {
   return faults.flatMap((fault) => {
     const { kind, fromMs, detectedMs, node } = fault;
     const toMs = Math.min(noticedMs(fault), fault.toMs);
@@ -162,7 +169,7 @@ function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
   const merged: FaultPeriod[] = [];
   for (const fault of faults) {
     const previous = merged.at(-1);
-    if (previous === undefined || !joins(previous, fault)) {
+    if (previous === undefined || !shouldMerge(previous, fault)) {
       merged.push(fault);
       continue;
     }
@@ -178,7 +185,7 @@ function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
 }
 
 /** A failure does not excuse earlier errors. A crash has no duration, so the next step overlaps with it. */
-function joins(previous: FaultPeriod, next: FaultPeriod): boolean {
+function shouldMerge(previous: FaultPeriod, next: FaultPeriod): boolean {
   if (!isFailure(previous) && isFailure(next)) return false;
   return next.fromMs <= (previous.healedMs ?? previous.toMs + stallMs);
 }

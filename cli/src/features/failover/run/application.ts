@@ -10,7 +10,7 @@ import {
   replicaSetKind,
 } from '@kubelab/api';
 import type { ObjectName } from '@kubelab/chaos-engine/scenario';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { clientKey } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
@@ -49,7 +49,7 @@ export function workloadText({ kind, name }: ObjectName): string {
 }
 
 export async function workloadPods(session: Session, name: ObjectName, target?: string): Promise<Pod[]> {
-  const workload = await readWorkload(session, name).catch(ifNotFound);
+  const workload = await readWorkload(session, name).catch(ignoreNotFound);
   return workload === undefined ? [] : podsOf(session, workload, target);
 }
 
@@ -82,7 +82,7 @@ export async function applicationObstacle(session: Session): Promise<string | un
 }
 
 async function workloadObstacle(session: Session, name: ObjectName): Promise<string | undefined> {
-  const workload = await readWorkload(session, name).catch(ifNotFound);
+  const workload = await readWorkload(session, name).catch(ignoreNotFound);
   // A step or a Job's time to live may have removed an object that is not a test workload. SetupJobs has seen
   // each Job's result.
   if (workload === undefined) return session.test.workloads.includes(name) ? 'it does not exist' : undefined;
@@ -100,8 +100,8 @@ export async function readyNodes({ api }: Session): Promise<Node[]> {
 }
 
 /** Returns undefined if the pod is gone, or was replaced by a pod with the same name. */
-export async function reread({ api }: Session, { metadata }: Pod): Promise<Pod | undefined> {
-  const pod = await api.for<Pod>(podKind).get(metadata.namespace, metadata.name).catch(ifNotFound);
+export async function refetchPod({ api }: Session, { metadata }: Pod): Promise<Pod | undefined> {
+  const pod = await api.for<Pod>(podKind).get(metadata.namespace, metadata.name).catch(ignoreNotFound);
   return pod?.metadata.uid === metadata.uid ? pod : undefined;
 }
 
@@ -111,7 +111,7 @@ export function restartsOf({ status }: Pod): number {
 
 /** Also true if the pod was replaced. */
 export async function hasRestarted(session: Session, pod: Pod): Promise<boolean> {
-  const current = await reread(session, pod);
+  const current = await refetchPod(session, pod);
   return current === undefined || restartsOf(current) > restartsOf(pod);
 }
 
@@ -122,7 +122,7 @@ export async function chooseClientNode(session: Session, atRisk: (node: string) 
   const wanted = client?.node ?? client?.template.spec?.nodeName;
   const cost = ({ metadata: { name, labels } }: Node) => {
     if (atRisk(name)) return pods.length + 1;
-    return labels?.[clientKey] === undefined ? countOn(pods, name) : -1;
+    return labels?.[clientKey] === undefined ? countPodsOnNode(pods, name) : -1;
   };
   const [node] = (await readyNodes(session))
     .filter(({ metadata: { name } }) =>
@@ -134,6 +134,6 @@ export async function chooseClientNode(session: Session, atRisk: (node: string) 
   return node.metadata.name;
 }
 
-export function countOn(pods: readonly Pod[], node: string | undefined): number {
+export function countPodsOnNode(pods: readonly Pod[], node: string | undefined): number {
   return pods.filter(({ spec }) => spec?.nodeName === node).length;
 }

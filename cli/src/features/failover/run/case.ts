@@ -9,10 +9,10 @@ import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { type Session, TestFailure, waitOut } from '../session.js';
+import { pollUntilClear, type Session, TestFailure } from '../session.js';
 import { applicationObstacle, chooseClientNode, workloadPods } from './application.js';
-import { Exercise } from './exercise.js';
-import { attempt, healingNotes, noFindings, unexpectedValueNotes, unnoticedMisses } from './findings.js';
+import { FaultPhase } from './exercise.js';
+import { attempt, emptyFindings, healingNotes, unexpectedValueNotes, unnoticedMisses } from './findings.js';
 import type { Installation } from './installation.js';
 import { restoreApplication } from './restore.js';
 import { runSteps } from './steps.js';
@@ -24,12 +24,12 @@ export class CaseRun {
   log: readonly string[] = [];
   readonly #session: Session;
   readonly #case: TestCase;
-  readonly #findings = noFindings();
+  readonly #findings = emptyFindings();
   #measured: Pick<CaseResult, 'figures' | 'timeline'> = { figures: null, timeline: [] };
   #evidence: EvidenceFeed | undefined;
   #gaps: readonly Gap[] = [];
   /** Set once the client is healthy. */
-  #exercise: Exercise | undefined;
+  #faultPhase: FaultPhase | undefined;
 
   constructor(session: Session, testCase: TestCase) {
     this.#session = { ...session, progress: (text) => session.progress(`${testCase.id}: ${text}`) };
@@ -73,13 +73,13 @@ export class CaseRun {
 
   /** False if the client or the application did not work even before the fault. */
   get hasStarted(): boolean {
-    return this.#exercise !== undefined;
+    return this.#faultPhase !== undefined;
   }
 
   /** Restores the application if this case has damaged it. Returns whether another case can run. */
   async prepareNext(installation: Installation): Promise<boolean> {
-    if (this.#exercise === undefined) return false;
-    if (this.#exercise.isIntact || this.#findings.faults.length === 0) return true;
+    if (this.#faultPhase === undefined) return false;
+    if (this.#faultPhase.isIntact || this.#findings.faults.length === 0) return true;
     return restoreApplication(this.#session, installation, this.#findings);
   }
 
@@ -88,7 +88,7 @@ export class CaseRun {
     if (this.#session.test.workload === undefined) return;
     // A pod's status may not show the damage of the last step yet.
     await this.#session.host.world.timers.sleep(healthyMs, this.#session.signal);
-    const obstacle = await waitOut(this.#session, () => applicationObstacle(this.#session));
+    const obstacle = await pollUntilClear(this.#session, () => applicationObstacle(this.#session));
     if (obstacle === undefined) return;
     const time = formatDuration(this.#session.test.timeoutMs);
     throw new TestFailure(`the application was not ready ${time} after the fault ended: ${obstacle}`);
@@ -122,15 +122,15 @@ export class CaseRun {
   async #disrupt(client: RunningClient, victim: Pod | undefined): Promise<void> {
     const startedMs = this.#nowMs();
     // The application is checked again, because a node may report the damage of the last fault late.
-    const unhealthy = await waitOut(
+    const unhealthy = await pollUntilClear(
       this.#session,
       async () => (await client.healthObstacle(startedMs)) ?? applicationObstacle(this.#session),
     );
     if (unhealthy !== undefined)
       throw new RuleFailure('decided', `not healthy before the fault: ${unhealthy}`);
     await this.#startEvidence(client, victim);
-    this.#exercise = new Exercise(this.#session, this.#case, client, this.#findings);
-    await this.#exercise.run();
+    this.#faultPhase = new FaultPhase(this.#session, this.#case, client, this.#findings);
+    await this.#faultPhase.run();
   }
 
   async #startEvidence({ log }: RunningClient, victim: Pod | undefined): Promise<void> {
@@ -148,7 +148,7 @@ export class CaseRun {
 
   #measure({ log, endMs = this.#nowMs() }: RunningClient, redact: Redact): void {
     const { faults, notes, violations } = this.#findings;
-    const neverRecovered = this.#exercise?.neverRecovered;
+    const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
       faults.length === 0 || log.isFull ? null : redactMetrics(metricsOf(log, faults, endMs), redact);
     // Among continuing errors, the last operation may happen to succeed.
@@ -157,11 +157,11 @@ export class CaseRun {
     this.#gaps = gapsOf(log.operations, endMs);
     if (!neverRecovered) notes.push(...healingNotes(this.#gaps, this.#findings));
     if (metrics === null) return;
-    const trial = { ...this.#case, ...this.#findings, operations: log.operations, endMs };
-    violations.push(...judgeOperations(trial), ...judgeData(metrics, this.#case));
+    const recording = { ...this.#case, ...this.#findings, operations: log.operations, endMs };
+    violations.push(...judgeOperations(recording), ...judgeData(metrics, this.#case));
     notes.push(
       ...unexpectedValueNotes(metrics),
-      ...(this.#session.test.isStrict ? detectionNotes(trial) : []),
+      ...(this.#session.test.isStrict ? detectionNotes(recording) : []),
     );
   }
 

@@ -1,5 +1,5 @@
 import { type CacheSettings, ImageStore, type OpenCache } from '@kubelab/registry';
-import { imageStoreOf } from '@kubelab/supervisor/cluster';
+import { imageStorePath } from '@kubelab/supervisor/cluster';
 import { messageOf } from '@kubelab/world/helpers';
 import { openImageCache } from '../../images/image-cache.adapter.js';
 import { copySelfTests, type SelfTestRecord, selfTestRecordOf } from '../../machine/containers.js';
@@ -24,7 +24,7 @@ export class ClusterCache {
     const { host, dataDirectory } = this.#options;
     try {
       this.#cache = await openImageCache(host, settings);
-      await new ImageStore(host.world, imageStoreOf(dataDirectory)).bindCache(this.#cache.binding);
+      await new ImageStore(host.world, imageStorePath(dataDirectory)).bindCache(this.#cache.binding);
       await copySelfTests(host, {
         from: this.#selfTestsIn(this.#cache),
         to: selfTestRecordOf(dataDirectory),

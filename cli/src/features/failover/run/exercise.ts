@@ -6,7 +6,7 @@ import type { SuiteCase, TestCase } from '../contract.js';
 import { rolloutCount } from '../rules/hold-time.js';
 import { disturbancesOf, isFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { type Session, waitOut } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import { applicationObstacle, applicationPods, readyNodes } from './application.js';
 import { attempt, type Findings } from './findings.js';
 import { isCrashLooping, observePods, requireListening, type ServedPorts, servedPorts } from './recovery.js';
@@ -15,7 +15,7 @@ import { faultKinds, runSuiteFault } from './suite.js';
 import { Targets } from './targets.js';
 
 /** The part of a case in which the client runs: rounds of faults, each followed by a recovery. */
-export class Exercise {
+export class FaultPhase {
   /** The application has recovered from the last round. */
   isIntact = false;
   /** The client still had errors or stalls when the wait for its recovery ended. */
@@ -26,7 +26,7 @@ export class Exercise {
   readonly #findings: Findings;
   /** The nodes that the last fault may have taken down. */
   #nodes: readonly string[] = [];
-  #served: ServedPorts = new Map();
+  #servedPorts: ServedPorts = new Map();
 
   constructor(session: Session, testCase: TestCase, client: RunningClient, findings: Findings) {
     this.#session = session;
@@ -38,7 +38,7 @@ export class Exercise {
   /** Needs a healthy client. Rejects with TestFailure. */
   async run(): Promise<void> {
     const testCase = this.#case;
-    if (testCase.observationMs > 0) this.#served = await servedPorts(this.#session);
+    if (testCase.observationMs > 0) this.#servedPorts = await servedPorts(this.#session);
     if (testCase.name === 'steps') {
       this.#nodes = (await readyNodes(this.#session)).map(({ metadata }) => metadata.name);
       await attempt(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
@@ -100,7 +100,7 @@ export class Exercise {
     const startedMs = this.#nowMs();
     let pods: readonly Pod[] | undefined;
     let readySinceMs: number | undefined;
-    const isHopeless = async (): Promise<boolean> => {
+    const shouldGiveUp = async (): Promise<boolean> => {
       pods ??= await applicationPods(session);
       if (this.#nowMs() - startedMs < recoveryWindowMs) return false;
       return this.#hasFailed() || isCrashLooping(session, pods);
@@ -111,12 +111,12 @@ export class Exercise {
       const incomplete = missing ? `${missing} is not Ready` : await applicationObstacle(session);
       readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
       const found = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);
-      if (found !== undefined && session.test.isStrict && (await isHopeless()))
+      if (found !== undefined && session.test.isStrict && (await shouldGiveUp()))
         throw this.#recoveryFailure(found, startedMs);
       return found;
     };
     const allowedMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
-    const obstacle = await waitOut(session, findObstacle, Math.max(session.test.timeoutMs, allowedMs));
+    const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, allowedMs));
     if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedMs);
     this.isIntact = true;
   }
@@ -140,7 +140,7 @@ export class Exercise {
     this.#findings.observations.push({ fromMs, toMs: fromMs + leftMs });
     this.isIntact = false;
     await observePods(this.#session, leftMs);
-    await requireListening(this.#session, this.#served);
+    await requireListening(this.#session, this.#servedPorts);
     if (this.#wasDisturbedSince(fromMs)) await this.#awaitRecovery();
     this.isIntact = true;
   }
@@ -149,8 +149,8 @@ export class Exercise {
   #hasFailed(): boolean {
     const { operations } = this.#client.log;
     if (this.#findings.failures.length > 0) return true;
-    const trial = { ...this.#case, ...this.#findings, operations, endMs: operations.at(-1)?.timeMs ?? 0 };
-    return this.#session.test.isStrict && judgeOperations(trial).length > 0;
+    const recording = { ...this.#case, ...this.#findings, operations, endMs: operations.at(-1)?.timeMs ?? 0 };
+    return this.#session.test.isStrict && judgeOperations(recording).length > 0;
   }
 
   #wasDisturbedSince(sinceMs: number): boolean {

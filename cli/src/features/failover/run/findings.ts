@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
-import { lasts } from '../../faults/engine.js';
+import { lastsUntilHealed } from '../../faults/engine.js';
 import { type Gap, healthyMs, stallMs } from '../client/metrics.js';
 import {
   type CaseResult,
@@ -35,7 +35,7 @@ export interface Findings {
   rollBack?: (() => Promise<unknown>) | undefined;
 }
 
-export function noFindings(): Findings {
+export function emptyFindings(): Findings {
   return {
     faults: [],
     held: [],
@@ -76,11 +76,11 @@ export function faultDefect(
   if (affected.some(isClient))
     return `${text}: the fault hit the client's own node; add a node, or choose another with client.node`;
   // A DaemonSet other than the workload would make every node count.
-  const counts = (pod: Pod): boolean =>
+  const isRelevant = (pod: Pod): boolean =>
     pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet')
       ? application.workload !== undefined && belongsTo({ ...application, objects: [] }, pod)
       : belongsTo(application, pod);
-  if (affected.some(counts)) return undefined;
+  if (affected.some(isRelevant)) return undefined;
   return `${text}: the fault hit nothing, because no pod of the application ran on ${nodes.join(', ')}`;
 }
 
@@ -93,7 +93,7 @@ export function hasPods({ workload, objects }: Application): boolean {
 }
 
 /** Describes a step whose targets are all known to be neither the application's pods nor the client. */
-export function podMiss(
+export function describeMissedFault(
   step: Pick<FaultRecord, 'text' | 'targets'>,
   known: readonly Pod[],
   application: Application,
@@ -126,8 +126,8 @@ export function stepFaultDefect(
   if (fault.kind !== 'podLink' && pods.filter(isClient).some(isHit))
     return `${text}: the fault hit the client itself`;
   // A fault may be short on purpose.
-  const leastMs = Math.min(stallMs, (fault.durationMs ?? Number.POSITIVE_INFINITY) / 2);
-  return isHeld(record) && lastedMs < leastMs
+  const minimumMs = Math.min(stallMs, (fault.durationMs ?? Number.POSITIVE_INFINITY) / 2);
+  return isHeld(record) && lastedMs < minimumMs
     ? `${text}: the fault was healed at once; add a sleep after it`
     : undefined;
 }
@@ -137,14 +137,14 @@ export function stepFaultDefect(
  * that ran.
  */
 export function heldTimes(steps: readonly Step[], endsMs: readonly number[]): number[] {
-  const taken = steps.slice(0, endsMs.length);
-  return taken.flatMap((step, index) => {
+  const executedSteps = steps.slice(0, endsMs.length);
+  return executedSteps.flatMap((step, index) => {
     if (step.do !== 'fault') return [];
-    const healing = taken.findIndex(
+    const healing = executedSteps.findIndex(
       (later, at) => at > index && later.do === 'heal' && (later.as ?? step.as) === step.as,
     );
     // After the last step, chaos-0 waits for the faults that have a duration.
-    const expiries = taken.map(
+    const expiries = executedSteps.map(
       (other, at) => (endsMs[at] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
     );
     const releasedMs = healing < 0 ? Math.max(...expiries) : (endsMs[healing - 1] ?? 0);
@@ -154,7 +154,7 @@ export function heldTimes(steps: readonly Step[], endsMs: readonly number[]): nu
 
 /** A killed process restarts by itself, but a killed node stays down. */
 export function isHeld({ fault, nodes = [] }: Pick<FaultRecord, 'fault' | 'nodes'>): boolean {
-  return lasts(fault) || (fault.kind === 'kill' && nodes.length > 0);
+  return lastsUntilHealed(fault) || (fault.kind === 'kill' && nodes.length > 0);
 }
 
 /** Classifies a step's fault for the strict rules. */
@@ -194,12 +194,12 @@ export function unexpectedValueNotes({
   refusedValues,
   unwrittenValues,
 }: ClientMetrics): string[] {
-  const counts = [
+  const isRelevant = [
     duplicateValues && `${duplicateValues} duplicated`,
     refusedValues && `${refusedValues} whose write had failed`,
     unwrittenValues && `${unwrittenValues} that the client never wrote`,
   ].filter(Boolean);
-  return counts.length === 0 ? [] : [`The final read has unexpected values: ${counts.join(', ')}.`];
+  return isRelevant.length === 0 ? [] : [`The final read has unexpected values: ${isRelevant.join(', ')}.`];
 }
 
 /** Takes the values of a patch, which may be secret, out of a text about its step. */

@@ -12,7 +12,7 @@ import {
 } from '../rules/hold-time.js';
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { type Session, uninterruptible, waitOut } from '../session.js';
+import { pollUntilClear, type Session, uninterruptible } from '../session.js';
 import { applicationPods, hasRestarted, readyNodes } from './application.js';
 import { faultDefect } from './findings.js';
 import type { Round } from './round.js';
@@ -20,7 +20,7 @@ import type { Round } from './round.js';
 /** Timers and the wall clock may disagree by this much. */
 const clockToleranceMs = 500;
 
-export async function hold(round: Round, fault: { kind: string; target: string }): Promise<void> {
+export async function holdFault(round: Round, fault: { kind: string; target: string }): Promise<void> {
   const { session, findings, period, victim } = round;
   const { engine, api, host, test, signal } = session;
   const { clock, timers } = host.world;
@@ -40,7 +40,7 @@ export async function hold(round: Round, fault: { kind: string; target: string }
     const dueMs = injectedAtMs + durationMs;
     if (error === undefined) {
       const leftMs = Math.max(0, dueMs - clock.nowMs());
-      await (isAdaptive ? untilCertain(round, { leastMs, mostMs: leftMs }) : timers.sleep(leftMs, signal));
+      await (isAdaptive ? waitForOutcome(round, { leastMs, mostMs: leftMs }) : timers.sleep(leftMs, signal));
     }
     const healedMs = Math.min(dueMs, clock.nowMs());
     const record = await readFault(session, id);
@@ -62,7 +62,7 @@ async function strictHoldMs({ session, period }: Round): Promise<number> {
   return delayedEffectsMs(period.kind, await applicationPods(session), leases.items);
 }
 
-async function untilCertain(
+async function waitForOutcome(
   round: Round,
   { leastMs, mostMs }: Record<'leastMs' | 'mostMs', number>,
 ): Promise<void> {
@@ -88,7 +88,7 @@ async function untilCertain(
       !(await hasRestarted(session, victim));
     return awaitsRestart || elapsedMs < leastMs ? 'probes may still fail, and leases expire' : undefined;
   };
-  const obstacle = await waitOut(session, findObstacle, mostMs);
+  const obstacle = await pollUntilClear(session, findObstacle, mostMs);
   if (obstacle !== undefined)
     throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
   const evictionMs = tolerationMs(victim);
@@ -106,7 +106,7 @@ async function readFault({ engine }: Session, id: string): Promise<FaultRecord> 
 }
 
 async function heal(session: Session, id: string): Promise<void> {
-  const obstacle = await waitOut(uninterruptible(session), async () => {
+  const obstacle = await pollUntilClear(uninterruptible(session), async () => {
     const { notHealed } = await callChaos<HealResponse>(session.engine, chaosMethods.heal, { id });
     return notHealed[0]?.why;
   });

@@ -1,5 +1,5 @@
 import { findResourceByName, type KindInfo, type KubeObject } from '@kubelab/api';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import { ManifestError } from 'kubelab';
@@ -11,7 +11,7 @@ import { isDeletedOnSuccess, phasesOf } from '../install/order.js';
 import { withRoomForProbe } from '../install/quota.js';
 import { awaitSetup } from '../install/setup-wait.js';
 import { requireSkippable } from '../install/unknown-kinds.js';
-import { persist, type Session, uninterruptible, waitOut } from '../session.js';
+import { pollUntilClear, retryWhileUnavailable, type Session, uninterruptible } from '../session.js';
 import { applicationObstacle } from './application.js';
 import { hookPodObstacle, SetupJobs } from './jobs.js';
 
@@ -80,14 +80,14 @@ export class Installation {
   async remove(): Promise<string | undefined> {
     const session = uninterruptible(this.#session);
     // In reverse, one by one: an operator has to outlive the custom resources that it finalizes.
-    return waitOut(session, async () => {
+    return pollUntilClear(session, async () => {
       for (const target of this.#created.toReversed()) {
         const object = await this.#read(target);
         if (object !== undefined && object.metadata.deletionTimestamp === undefined) {
           const propagationPolicy = ['apps', 'batch'].includes(target.kind.group)
             ? 'Foreground'
             : 'Background';
-          await session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ifNotFound);
+          await session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ignoreNotFound);
         }
         const blocksOthers = target.kind.group !== '' || target.kind.kind === 'Namespace';
         if (blocksOthers && (await this.#read(target)) !== undefined)
@@ -95,7 +95,7 @@ export class Installation {
         this.#created.pop();
       }
       for (const [target, { spec }] of this.#raisedQuotas)
-        await session.api.for(target.kind).patch(target, 'merge', { spec }).catch(ifNotFound);
+        await session.api.for(target.kind).patch(target, 'merge', { spec }).catch(ignoreNotFound);
       this.#raisedQuotas.clear();
       return undefined;
     });
@@ -116,12 +116,12 @@ export class Installation {
         session.warn(`The hook ${titleOf(hook)} was skipped, because the cluster lacks its CRD.`);
         continue;
       }
-      const runs = hook.kind === 'Job' || hook.kind === 'Pod';
-      if (runs) await this.#delete(target);
+      const isJobOrPod = hook.kind === 'Job' || hook.kind === 'Pod';
+      if (isJobOrPod) await this.#delete(target);
       if (isDeletedOnSuccess(hook) && (await this.#read(target)) === undefined) temporary.push(target);
       const jobs = new SetupJobs(session);
       await this.#apply(hook, jobs);
-      if (!runs) continue;
+      if (!isJobOrPod) continue;
       session.progress(`running the hook ${titleOf(hook)}`);
       await awaitSetup(session, this.images, async () =>
         hook.kind === 'Pod'
@@ -135,14 +135,14 @@ export class Installation {
 
   async #delete(target: Target): Promise<void> {
     const objects = this.#session.api.for(target.kind);
-    await persist(this.#session, () =>
-      objects.delete(target, { propagationPolicy: 'Background' }).catch(ifNotFound),
+    await retryWhileUnavailable(this.#session, () =>
+      objects.delete(target, { propagationPolicy: 'Background' }).catch(ignoreNotFound),
     );
     await this.#awaitDeletion(target);
   }
 
   async #awaitDeletion(target: Target): Promise<void> {
-    const obstacle = await waitOut(
+    const obstacle = await pollUntilClear(
       this.#session,
       async () =>
         (await this.#read(target))?.metadata.deletionTimestamp &&
@@ -166,40 +166,40 @@ export class Installation {
   async #targetOf(object: KubeObject): Promise<Target | undefined> {
     const { api, test } = this.#session;
     const { name, namespace } = object.metadata;
-    const kind = await kindOf(api, object).catch(ifNotFound);
+    const kind = await kindOf(api, object).catch(ignoreNotFound);
     if (kind === undefined) requireSkippable(test, object);
     return kind && { kind, name, namespace: kind.namespaced ? namespace || test.namespace : undefined };
   }
 
-  async #apply(given: KubeObject, jobs?: SetupJobs): Promise<void> {
+  async #apply(manifest: KubeObject, jobs?: SetupJobs): Promise<void> {
     const { api } = this.#session;
-    const target = await this.#targetOf(given);
+    const target = await this.#targetOf(manifest);
     if (target === undefined) {
-      this.#skipped.add(titleOf(given));
+      this.#skipped.add(titleOf(manifest));
       return;
     }
     // An earlier installation may still be going away. An update would not save its objects.
     for (const old of [
       target,
-      ...claimsOf({ ...given, metadata: { ...given.metadata, namespace: target.namespace } }),
+      ...statefulSetPvcs({ ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } }),
     ]) {
       if ((await this.#read(old))?.metadata.deletionTimestamp !== undefined) await this.#awaitDeletion(old);
     }
-    const placed = { ...given, metadata: { ...given.metadata, namespace: target.namespace } };
+    const placed = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
     const object = jobs?.track(placed) ?? placed;
     if ((await this.#read(target)) === undefined) {
-      for (const claim of claimsOf(object)) {
+      for (const claim of statefulSetPvcs(object)) {
         if ((await this.#read(claim)) === undefined) this.#created.push(claim);
       }
       this.#created.push(target);
     }
     const until = async (what: string, holds: () => Promise<boolean>) => {
-      const obstacle = await waitOut(this.#session, async () =>
+      const obstacle = await pollUntilClear(this.#session, async () =>
         (await holds()) ? undefined : `until ${what}`,
       );
       if (obstacle !== undefined) throw new UsageError(`timed out waiting ${obstacle}`);
     };
-    const refusal = await waitOut(this.#session, async () => {
+    const refusal = await pollUntilClear(this.#session, async () => {
       try {
         await applyAll({ client: api, until, makesServiceAccounts: true }, [{ object, file: undefined }]);
         return undefined;
@@ -215,12 +215,12 @@ export class Installation {
   }
 
   #read({ kind, namespace, name }: Target): Promise<KubeObject | undefined> {
-    return this.#session.api.for(kind).get(namespace, name).catch(ifNotFound);
+    return this.#session.api.for(kind).get(namespace, name).catch(ignoreNotFound);
   }
 }
 
 /** The PVCs of a StatefulSet outlive it, and would pass their data on to the next run. */
-function claimsOf({ kind: owner, metadata, spec }: KubeObject): Target[] {
+function statefulSetPvcs({ kind: owner, metadata, spec }: KubeObject): Target[] {
   const kind = findResourceByName('persistentvolumeclaims');
   if (owner !== 'StatefulSet' || kind === undefined) return [];
   const first = Number(valueAt(spec, 'ordinals', 'start') ?? 0);

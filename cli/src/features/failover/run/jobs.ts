@@ -1,10 +1,10 @@
 /** The Jobs of the manifests, such as migrations, have to succeed before a test starts. */
 import { type Job, type KubeObject, type Pod, podKind } from '@kubelab/api';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { exitDetails, failureCount } from '../install/failed-pods.js';
 import { jobFailure, jobObstacle, kindInfo } from '../readiness.js';
-import { persist, type Session, uninterruptible } from '../session.js';
+import { retryWhileUnavailable, type Session, uninterruptible } from '../session.js';
 
 const jobKind = kindInfo({ kind: { group: 'batch', version: 'v1', kind: 'Job' } });
 /** With the default backoffLimit, a Job retries for over ten minutes. A strict test gives up earlier. */
@@ -34,7 +34,7 @@ export class SetupJobs {
     let first: string | undefined;
     for (const tracked of this.#jobs.filter((job) => !this.#completed.has(job))) {
       const { namespace, name } = tracked.metadata;
-      const job = await this.#session.api.for<Job>(jobKind).get(namespace, name).catch(ifNotFound);
+      const job = await this.#session.api.for<Job>(jobKind).get(namespace, name).catch(ignoreNotFound);
       if (job === undefined) throw new UsageError(`Job ${name} was deleted, so its result is unknown`);
       if (jobObstacle(job) === undefined) this.#completed.add(tracked);
       else {
@@ -66,11 +66,11 @@ export class SetupJobs {
     for (const { metadata, spec } of this.#jobs) {
       const ttlSecondsAfterFinished = spec?.ttlSecondsAfterFinished;
       if (ttlSecondsAfterFinished === undefined) continue;
-      await persist(uninterruptible(this.#session), () =>
+      await retryWhileUnavailable(uninterruptible(this.#session), () =>
         this.#session.api
           .for(jobKind)
           .patch(metadata, 'merge', { spec: { ttlSecondsAfterFinished } })
-          .catch(ifNotFound),
+          .catch(ignoreNotFound),
       );
     }
   }

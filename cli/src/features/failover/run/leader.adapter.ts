@@ -1,6 +1,6 @@
 import { Readable, Writable } from 'node:stream';
 import { ApiError, objectPath, type Pod, podKind } from '@kubelab/api';
-import { ConnectionError, overHttps } from '@kubelab/kubectl';
+import { ConnectionError, createHttpsLink } from '@kubelab/kubectl';
 import { kubectlAddress } from '@kubelab/supervisor/cluster';
 import { clusterOf } from '../../../cluster/running-cluster.js';
 import type { Session } from '../session.js';
@@ -16,7 +16,7 @@ export async function leaderCommandFailure(
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const address = kubectlAddress(cluster);
   const discarded = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const link = overHttps(
+  const link = createHttpsLink(
     { url: `https://${address.host}:${address.port}`, tls },
     { stdin: Readable.from([]), stdout: discarded, stderr: discarded },
   );

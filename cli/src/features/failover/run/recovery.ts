@@ -8,7 +8,7 @@ import { withHistory } from '../../../cluster/history-client.js';
 import { isReady, podState } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { type Session, waitOut } from '../session.js';
+import { pollUntilClear, type Session } from '../session.js';
 import { applicationPods, restartsOf, workloadPods } from './application.js';
 
 /** The kernel assigns the ports from here on, so they differ after each start. */
@@ -55,7 +55,11 @@ export async function requireListening(session: Session, served: ServedPorts): P
     }
     return undefined;
   };
-  const obstacle = await waitOut(session, findObstacle, Math.min(session.test.timeoutMs, recoveryWindowMs));
+  const obstacle = await pollUntilClear(
+    session,
+    findObstacle,
+    Math.min(session.test.timeoutMs, recoveryWindowMs),
+  );
   if (obstacle !== undefined) throw new RuleFailure(isUnknown ? 'decided' : 'stays-up', obstacle);
 }
 
@@ -106,7 +110,7 @@ export async function observePods(session: Session, durationMs: number): Promise
     }
     return elapsedMs < durationMs ? 'all replicas must stay up' : undefined;
   };
-  const obstacle = await waitOut(session, findObstacle, durationMs + session.test.timeoutMs);
+  const obstacle = await pollUntilClear(session, findObstacle, durationMs + session.test.timeoutMs);
   if (obstacle !== undefined) throw new RuleFailure('decided', `the pods could not be observed: ${obstacle}`);
 }
 

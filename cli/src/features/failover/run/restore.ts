@@ -1,5 +1,5 @@
 import { podKind } from '@kubelab/api';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { isReady } from '../readiness.js';
 import { isSetupError, type Session } from '../session.js';
 import { applicationPods } from './application.js';
@@ -23,7 +23,7 @@ export async function restoreApplication(
     const hit = rollBack === undefined ? (faults.at(-1)?.pods ?? []) : [];
     for (const pod of session.test.isStrict ? await applicationPods(session) : []) {
       if (!isReady(pod) || hit.includes(podKey(pod.metadata)))
-        await session.api.for(podKind).delete(pod.metadata).catch(ifNotFound);
+        await session.api.for(podKind).delete(pod.metadata).catch(ignoreNotFound);
     }
     if (failure === undefined) await installation.install();
   } catch (error) {

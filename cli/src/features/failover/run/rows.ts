@@ -49,8 +49,8 @@ export function trialCluster(context: RowContext, original: Installation): Trial
     progress: session.progress,
     install: async (objects) => {
       const test = { ...session.test, objects };
-      const left = await installation.remove();
-      if (left !== undefined) throw new UsageError(left);
+      const removalError = await installation.remove();
+      if (removalError !== undefined) throw new UsageError(removalError);
       count += 1;
       previous = undefined;
       session = { ...session, test, progress: (text) => context.session.progress(`patched: ${text}`) };

@@ -4,21 +4,21 @@ import type { Step } from '@kubelab/chaos-engine/scenario';
 import { UsageError } from '@kubelab/terminal';
 import { noBytes } from '@kubelab/wire';
 import { callChaos } from '../../faults/engine.js';
-import { eventOf } from '../../faults/scenario-events.js';
-import { patchThrough } from '../../faults/user-patch.js';
+import { parseScenarioEvent } from '../../faults/scenario-events.js';
+import { createPatcher } from '../../faults/user-patch.js';
 import type { StepsCase } from '../contract.js';
 import { isDisruptive } from '../file/cases.js';
 import { hasFinished } from '../readiness.js';
 import type { Session } from '../session.js';
 import {
   type Application,
+  describeMissedFault,
   type Findings,
   faultDefect,
   hasPods,
   heldTimes,
   isHeld,
   podKey,
-  podMiss,
   stepFaultDefect,
   stepFaultKind,
   withoutPatchValues,
@@ -45,7 +45,7 @@ export async function runSteps(
     signal,
   });
   for await (const message of stream) {
-    const event = eventOf(message.head);
+    const event = parseScenarioEvent(message.head);
     if ('done' in event)
       return addFaults(
         session,
@@ -56,7 +56,7 @@ export async function runSteps(
     const step = scenario.steps[event.step - 1];
     if ('loan' in event && event.loan !== undefined) {
       await grantTemporarily(
-        { call: (method, body) => callChaos(engine, method, body), patch: patchThrough(api.transport) },
+        { call: (method, body) => callChaos(engine, method, body), patch: createPatcher(api.transport) },
         event.loan,
       );
     } else if (event.state !== 'running') {
@@ -70,7 +70,7 @@ export async function runSteps(
       const change = { text: withoutPatchValues(step.text, step), fromMs: atMs, toMs: atMs };
       findings.faults.push({ ...change, kind: step.do === 'outOfService' ? 'crash' : 'planned' });
       if (step.do !== 'delete' || step.targets.some(({ kind }) => kind.kind !== 'Pod')) continue;
-      const miss = podMiss(
+      const miss = describeMissedFault(
         { text: change.text, targets: step.targets.map(podKey) },
         pods,
         applicationOf(session, scenario.steps),
@@ -132,7 +132,7 @@ function addFaults(
     const defect =
       faultDefect(record, before, application) ??
       (hasClient ? stepFaultDefect(record, before, lastedMs) : undefined);
-    const miss = podMiss(
+    const miss = describeMissedFault(
       { text: record.text, targets: record.pods?.map(podKey) ?? record.targets },
       knownPods,
       application,

@@ -1,24 +1,24 @@
 /** The faults of the standard suite. Each returns when it is over, and fails if it hit nothing. */
 import { ApiError, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { chaosMethods, formatDuration } from '@kubelab/chaos';
-import { ifNotFound } from '@kubelab/supervisor/api-client';
+import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { valueAt } from '@kubelab/world/helpers';
 import { callChaos } from '../../faults/engine.js';
 import { type FaultKind, type FaultPeriod, nodeFaults, type SuiteFault } from '../contract.js';
 import { hasFinished, isReady, kindInfo, podState, rollsOut } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { persist, uninterruptible, waitOut } from '../session.js';
+import { pollUntilClear, retryWhileUnavailable, uninterruptible } from '../session.js';
 import {
   applicationObstacle,
   applicationPods,
   hasRestarted,
   podsOf,
   readWorkload,
-  reread,
+  refetchPod,
 } from './application.js';
 import { attempt, podKey } from './findings.js';
-import { hold } from './hold.js';
+import { holdFault } from './hold.js';
 import type { Round } from './round.js';
 
 /** Long enough for an operator to move a primary away from a cordoned node. */
@@ -41,19 +41,19 @@ type Plan = [text: string, run: (round: Round) => Promise<void>];
 function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): Plan {
   const pod = `pod/${podKey(victim.metadata)}`;
   const node = victim.spec?.nodeName ?? '';
-  const held = (text: string, fault: { kind: string; target: string }): Plan => [
+  const heldFault = (text: string, fault: { kind: string; target: string }): Plan => [
     session.test.isStrict ? text : `${text} for ${formatDuration(durationMs)}`,
-    (round) => hold(round, fault),
+    (round) => holdFault(round, fault),
   ];
   const plans: Record<SuiteFault, Plan> = {
     'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restart],
     'pod-deletion': [`delete ${pod}`, (round) => deletePod(round, victim)],
     crash: [`kill the containers of ${pod}`, (round) => crash(round, pod)],
-    freeze: held(`freeze ${pod}`, { kind: 'pause', target: pod }),
+    freeze: heldFault(`freeze ${pod}`, { kind: 'pause', target: pod }),
     drain: [`drain ${node}`, (round) => drain(round, node)],
-    'power-off': held(`power off ${node}`, { kind: 'powerOff', target: node }),
-    isolation: held(`isolate ${node}`, { kind: 'isolate', target: node }),
-    'api-outage': held('stop all apiservers', { kind: 'stop', target: 'apiserver' }),
+    'power-off': heldFault(`power off ${node}`, { kind: 'powerOff', target: node }),
+    isolation: heldFault(`isolate ${node}`, { kind: 'isolate', target: node }),
+    'api-outage': heldFault('stop all apiservers', { kind: 'stop', target: 'apiserver' }),
   };
   return plans[name];
 }
@@ -86,7 +86,7 @@ async function restart(round: Round): Promise<void> {
     findings.notes.push('The update strategy does not replace all pods, so they were deleted one by one.');
     for (const pod of pods.toReversed()) {
       await deletePod(round, pod);
-      await complete(round, () => applicationObstacle(session));
+      await waitForCompletion(round, () => applicationObstacle(session));
     }
     return;
   }
@@ -99,10 +99,10 @@ async function restart(round: Round): Promise<void> {
     annotate(before.spec?.template?.metadata?.annotations?.[restartAnnotation] ?? null);
   for (const pod of pods.toReversed()) {
     const isBlocked = blockDetector(round, pod, (before.spec?.minReadySeconds ?? 0) * 1_000);
-    await complete(round, async () => {
-      if ((await reread(session, pod)) === undefined) return undefined;
+    await waitForCompletion(round, async () => {
+      if ((await refetchPod(session, pod)) === undefined) return undefined;
       const obstacle = (await applicationObstacle(session)) ?? `pod ${pod.metadata.name} still exists`;
-      if (await isBlocked()) throw incomplete(round, obstacle);
+      if (await isBlocked()) throw incompleteFailure(round, obstacle);
       return obstacle;
     });
   }
@@ -120,7 +120,7 @@ async function crash(round: Round, target: string): Promise<void> {
     fault: { kind: 'kill', target },
     reason: session.test.title,
   });
-  await complete(round, async () =>
+  await waitForCompletion(round, async () =>
     (await hasRestarted(session, victim)) ? undefined : `no container of ${target} has restarted`,
   );
 }
@@ -149,13 +149,13 @@ async function drain(round: Round, node: string): Promise<void> {
     const evictions = evictable.map((pod) => evict(round, pod));
     await Promise.allSettled(evictions);
     await Promise.all(evictions);
-    const obstacle = await waitOut(session, () => applicationObstacle(session), cordonMsMax);
+    const obstacle = await pollUntilClear(session, () => applicationObstacle(session), cordonMsMax);
     if (obstacle !== undefined)
       round.findings.notes.push(
         `The application was not fully available while ${node} was cordoned: ${obstacle}`,
       );
   } finally {
-    await persist(uninterruptible(session), () =>
+    await retryWhileUnavailable(uninterruptible(session), () =>
       nodes.patch({ name: node }, 'merge', { spec: { unschedulable } }),
     );
   }
@@ -165,13 +165,16 @@ async function evict(round: Round, pod: Pod): Promise<void> {
   const { namespace, name } = pod.metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } };
   const isBlocked = blockDetector(round, pod, 0);
-  await complete(round, async () => {
+  await waitForCompletion(round, async () => {
     try {
-      await round.session.api.for(podKind).post({ namespace, name }, 'eviction', eviction).catch(ifNotFound);
+      await round.session.api
+        .for(podKind)
+        .post({ namespace, name }, 'eviction', eviction)
+        .catch(ignoreNotFound);
       return undefined;
     } catch (error) {
       throw error instanceof ApiError && (await isBlocked())
-        ? incomplete(round, `pod ${name}: ${error.message}`)
+        ? incompleteFailure(round, `pod ${name}: ${error.message}`)
         : error;
     }
   });
@@ -194,16 +197,19 @@ function blockDetector({ session }: Round, { metadata }: Pod, extraMs: number): 
 }
 
 function untilGone(round: Round, pod: Pod): Promise<void> {
-  return complete(round, async () =>
-    (await reread(round.session, pod)) ? `pod ${pod.metadata.name} still exists` : undefined,
+  return waitForCompletion(round, async () =>
+    (await refetchPod(round.session, pod)) ? `pod ${pod.metadata.name} still exists` : undefined,
   );
 }
 
-async function complete(round: Round, findObstacle: () => Promise<string | undefined>): Promise<void> {
-  const obstacle = await waitOut(round.session, findObstacle);
-  if (obstacle !== undefined) throw incomplete(round, obstacle);
+async function waitForCompletion(
+  round: Round,
+  findObstacle: () => Promise<string | undefined>,
+): Promise<void> {
+  const obstacle = await pollUntilClear(round.session, findObstacle);
+  if (obstacle !== undefined) throw incompleteFailure(round, obstacle);
 }
 
-function incomplete({ name }: Round, obstacle: string): RuleFailure {
+function incompleteFailure({ name }: Round, obstacle: string): RuleFailure {
   return new RuleFailure('completes', `the ${name} did not complete: ${obstacle}`);
 }

@@ -3,8 +3,8 @@ import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import { UsageError } from '@kubelab/terminal';
 import { type CaseResult, clientKey, type SuiteCase } from '../contract.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { type Session, waitOut } from '../session.js';
-import { countOn, workloadPods, workloadText } from './application.js';
+import { pollUntilClear, type Session } from '../session.js';
+import { countPodsOnNode, workloadPods, workloadText } from './application.js';
 import { podKey } from './findings.js';
 import { leaderCommandFailure } from './leader.adapter.js';
 
@@ -67,7 +67,7 @@ export class Targets {
     const untested = open.flatMap(untestedPods);
     const holders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
     const weight = ({ metadata, spec }: Pod): number =>
-      countOn(untested, spec?.nodeName) + (holders.includes(metadata.name) ? untested.length : 0);
+      countPodsOnNode(untested, spec?.nodeName) + (holders.includes(metadata.name) ? untested.length : 0);
     const [victim] = untested
       .filter(({ spec }) => spec?.nodeName !== sparedNode)
       .sort((a, b) => weight(b) - weight(a));
@@ -108,7 +108,7 @@ export class Targets {
     const session = this.#session;
     const { target, leader, workloads } = this.#case;
     let all: Selection[] = [];
-    const obstacle = await waitOut(session, async () => {
+    const obstacle = await pollUntilClear(session, async () => {
       const failures = new Set<string | undefined>();
       all = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, failures)));
       const empty = all.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));

@@ -64,8 +64,9 @@ export class TestRun {
     try {
       await this.#runCases(session, setup);
     } finally {
-      const left = this.#options.isTemporary ? undefined : await setup.restore();
-      if (left !== undefined) this.#notes.push(`The StorageClasses were not restored: ${left}`);
+      const cleanupError = this.#options.isTemporary ? undefined : await setup.restore();
+      if (cleanupError !== undefined)
+        this.#notes.push(`The StorageClasses were not restored: ${cleanupError}`);
     }
   }
 
@@ -74,7 +75,13 @@ export class TestRun {
     const objects = await setup.prepare();
     const { isTemporary, triesFixes } = this.#options;
     const { logs, evidence } = this;
-    const context: RowContext = { session, logs, evidence, isTemporary, rerun: (row) => this.#rerun(row) };
+    const context: RowContext = {
+      session,
+      logs,
+      evidence,
+      isTemporary,
+      rerun: (row) => this.#rerunCommand(row),
+    };
     const installation = new Installation({ ...session, test: { ...session.test, objects } });
     if (session.test.client?.warning !== undefined) this.#warn(session.test.client.warning);
     try {
@@ -106,8 +113,8 @@ export class TestRun {
     } finally {
       if (!isTemporary) {
         session.progress('removing the objects that the test created');
-        const left = (await installation.remove()) ?? (await installation.images.remove());
-        if (left !== undefined) this.#notes.push(`The cleanup is incomplete: ${left}`);
+        const cleanupError = (await installation.remove()) ?? (await installation.images.remove());
+        if (cleanupError !== undefined) this.#notes.push(`The cleanup is incomplete: ${cleanupError}`);
       }
     }
   }
@@ -118,7 +125,7 @@ export class TestRun {
     this.#options.progress(`warning: ${text}`);
   }
 
-  #rerun({ name, id }: TestCase): string {
+  #rerunCommand({ name, id }: TestCase): string {
     return name === 'steps' ? this.#options.command : `${this.#options.command} --only ${id}`;
   }
 
@@ -142,7 +149,7 @@ export class TestRun {
         timeline: [],
         output: [],
         incidents: [],
-        rerun: this.#rerun(testCase),
+        rerun: this.#rerunCommand(testCase),
       }),
     );
     return {

@@ -94,7 +94,7 @@ function serviceAccount({ authorize }: AuthorizerValue, namespace: string, name:
 }
 
 /** Like in Kubernetes, a selector that cannot be parsed is left out of the check. */
-function withFields(check: ResourceCheck, text: string): ResourceCheck {
+function withFieldSelector(check: ResourceCheck, text: string): ResourceCheck {
   try {
     return check.with({ fieldSelector: parseFieldSelector(text) });
   } catch {
@@ -123,7 +123,7 @@ export const authorizerLibrary: Library = [
       (check: ResourceCheck, text: string) => check.with({ [field]: text }),
     ),
   ),
-  declare(`${prefix}.ResourceCheck->fieldSelector(string): ${prefix}.ResourceCheck`, withFields),
+  declare(`${prefix}.ResourceCheck->fieldSelector(string): ${prefix}.ResourceCheck`, withFieldSelector),
   // No authorizer looks at label selectors.
   declare(
     `${prefix}.ResourceCheck->labelSelector(string): ${prefix}.ResourceCheck`,

@@ -25,9 +25,9 @@ export function formatText(text: string, values: readonly Value[]): string {
     if (whole === '%%') return '%';
     const precision = digits === undefined ? undefined : Number(digits);
     if ((precision ?? 0) > precisionMax)
-      throw failure(`precision ${precision} exceeds maximum allowed precision ${precisionMax}`);
+      throw parseError(`precision ${precision} exceeds maximum allowed precision ${precisionMax}`);
     const format = Object.hasOwn(verbs, verb ?? '') ? verbs[verb ?? ''] : undefined;
-    if (format === undefined) throw failure(`unrecognized formatting clause "${verb ?? ''}"`);
+    if (format === undefined) throw parseError(`unrecognized formatting clause "${verb ?? ''}"`);
     const value = values[next];
     if (value === undefined) throw new EvaluationError(`index ${next} out of range`);
     next += 1;
@@ -35,9 +35,9 @@ export function formatText(text: string, values: readonly Value[]): string {
   });
 }
 
-const failure = (why: string) => new EvaluationError(`could not parse formatting string: ${why}`);
+const parseError = (why: string) => new EvaluationError(`could not parse formatting string: ${why}`);
 
-function wrong(clause: string, wanted: string, value: Value): EvaluationError {
+function wrongTypeError(clause: string, wanted: string, value: Value): EvaluationError {
   const found = typeNameOf(value);
   return new EvaluationError(
     `error during formatting: ${clause} clause can only be used on ${wanted}, was given ${found}`,
@@ -49,7 +49,7 @@ type Verb = (value: Value, precision: number) => string;
 const integerOf = (value: Value): bigint | undefined =>
   typeof value === 'bigint' ? value : value instanceof Uint ? value.value : undefined;
 
-const inBase =
+const integerVerb =
   (base: number, clause: string, wanted: string): Verb =>
   (value) => {
     const number = integerOf(value);
@@ -57,17 +57,17 @@ const inBase =
     if (base === 2 && typeof value === 'boolean') return value ? '1' : '0';
     if (base === 16 && (typeof value === 'string' || value instanceof Uint8Array))
       return Buffer.from(value).toString('hex');
-    throw wrong(clause, wanted, value);
+    throw wrongTypeError(clause, wanted, value);
   };
 
-const hex = inBase(16, 'hex', 'integers, byte buffers, and strings');
+const hex = integerVerb(16, 'hex', 'integers, byte buffers, and strings');
 
-const ofDouble =
+const doubleVerb =
   (clause: string, format: (value: number, precision: number) => string): Verb =>
   (value, precision) => {
     const special = { NaN: Number.NaN, Infinity, '-Infinity': -Infinity }[String(value)];
     const number = typeof value === 'string' ? special : value;
-    if (typeof number !== 'number') throw wrong(clause, 'doubles', value);
+    if (typeof number !== 'number') throw wrongTypeError(clause, 'doubles', value);
     if (Number.isNaN(number)) return 'NaN';
     if (!Number.isFinite(number)) return number > 0 ? '\u221e' : '-\u221e';
     return format(number, precision);
@@ -90,24 +90,26 @@ const verbs: Readonly<Record<string, Verb>> = {
   s: (value) => formatValue(value),
   d: (value) => {
     const number = integerOf(value);
-    if (number === undefined) throw wrong('decimal', 'integers', value);
+    if (number === undefined) throw wrongTypeError('decimal', 'integers', value);
     return number.toString();
   },
-  f: ofDouble('fixed-point', fixed),
-  e: ofDouble('scientific', (value, precision) => {
+  f: doubleVerb('fixed-point', fixed),
+  e: doubleVerb('scientific', (value, precision) => {
     const [digits = '', power = '0'] = value.toExponential(Math.min(precision, digitsMax)).split('e');
     const size = Math.abs(Number(power));
     return `${digits}\u202f\u00d7\u202f10${superscript(Number(power) < 0 ? '-' : '', size)}`;
   }),
-  b: inBase(2, 'binary', 'integers and bools'),
-  o: inBase(8, 'octal', 'integers'),
+  b: integerVerb(2, 'binary', 'integers and bools'),
+  o: integerVerb(8, 'octal', 'integers'),
   x: hex,
   X: (value, precision) => hex(value, precision).toUpperCase(),
 };
 
-const raised = '\u2070\u00b9\u00b2\u00b3\u2074\u2075\u2076\u2077\u2078\u2079';
+const superscriptDigits = '\u2070\u00b9\u00b2\u00b3\u2074\u2075\u2076\u2077\u2078\u2079';
 function superscript(sign: string, value: number): string {
-  const digits = [...String(value).padStart(2, '0')].map((digit) => raised[Number(digit)]).join('');
+  const digits = [...String(value).padStart(2, '0')]
+    .map((digit) => superscriptDigits[Number(digit)])
+    .join('');
   return `${sign === '' ? '' : '\u207b'}${digits}`;
 }
 
@@ -122,7 +124,7 @@ function formatValue(value: Value): string {
   if (value instanceof TypeValue) return value.name;
   if (isList(value)) return `[${value.map(formatElement).join(', ')}]`;
   if (!(value instanceof MapValue))
-    throw wrong(
+    throw wrongTypeError(
       'string',
       'strings, bools, bytes, ints, doubles, maps, lists, types, durations, and timestamps',
       value,

@@ -13,13 +13,13 @@ function extreme(name: string, isBetter: (a: Value, b: Value) => boolean) {
 
 const isSorted = (list: Value[]) =>
   list.every((element, at) => at === 0 || !isLess(element, list[at - 1] ?? element));
-const ordered = ['int', 'uint', 'double', 'bool', 'string', 'bytes', 'timestamp', 'duration'];
-const holds = (a: readonly Value[], b: readonly Value[]) =>
+const orderedTypes = ['int', 'uint', 'double', 'bool', 'string', 'bytes', 'timestamp', 'duration'];
+const containsAll = (a: readonly Value[], b: readonly Value[]) =>
   b.every((element) => a.some((other) => isEqual(element, other)));
 
 /** Kubernetes' list functions, and cel-go's sets extension. */
 export const listLibrary: Library = [
-  ...ordered.flatMap((type) => [
+  ...orderedTypes.flatMap((type) => [
     declare(`list<${type}>->isSorted(): bool`, isSorted, listCost),
     declare(`list<${type}>->min(): ${type}`, extreme('min', isLess), listCost),
     declare(
@@ -50,10 +50,10 @@ export const listLibrary: Library = [
     (list: Value[], value: Value) => BigInt(list.findLastIndex((element) => isEqual(element, value))),
     listCost,
   ),
-  declare('sets.contains(list<A>, list<A>): bool', holds, setCost(1)),
+  declare('sets.contains(list<A>, list<A>): bool', containsAll, setCost(1)),
   declare(
     'sets.equivalent(list<A>, list<A>): bool',
-    (a: Value[], b: Value[]) => holds(a, b) && holds(b, a),
+    (a: Value[], b: Value[]) => containsAll(a, b) && containsAll(b, a),
     setCost(2),
   ),
   declare(

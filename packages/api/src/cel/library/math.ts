@@ -6,20 +6,20 @@ import { int, isLess, uint } from './standard.js';
 const numbers = ['int', 'uint', 'double'];
 const uintMax = 2n ** 64n - 1n;
 
-function best(name: string, isBetter: (a: Value, b: Value) => boolean): Library {
-  const among = (list: readonly Value[]) => {
+function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boolean): Library {
+  const ofList = (list: readonly Value[]) => {
     const [first, ...others] = list;
     if (first === undefined) throw new EvaluationError(`math.@${name}(list) argument must not be empty`);
     return others.reduce((found, candidate) => (isBetter(candidate, found) ? candidate : found), first);
   };
   const title = name === 'min' ? 'least' : 'greatest';
-  const both = (a: Value, b: Value) => among([a, b]);
+  const ofPair = (a: Value, b: Value) => ofList([a, b]);
   return [
     ...numbers.flatMap((type) => [
       declare(`math.${title}(${type}): ${type}`, (value: Value) => value),
-      declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => among(list), listCost),
+      declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => ofList(list), listCost),
       ...numbers.map((other) =>
-        declare(`math.${title}(${type}, ${other}): ${type === other ? type : 'dyn'}`, both),
+        declare(`math.${title}(${type}, ${other}): ${type === other ? type : 'dyn'}`, ofPair),
       ),
     ]),
   ];
@@ -38,12 +38,12 @@ function shift(name: string, change: (value: bigint, by: bigint) => bigint) {
     return by >= 64n ? 0n : change(BigInt.asUintN(64, value), by);
   };
 }
-const left = shift('bitShiftLeft', (value, by) => value << by);
-const right = shift('bitShiftRight', (value, by) => value >> by);
+const shiftLeft = shift('bitShiftLeft', (value, by) => value << by);
+const shiftRight = shift('bitShiftRight', (value, by) => value >> by);
 const signed = (value: bigint) => BigInt.asIntN(64, value);
 const unsigned = (value: bigint) => new Uint(BigInt.asUintN(64, value));
 
-const bits: Readonly<Record<string, (a: bigint, b: bigint) => bigint>> = {
+const bitOperators: Readonly<Record<string, (a: bigint, b: bigint) => bigint>> = {
   bitAnd: (a, b) => a & b,
   bitOr: (a, b) => a | b,
   bitXor: (a, b) => a ^ b,
@@ -51,8 +51,8 @@ const bits: Readonly<Record<string, (a: bigint, b: bigint) => bigint>> = {
 
 /** cel-go's math extension. A macro turns more than two arguments of `least` and `greatest` into a list. */
 export const mathLibrary: Library = [
-  ...best('min', isLess),
-  ...best('max', (a, b) => isLess(b, a)),
+  ...extremumFunctions('min', isLess),
+  ...extremumFunctions('max', (a, b) => isLess(b, a)),
   declare('math.ceil(double): double', Math.ceil),
   declare('math.floor(double): double', Math.floor),
   declare('math.round(double): double', round),
@@ -69,14 +69,18 @@ export const mathLibrary: Library = [
   declare('math.sqrt(double): double', Math.sqrt),
   declare('math.sqrt(int): double', (value: bigint) => Math.sqrt(Number(value))),
   declare('math.sqrt(uint): double', ({ value }: Uint) => Math.sqrt(Number(value))),
-  ...Object.entries(bits).flatMap(([name, combine]) => [
+  ...Object.entries(bitOperators).flatMap(([name, combine]) => [
     declare(`math.${name}(int, int): int`, (a: bigint, b: bigint) => signed(combine(a, b))),
     declare(`math.${name}(uint, uint): uint`, (a: Uint, b: Uint) => unsigned(combine(a.value, b.value))),
   ]),
   declare('math.bitNot(int): int', (value: bigint) => signed(~value)),
   declare('math.bitNot(uint): uint', ({ value }: Uint) => unsigned(value ^ uintMax)),
-  declare('math.bitShiftLeft(int, int): int', (value: bigint, by: bigint) => signed(left(value, by))),
-  declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, by: bigint) => unsigned(left(value, by))),
-  declare('math.bitShiftRight(int, int): int', (value: bigint, by: bigint) => signed(right(value, by))),
-  declare('math.bitShiftRight(uint, int): uint', ({ value }: Uint, by: bigint) => unsigned(right(value, by))),
+  declare('math.bitShiftLeft(int, int): int', (value: bigint, by: bigint) => signed(shiftLeft(value, by))),
+  declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, by: bigint) =>
+    unsigned(shiftLeft(value, by)),
+  ),
+  declare('math.bitShiftRight(int, int): int', (value: bigint, by: bigint) => signed(shiftRight(value, by))),
+  declare('math.bitShiftRight(uint, int): uint', ({ value }: Uint, by: bigint) =>
+    unsigned(shiftRight(value, by)),
+  ),
 ];

@@ -63,7 +63,7 @@ function cidrOf(text: string): Network {
 }
 
 /** Whether `attempt` finishes without an EvaluationError. */
-export function works(attempt: () => unknown): boolean {
+export function succeeds(attempt: () => unknown): boolean {
   try {
     attempt();
     return true;
@@ -73,12 +73,12 @@ export function works(attempt: () => unknown): boolean {
   }
 }
 
-const isV4 = (ip: Ip, test: (first: bigint, second: bigint) => boolean) =>
+const matchesIpv4 = (ip: Ip, test: (first: bigint, second: bigint) => boolean) =>
   ip.version === 4 && test(ip.bits >> 24n, (ip.bits >> 16n) & 255n);
 
 const isGlobal = (ip: Ip) =>
   ip.version === 4
-    ? isV4(
+    ? matchesIpv4(
         ip,
         (first, second) =>
           first !== 127n &&
@@ -96,12 +96,12 @@ const ipFunctions: Library = [
   declare('string(net.IP): string', (ip: Ip) => formatIp(ip)),
   declare('net.IP->family(): int', (ip: Ip) => BigInt(ip.version)),
   declare('net.IP->isLoopback(): bool', (ip: Ip) =>
-    ip.version === 4 ? isV4(ip, (first) => first === 127n) : ip.bits === 1n,
+    ip.version === 4 ? matchesIpv4(ip, (first) => first === 127n) : ip.bits === 1n,
   ),
   declare('net.IP->isUnspecified(): bool', (ip: Ip) => ip.bits === 0n),
   declare('net.IP->isGlobalUnicast(): bool', isGlobal),
   declare('net.IP->isLinkLocalUnicast(): bool', (ip: Ip) =>
-    ip.version === 4 ? isV4(ip, (a, b) => a === 169n && b === 254n) : ip.bits >> 118n === 0x3fan,
+    ip.version === 4 ? matchesIpv4(ip, (a, b) => a === 169n && b === 254n) : ip.bits >> 118n === 0x3fan,
   ),
   declare('net.IP->isLinkLocalMulticast(): bool', (ip: Ip) =>
     ip.version === 4 ? ip.bits >> 8n === 0xe00000n : ip.bits >> 112n === 0xff02n,
@@ -113,7 +113,7 @@ const containsCost = constantCost(5);
 
 const cidrFunctions: Library = [
   declare('cidr(string): net.CIDR', cidrOf, parsingCost),
-  declare('isCIDR(string): bool', (text: string) => works(() => cidrOf(text)), parsingCost),
+  declare('isCIDR(string): bool', (text: string) => succeeds(() => cidrOf(text)), parsingCost),
   declare('string(net.CIDR): string', (cidr: Network) => `${formatIp(cidr.address)}/${cidr.prefix}`),
   declare('net.CIDR->ip(): net.IP', (cidr: Network) => cidr.address),
   declare('net.CIDR->prefixLength(): int', (cidr: Network) => BigInt(cidr.prefix)),

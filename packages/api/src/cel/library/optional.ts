@@ -64,8 +64,8 @@ export const optionalLibrary: Library = [
   declare('optional.ofNonZeroValue(A): optional<A>', (value: Value) =>
     isZero(value) ? Optional.none : new Optional(value),
   ),
-  declare('optional.unwrap(list<optional<A>>): list<A>', unwrapped),
-  declare('list<optional<A>>->unwrapOpt(): list<A>', unwrapped),
+  declare('optional.unwrap(list<optional<A>>): list<A>', unwrapAll),
+  declare('list<optional<A>>->unwrapOpt(): list<A>', unwrapAll),
   declare('optional<A>->hasValue(): bool', ({ value }: Optional) => value !== undefined),
   declare('optional<A>->value(): A', ({ value }: Optional) => {
     if (value === undefined) throw new EvaluationError('optional.none() dereference');
@@ -77,19 +77,19 @@ export const optionalLibrary: Library = [
   declare('optional<A>->orValue(A): A', ({ value }: Optional, other: Value) => value ?? other),
   // Only transformMap and transformMapEntry call these, for a map that nobody else has seen yet.
   declare('cel.@mapInsert(map<A, B>, A, B): map<A, B>', (map: EntryMap, key: Value, value: Value) =>
-    inserted(map, key, value),
+    insertEntry(map, key, value),
   ),
   declare('cel.@mapInsert(map<A, B>, map<A, B>): map<A, B>', (map: EntryMap, more: MapValue) => {
-    for (const key of more.keys()) inserted(map, key, more.get(key) ?? null);
+    for (const key of more.keys()) insertEntry(map, key, more.get(key) ?? null);
     return map;
   }),
 ];
 
-function unwrapped(list: Optional[]): Value[] {
+function unwrapAll(list: Optional[]): Value[] {
   return list.flatMap(({ value }) => (value === undefined ? [] : [value]));
 }
 
-function inserted(map: EntryMap, key: Value, value: Value): EntryMap {
+function insertEntry(map: EntryMap, key: Value, value: Value): EntryMap {
   if (map.get(key) !== undefined)
     throw new EvaluationError(`insert failed: key ${String(key)} already exists`);
   map.set(key, value);

@@ -1,7 +1,7 @@
 import { parsingCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';
-import { works } from './network.js';
+import { succeeds } from './network.js';
 
 const type = 'kubernetes.Semver';
 const pattern =
@@ -48,9 +48,9 @@ function compare(a: Semver, b: Semver): number {
     const other = b.prerelease[at];
     if (other === undefined) return 1;
     if (part === other) continue;
-    const [isNumber, isOther] = [part, other].map((identifier) => /^\d+$/.test(identifier));
-    if (isNumber && isOther) return BigInt(part) < BigInt(other) ? -1 : 1;
-    return isNumber !== isOther ? (isNumber ? -1 : 1) : part < other ? -1 : 1;
+    const [isNumber, isOtherNumber] = [part, other].map((identifier) => /^\d+$/.test(identifier));
+    if (isNumber && isOtherNumber) return BigInt(part) < BigInt(other) ? -1 : 1;
+    return isNumber !== isOtherNumber ? (isNumber ? -1 : 1) : part < other ? -1 : 1;
   }
   return a.prerelease.length < b.prerelease.length ? -1 : 0;
 }
@@ -59,10 +59,10 @@ function compare(a: Semver, b: Semver): number {
 export const semverLibrary: Library = [
   declare(`semver(string): ${type}`, parse, parsingCost),
   declare(`semver(string, bool): ${type}`, parse, parsingCost),
-  declare('isSemver(string): bool', (text: string) => works(() => parse(text)), parsingCost),
+  declare('isSemver(string): bool', (text: string) => succeeds(() => parse(text)), parsingCost),
   declare(
     'isSemver(string, bool): bool',
-    (text: string, normalize: boolean) => works(() => parse(text, normalize)),
+    (text: string, normalize: boolean) => succeeds(() => parse(text, normalize)),
     parsingCost,
   ),
   declare(`${type}->major(): int`, ({ numbers }: Semver) => numbers[0] ?? 0n),

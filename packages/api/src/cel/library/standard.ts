@@ -44,7 +44,7 @@ export function uint(value: bigint): Uint {
   return new Uint(value);
 }
 
-function divisor(value: bigint, what: string): bigint {
+function requireNonZero(value: bigint, what: string): bigint {
   if (value === 0n) throw new EvaluationError(`${what} by zero`);
   return value;
 }
@@ -91,11 +91,11 @@ const arithmetic: Library = [
   declare('_*_(int, int): int', (a: bigint, b: bigint) => int(a * b)),
   declare('_*_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value * b.value)),
   declare('_*_(double, double): double', (a: number, b: number) => a * b),
-  declare('_/_(int, int): int', (a: bigint, b: bigint) => int(a / divisor(b, 'division'))),
-  declare('_/_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value / divisor(b.value, 'division'))),
+  declare('_/_(int, int): int', (a: bigint, b: bigint) => int(a / requireNonZero(b, 'division'))),
+  declare('_/_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value / requireNonZero(b.value, 'division'))),
   declare('_/_(double, double): double', (a: number, b: number) => a / b),
-  declare('_%_(int, int): int', (a: bigint, b: bigint) => a % divisor(b, 'modulus')),
-  declare('_%_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value % divisor(b.value, 'modulus'))),
+  declare('_%_(int, int): int', (a: bigint, b: bigint) => a % requireNonZero(b, 'modulus')),
+  declare('_%_(uint, uint): uint', (a: Uint, b: Uint) => uint(a.value % requireNonZero(b.value, 'modulus'))),
   declare('-_(int): int', (a: bigint) => int(-a)),
   declare('-_(double): double', (a: number) => -a),
   declare('!_(bool): bool', (a: boolean) => !a),
@@ -150,7 +150,7 @@ const containers: Library = [
 ];
 
 const matches = (text: string, pattern: string) => compilePattern(pattern).test(text);
-const texts: Library = [
+const stringFunctions: Library = [
   declare('string->contains(string): bool', (a: string, b: string) => a.includes(b), containsCost),
   declare('string->startsWith(string): bool', (a: string, b: string) => a.startsWith(b), prefixCost),
   declare('string->endsWith(string): bool', (a: string, b: string) => a.endsWith(b), prefixCost),
@@ -180,13 +180,13 @@ function doubleOf(text: string): number {
   throw new EvaluationError("type conversion error from 'string' to 'double'");
 }
 
-const truths: Readonly<Record<string, boolean>> = Object.fromEntries([
+const boolLiterals: Readonly<Record<string, boolean>> = Object.fromEntries([
   ...['1', 't', 'T', 'TRUE', 'true', 'True'].map((text) => [text, true]),
   ...['0', 'f', 'F', 'FALSE', 'false', 'False'].map((text) => [text, false]),
 ]);
 
 function boolOf(text: string): boolean {
-  const known = Object.hasOwn(truths, text) ? truths[text] : undefined;
+  const known = Object.hasOwn(boolLiterals, text) ? boolLiterals[text] : undefined;
   if (known === undefined)
     throw new EvaluationError(
       `type conversion error from 'string' to 'bool': parsing ${JSON.stringify(text)}`,
@@ -194,7 +194,7 @@ function boolOf(text: string): boolean {
   return known;
 }
 
-function decoded(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   const text = Buffer.from(bytes).toString('utf8');
   if (Buffer.compare(Buffer.from(text), bytes) !== 0)
     throw new EvaluationError('invalid UTF-8 in bytes, cannot convert to string');
@@ -203,45 +203,45 @@ function decoded(bytes: Uint8Array): string {
 
 const second = 1_000_000_000n;
 const floorSeconds = (nanos: bigint) => (nanos - (((nanos % second) + second) % second)) / second;
-const same = (value: Value) => value;
+const identity = (value: Value) => value;
 
 const conversions: Library = [
-  declare('int(int): int', same),
+  declare('int(int): int', identity),
   declare('int(uint): int', ({ value }: Uint) => int(value)),
   declare('int(double): int', fromDouble),
   declare('int(string): int', (text: string) => int(fromText(text, 'int', /^[+-]?\d+$/))),
   declare('int(timestamp): int', ({ nanos }: Timestamp) => floorSeconds(nanos)),
   declare('int(duration): int', ({ nanos }: Duration) => nanos),
-  declare('uint(uint): uint', same),
+  declare('uint(uint): uint', identity),
   declare('uint(int): uint', uint),
   declare('uint(double): uint', (value: number) => {
     if (!(value >= 0 && value < 2 ** 64)) throw new EvaluationError('unsigned integer overflow');
     return uint(BigInt(Math.trunc(value)));
   }),
   declare('uint(string): uint', (text: string) => uint(fromText(text, 'uint', /^\d+$/))),
-  declare('double(double): double', same),
+  declare('double(double): double', identity),
   declare('double(int): double', (value: bigint) => Number(value)),
   declare('double(uint): double', ({ value }: Uint) => Number(value)),
   declare('double(string): double', doubleOf),
-  declare('bool(bool): bool', same),
+  declare('bool(bool): bool', identity),
   declare('bool(string): bool', boolOf),
-  declare('string(string): string', same),
+  declare('string(string): string', identity),
   declare('string(bool): string', String),
   declare('string(int): string', (value: bigint) => value.toString()),
   declare('string(uint): string', ({ value }: Uint) => value.toString()),
   declare('string(double): string', formatDouble),
-  declare('string(bytes): string', decoded, encodingCost(4, 1)),
+  declare('string(bytes): string', decodeUtf8, encodingCost(4, 1)),
   declare('string(timestamp): string', formatTimestamp),
   declare('string(duration): string', formatDuration),
-  declare('bytes(bytes): bytes', same),
+  declare('bytes(bytes): bytes', identity),
   declare('bytes(string): bytes', (text: string) => new Uint8Array(Buffer.from(text)), encodingCost(1, 4)),
-  declare('timestamp(timestamp): timestamp', same),
-  declare('timestamp(string): timestamp', converting('Timestamp', parseTimestamp)),
+  declare('timestamp(timestamp): timestamp', identity),
+  declare('timestamp(string): timestamp', withConversionError('Timestamp', parseTimestamp)),
   declare('timestamp(int): timestamp', (seconds: bigint) => timestampOf(seconds * second)),
-  declare('duration(duration): duration', same),
-  declare('duration(string): duration', converting('Duration', parseDuration)),
+  declare('duration(duration): duration', identity),
+  declare('duration(string): duration', withConversionError('Duration', parseDuration)),
   declare('duration(int): duration', durationOf),
-  declare('dyn(A): dyn', same),
+  declare('dyn(A): dyn', identity),
   declare('type(A): type<A>', (value: Value) => new TypeValue(typeNameOf(value))),
 ];
 
@@ -263,12 +263,12 @@ export const standardLibrary: Library = [
   ...arithmetic,
   ...comparisons,
   ...containers,
-  ...texts,
+  ...stringFunctions,
   ...conversions,
 ];
 
 /** CEL names only the types of a conversion that fails. */
-function converting(type: string, parse: (text: string) => Value): (text: string) => Value {
+function withConversionError(type: string, parse: (text: string) => Value): (text: string) => Value {
   return (text) => {
     try {
       return parse(text);

@@ -7,60 +7,64 @@ import { formatText } from './format-text.js';
 /** Maximum length of a text that a function creates. */
 const textLengthMax = 1_000_000;
 
-function limited(text: string): string {
+function checkLength(text: string): string {
   if (text.length > textLengthMax)
     throw new EvaluationError(`a text of more than ${textLengthMax} characters`);
   return text;
 }
 
 /** CEL counts code points. A string without surrogate pairs can be indexed directly, without an array. */
-const isSimple = (text: string) => !/[\ud800-\udfff]/.test(text);
-const lettersOf = (text: string): ArrayLike<string> & Iterable<string> => (isSimple(text) ? text : [...text]);
+const hasNoSurrogates = (text: string) => !/[\ud800-\udfff]/.test(text);
+const codePointsOf = (text: string): ArrayLike<string> & Iterable<string> =>
+  hasNoSurrogates(text) ? text : [...text];
 
 function outOfRange(index: bigint): EvaluationError {
   return new EvaluationError(`index out of range: ${index}`);
 }
 
 function charAt(text: string, index: bigint): string {
-  const letters = lettersOf(text);
-  if (index < 0n || index > BigInt(letters.length)) throw outOfRange(index);
-  return letters[Number(index)] ?? '';
+  const codePoints = codePointsOf(text);
+  if (index < 0n || index > BigInt(codePoints.length)) throw outOfRange(index);
+  return codePoints[Number(index)] ?? '';
 }
 
 function substring(text: string, from: bigint, to?: bigint): string {
-  const letters = lettersOf(text);
-  const length = BigInt(letters.length);
+  const codePoints = codePointsOf(text);
+  const length = BigInt(codePoints.length);
   const end = to ?? length;
   if (from > end && to !== undefined)
     throw new EvaluationError(`invalid substring range. start: ${from}, end: ${end}`);
   if (from < 0n || from > length) throw outOfRange(from);
   if (end < 0n || end > length) throw outOfRange(end);
-  return typeof letters === 'string'
-    ? letters.slice(Number(from), Number(end))
-    : [...letters].slice(Number(from), Number(end)).join('');
+  return typeof codePoints === 'string'
+    ? codePoints.slice(Number(from), Number(end))
+    : [...codePoints].slice(Number(from), Number(end)).join('');
 }
 
 /** Converts a position in UTF-16 units to one in code points. */
-const position = (text: string, index: number) =>
-  BigInt(index < 0 ? -1 : isSimple(text) ? index : [...text.slice(0, index)].length);
-const unit = (text: string, index: bigint) =>
-  isSimple(text) ? Number(index) : [...text].slice(0, Number(index)).join('').length;
+const toCodePointIndex = (text: string, index: number) =>
+  BigInt(index < 0 ? -1 : hasNoSurrogates(text) ? index : [...text.slice(0, index)].length);
+const toUtf16Index = (text: string, index: bigint) =>
+  hasNoSurrogates(text) ? Number(index) : [...text].slice(0, Number(index)).join('').length;
 
 function indexOf(text: string, part: string, from = 0n): bigint {
   if (part === '') return from;
-  if (from < 0n || from > BigInt(lettersOf(text).length)) throw outOfRange(from);
-  return position(text, text.indexOf(part, unit(text, from)));
+  if (from < 0n || from > BigInt(codePointsOf(text).length)) throw outOfRange(from);
+  return toCodePointIndex(text, text.indexOf(part, toUtf16Index(text, from)));
 }
 
 function lastIndexOf(text: string, part: string, from?: bigint): bigint {
-  const length = BigInt(lettersOf(text).length);
+  const length = BigInt(codePointsOf(text).length);
   if (part === '') return from ?? length;
   if (from !== undefined && (from < 0n || from >= length)) throw outOfRange(from);
-  return position(text, text.lastIndexOf(part, from === undefined ? Infinity : unit(text, from)));
+  return toCodePointIndex(
+    text,
+    text.lastIndexOf(part, from === undefined ? Infinity : toUtf16Index(text, from)),
+  );
 }
 
 function replace(text: string, from: string, to: string, count = -1n): string {
-  const parts = from === '' ? ['', ...lettersOf(text), ''] : text.split(from);
+  const parts = from === '' ? ['', ...codePointsOf(text), ''] : text.split(from);
   const times = count < 0n ? parts.length - 1 : Math.min(Number(count), parts.length - 1);
   if (text.length + times * (to.length - from.length) > textLengthMax)
     throw new EvaluationError(`a text of more than ${textLengthMax} characters`);
@@ -104,8 +108,8 @@ const quote = (text: string) =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the characters to escape.
   `"${text.replace(/[\u0007-\r\\"]/g, (letter) => escapes[letter] ?? letter)}"`;
 
-const found = (text: string, pattern: string, max: number) => compilePattern(pattern).all(text, max);
-const reads = readingCost(1, true);
+const findMatches = (text: string, pattern: string, max: number) => compilePattern(pattern).all(text, max);
+const linearCost = readingCost(1, true);
 
 /** cel-go's strings extension (version 2), and Kubernetes' find and findAll. */
 export const textLibrary: Library = [
@@ -121,46 +125,50 @@ export const textLibrary: Library = [
   declare(
     'string->lowerAscii(): string',
     ascii(/[A-Z]+/g, (part) => part.toLowerCase()),
-    reads,
+    linearCost,
   ),
   declare(
     'string->upperAscii(): string',
     ascii(/[a-z]+/g, (part) => part.toUpperCase()),
-    reads,
+    linearCost,
   ),
   declare('string->replace(string, string): string', replace, replaceCost),
   declare('string->replace(string, string, int): string', replace, replaceCost),
   declare('string->split(string): list<string>', split, splitCost),
   declare('string->split(string, int): list<string>', split, splitCost),
-  declare('string->substring(int): string', (text: string, from: bigint) => substring(text, from), reads),
-  declare('string->substring(int, int): string', substring, reads),
-  declare('string->trim(): string', trim, reads),
-  declare('string->reverse(): string', (text: string) => [...text].reverse().join(''), reads),
-  declare('list<string>->join(): string', (list: string[]) => limited(list.join('')), joinCost),
+  declare(
+    'string->substring(int): string',
+    (text: string, from: bigint) => substring(text, from),
+    linearCost,
+  ),
+  declare('string->substring(int, int): string', substring, linearCost),
+  declare('string->trim(): string', trim, linearCost),
+  declare('string->reverse(): string', (text: string) => [...text].reverse().join(''), linearCost),
+  declare('list<string>->join(): string', (list: string[]) => checkLength(list.join('')), joinCost),
   declare(
     'list<string>->join(string): string',
-    (list: string[], separator: string) => limited(list.join(separator)),
+    (list: string[], separator: string) => checkLength(list.join(separator)),
     joinCost,
   ),
   declare(
     'string->format(list<dyn>): string',
-    (text: string, values: never[]) => limited(formatText(text, values)),
+    (text: string, values: never[]) => checkLength(formatText(text, values)),
     readingCost(),
   ),
   declare('strings.quote(string): string', quote, readingCost()),
   declare(
     'string->find(string): string',
-    (text: string, pattern: string) => found(text, pattern, 1)[0] ?? '',
+    (text: string, pattern: string) => findMatches(text, pattern, 1)[0] ?? '',
     findCost,
   ),
   declare(
     'string->findAll(string): list<string>',
-    (text: string, pattern: string) => found(text, pattern, -1),
+    (text: string, pattern: string) => findMatches(text, pattern, -1),
     findCost,
   ),
   declare(
     'string->findAll(string, int): list<string>',
-    (text: string, pattern: string, max: bigint) => found(text, pattern, Number(max)),
+    (text: string, pattern: string, max: bigint) => findMatches(text, pattern, Number(max)),
     findCost,
   ),
 ];

@@ -36,13 +36,13 @@ function offsetOf(zone: string, ms: number): number {
   } catch {
     throw new EvaluationError(`unknown time zone ${zone}`);
   }
-  const of = (type: string) => Number(parts.find((part) => part.type === type)?.value ?? 0);
+  const partValue = (type: string) => Number(parts.find((part) => part.type === type)?.value ?? 0);
   const year = parts.some(({ type, value }) => type === 'era' && value === 'BC')
-    ? 1 - of('year')
-    : of('year');
+    ? 1 - partValue('year')
+    : partValue('year');
   const local = new Date(0);
-  local.setUTCFullYear(year, of('month') - 1, of('day'));
-  local.setUTCHours(of('hour'), of('minute'), of('second'));
+  local.setUTCFullYear(year, partValue('month') - 1, partValue('day'));
+  local.setUTCHours(partValue('hour'), partValue('minute'), partValue('second'));
   return local.getTime() - Math.floor(ms / 1000) * 1000;
 }
 

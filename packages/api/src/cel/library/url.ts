@@ -1,7 +1,7 @@
 import { readingCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EntryMap, EvaluationError, Opaque } from '../values.js';
-import { works } from './network.js';
+import { succeeds } from './network.js';
 
 const type = 'kubernetes.URL';
 
@@ -18,9 +18,13 @@ class Url extends Opaque {
     super();
     this.text = text;
     this.host = /^[^:/?#]+:\/\/(?:[^@/?#]*@)?([^/?#]*)/.exec(text)?.[1] ?? '';
-    this.url = text.startsWith('/') ? undefined : parsed(text);
-    const isBare = this.url?.pathname === '/' && !/[^/]\/($|\?|#)/.test(text);
-    this.path = text.startsWith('/') ? text.replace(/[?#].*/s, '') : isBare ? '' : (this.url?.pathname ?? '');
+    this.url = text.startsWith('/') ? undefined : parseUrl(text);
+    const hasNoPath = this.url?.pathname === '/' && !/[^/]\/($|\?|#)/.test(text);
+    this.path = text.startsWith('/')
+      ? text.replace(/[?#].*/s, '')
+      : hasNoPath
+        ? ''
+        : (this.url?.pathname ?? '');
   }
 
   override equals(other: Opaque): boolean {
@@ -28,7 +32,7 @@ class Url extends Opaque {
   }
 }
 
-function parsed(text: string): URL {
+function parseUrl(text: string): URL {
   try {
     return new URL(text);
   } catch {
@@ -53,7 +57,7 @@ function queryOf({ url, text }: Url): EntryMap {
 /** Kubernetes' URLs. */
 export const urlLibrary: Library = [
   declare(`url(string): ${type}`, (text: string) => new Url(text), readingCost()),
-  declare('isURL(string): bool', (text: string) => works(() => new Url(text))),
+  declare('isURL(string): bool', (text: string) => succeeds(() => new Url(text))),
   declare(`${type}->getScheme(): string`, ({ url }: Url) => url?.protocol.slice(0, -1) ?? ''),
   declare(`${type}->getHost(): string`, ({ host }: Url) => host),
   declare(`${type}->getHostname(): string`, ({ url }: Url) => url?.hostname.replace(/^\[|\]$/g, '') ?? ''),

@@ -28,12 +28,12 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   status(request, old) {
     const certificate = request.at('status').at('certificate');
     checkDecisions(request, old);
-    const fault = certificate.text && chainFault(certificate.text);
-    if (fault) certificate.invalid(fault, '<certificate data>');
+    const error = certificate.text && chainError(certificate.text);
+    if (error) certificate.invalid(error, '<certificate data>');
     const conditions = request.at('status').at('conditions');
     for (const type of decisions) {
-      const [now, before] = [ofType(request.value, type), ofType(old, type)];
-      if (now.length > before.length)
+      const [current, before] = [conditionsOfType(request.value, type), conditionsOfType(old, type)];
+      if (current.length > before.length)
         conditions.forbidden(`updates may not add a condition of type "${type}"`);
     }
     if (old.status?.certificate && certificate.value !== old.status.certificate)
@@ -42,7 +42,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   subresource: checkDecisions,
 };
 
-function chainFault(encoded: string): string | undefined {
+function chainError(encoded: string): string | undefined {
   const blocks = pemBlocks(encoded);
   for (const { type, hasHeaders } of blocks) {
     if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found "${type}"`;
@@ -51,7 +51,7 @@ function chainFault(encoded: string): string | undefined {
   return blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined;
 }
 
-function ofType(request: CertificateSigningRequest | undefined, wanted: string) {
+function conditionsOfType(request: CertificateSigningRequest | undefined, wanted: string) {
   return (request?.status?.conditions ?? []).filter(({ type }) => type === wanted);
 }
 
@@ -62,9 +62,10 @@ export function checkSigner(signer: Cursor<string>): void {
     return;
   }
   const checkParts = (text: string, format: Format) => {
-    const wrong = text.split('.').find((label) => format(label).length > 0);
-    if (wrong !== undefined)
-      for (const detail of format(wrong)) signer.invalid(`validating label "${wrong}": ${detail}`, text);
+    const invalidLabel = text.split('.').find((label) => format(label).length > 0);
+    if (invalidLabel !== undefined)
+      for (const detail of format(invalidLabel))
+        signer.invalid(`validating label "${invalidLabel}": ${detail}`, text);
   };
   signer.holding(domain).maxBytes(253);
   checkParts(domain, dnsLabel);
@@ -85,6 +86,6 @@ function checkDecisions(request: Cursor<CertificateSigningRequest>, old: Certifi
     type.unique(seen);
   }
   for (const type of finalTypes)
-    if (ofType(request.value, type).length < ofType(old, type).length)
+    if (conditionsOfType(request.value, type).length < conditionsOfType(old, type).length)
       conditions.forbidden(`updates may not remove a condition of type "${type}"`);
 }

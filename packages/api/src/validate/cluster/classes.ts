@@ -23,18 +23,20 @@ export const priorityClassValidator: Validator<PriorityClass> = {
       priority.at('preemptionPolicy').immutable(old.preemptionPolicy);
       return;
     }
-    const known = systemPriorities.get(name.text);
-    const reserved = (why: string) =>
+    const systemPriority = systemPriorities.get(name.text);
+    const reportReservedName = (why: string) =>
       name.forbidden(
         `priority class names with 'system-' prefix are reserved for system use only. error: ${why}`,
       );
     if (!name.text.startsWith('system-')) {
       if (value.number > userPriorityMax)
         value.forbidden(`maximum allowed value of a user defined priority is ${userPriorityMax}`);
-    } else if (known === undefined) reserved(`${name.text} is not a known system priority class`);
-    else if (value.number !== known) reserved(`value of ${name.text} PriorityClass must be ${known}`);
+    } else if (systemPriority === undefined)
+      reportReservedName(`${name.text} is not a known system priority class`);
+    else if (value.number !== systemPriority)
+      reportReservedName(`value of ${name.text} PriorityClass must be ${systemPriority}`);
     else if (priority.fields.globalDefault)
-      reserved(`globalDefault of ${name.text} PriorityClass must be false`);
+      reportReservedName(`globalDefault of ${name.text} PriorityClass must be false`);
     priority.need('preemptionPolicy')?.oneOf(preemptionPolicies);
   },
 };

@@ -5,16 +5,16 @@ import { deepEqual, getField, isObject } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { configKey } from '../formats.js';
-import type { Texts } from '../metadata.js';
+import type { StringMap } from '../metadata.js';
 
 const dataBytesMax = 2 ** 20;
-const frozenText = 'field is immutable when `immutable` is set';
+const immutableText = 'field is immutable when `immutable` is set';
 
 export const configMapValidator: Validator<ConfigMap> = {
   strictFinalizers: true,
   check(map, old) {
     const { data, binaryData } = map.fields;
-    if (old?.immutable) checkFrozen(map, old, ['immutable', 'data', 'binaryData']);
+    if (old?.immutable) checkImmutableFields(map, old, ['immutable', 'data', 'binaryData']);
     for (const [key] of map.at('data').entries()) {
       key.format(configKey);
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
@@ -28,7 +28,7 @@ export const secretValidator: Validator<Secret> = {
   strictFinalizers: true,
   check(secret, old) {
     if (old !== undefined) secret.at('type').immutable(old.type);
-    if (old?.immutable) checkFrozen(secret, old, ['immutable', 'data']);
+    if (old?.immutable) checkImmutableFields(secret, old, ['immutable', 'data']);
     const data = secret.at('data');
     for (const [key] of data.entries()) key.format(configKey);
     data.maxBytes(dataBytesMax, bytesOf(data.value, 'base64'));
@@ -36,12 +36,12 @@ export const secretValidator: Validator<Secret> = {
   },
 };
 
-function checkFrozen<T>(object: Cursor<T>, old: T, names: readonly (keyof T & string)[]): void {
+function checkImmutableFields<T>(object: Cursor<T>, old: T, names: readonly (keyof T & string)[]): void {
   for (const name of names)
-    if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(frozenText);
+    if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(immutableText);
 }
 
-function bytesOf(data: Texts | undefined, encoding: 'utf8' | 'base64'): number {
+function bytesOf(data: StringMap | undefined, encoding: 'utf8' | 'base64'): number {
   return Object.values(data ?? {}).reduce((sum, text) => sum + Buffer.byteLength(text, encoding), 0);
 }
 

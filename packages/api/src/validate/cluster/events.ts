@@ -3,7 +3,7 @@ import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { pathSegment, qualifiedName } from '../formats.js';
 
-const fixedFields = [
+const immutableFields = [
   'involvedObject',
   'reason',
   'message',
@@ -32,7 +32,7 @@ export const eventValidator: Validator<Event> = {
       series.at('count').invalid('should be at least 2', '');
     series?.need('lastObservedTime');
     if (old !== undefined) {
-      for (const name of fixedFields) event.at(name).immutable(old[name]);
+      for (const name of immutableFields) event.at(name).immutable(old[name]);
       event.at('reportingComponent').reportedAt('reportingController').immutable(old.reportingComponent);
       event.at('reportingInstance').immutable(old.reportingInstance);
       return;
@@ -53,10 +53,12 @@ function checkEvent(event: Cursor<Event>, reporterField: string): void {
   const involved = event.at('involvedObject').at('namespace');
   const namespace = metadata?.namespace ?? 'default';
   // Events about cluster-wide objects belong in these namespaces.
-  const homes = eventTime === undefined ? ['default'] : ['default', 'kube-system'];
-  const fits =
-    involved.text === '' ? homes.includes(namespace) : eventTime !== undefined || involved.text === namespace;
-  if (!fits) involved.invalid('does not match event.namespace');
+  const allowedNamespaces = eventTime === undefined ? ['default'] : ['default', 'kube-system'];
+  const namespaceMatches =
+    involved.text === ''
+      ? allowedNamespaces.includes(namespace)
+      : eventTime !== undefined || involved.text === namespace;
+  if (!namespaceMatches) involved.invalid('does not match event.namespace');
   if (eventTime === undefined) return;
   const reporter = event.at('reportingComponent').reportedAt(reporterField);
   if (reporter.text === '') reporter.required();

@@ -60,9 +60,11 @@ function checkOrder(item: Cursor<LimitRangeItem>, name: string): void {
   if (exceeds(limit, max))
     at('default').invalid(`default value ${limit} is greater than max value ${max}`, max);
   if (exceeds('1', ratio)) at('maxLimitRequestRatio').invalid(`ratio ${ratio} is less than 1`);
-  const span = quantityValue(max) / quantityValue(min);
-  if (ratio && min && max && quantityValue(ratio) > span)
-    at('maxLimitRequestRatio').invalid(`ratio ${ratio} is greater than max/min = ${span.toFixed(6)}`);
+  const maxToMinRatio = quantityValue(max) / quantityValue(min);
+  if (ratio && min && max && quantityValue(ratio) > maxToMinRatio)
+    at('maxLimitRequestRatio').invalid(
+      `ratio ${ratio} is greater than max/min = ${maxToMinRatio.toFixed(6)}`,
+    );
   if (!canOvercommit(name) && (exceeds(limit, request) || exceeds(request, limit)))
     at('defaultRequest').invalid(
       `default value ${limit} must equal to defaultRequest value ${request} in ${name}`,

@@ -14,14 +14,14 @@ export const nodeValidator: Validator<Node> = {
     const spec = node.at('spec');
     checkTaints(spec.at('taints').reportedAt('metadata.taints'));
     checkNodeResources(node.at('status'));
-    checkPodRanges(spec.at('podCIDRs').holding(podRanges(spec.fields)));
+    checkPodCidrs(spec.at('podCIDRs').holding(podCidrsOf(spec.fields)));
     if (old === undefined) return;
     const { providerID, externalID } = old.spec ?? {};
-    const onceText = (name: string) => `node updates may not change ${name} except from "" to valid`;
-    if (podRanges(old.spec).length > 0 && !deepEqual(podRanges(spec.fields), podRanges(old.spec)))
-      spec.at('podCIDRs').forbidden(onceText('podCIDR'));
+    const setOnceText = (name: string) => `node updates may not change ${name} except from "" to valid`;
+    if (podCidrsOf(old.spec).length > 0 && !deepEqual(podCidrsOf(spec.fields), podCidrsOf(old.spec)))
+      spec.at('podCIDRs').forbidden(setOnceText('podCIDR'));
     if (providerID && spec.fields.providerID !== providerID)
-      spec.at('providerID').forbidden(onceText('providerID'));
+      spec.at('providerID').forbidden(setOnceText('providerID'));
     if (spec.fields.externalID !== externalID) spec.at('externalID').forbidden('may not be updated');
   },
   status(node) {
@@ -33,7 +33,7 @@ export const nodeValidator: Validator<Node> = {
 };
 
 /** Earlier kubelab releases stored `podCIDR` without `podCIDRs`. */
-function podRanges({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
+function podCidrsOf({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
   return podCIDR === '' || podCIDRs[0] === podCIDR ? podCIDRs : [podCIDR];
 }
 
@@ -54,7 +54,7 @@ function checkNodeResources(status: Cursor<NodeStatus>): void {
       checkAmount(name.text, amount.reportedAt(list, `.${name.text}`));
 }
 
-function checkPodRanges(list: Cursor<string[]>): void {
+function checkPodCidrs(list: Cursor<string[]>): void {
   const ranges = list.value ?? [];
   const malformed = list.items().map(checkCidr).indexOf(false);
   if (ranges.length < 2) return;

@@ -7,7 +7,7 @@ import type {
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsSubdomain, type Format } from '../formats.js';
-import { checkAnnotations, checkConditions, type Texts } from '../metadata.js';
+import { checkAnnotations, checkConditions, type StringMap } from '../metadata.js';
 import { checkSelector } from '../selectors.js';
 import { checkSigner } from './certificates.js';
 
@@ -69,7 +69,7 @@ export function checkCertificateSource(source: Cursor<PodCertificateProjection>)
   seconds?.atMost(max, `if provided, maxExpirationSeconds must be <= ${max}`);
 }
 
-function checkUserAnnotations(annotations: Cursor<Texts>): void {
+function checkUserAnnotations(annotations: Cursor<StringMap>): void {
   checkAnnotations(annotations);
   for (const key of Object.keys(annotations.fields))
     if (!key.includes('/')) annotations.invalid('must be a domain-prefixed key (such as "acme.io/foo")', key);
@@ -82,9 +82,9 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     if (old !== undefined) return spec.immutable(old.spec);
     spec.need('signerName')?.check(checkSigner);
     spec.given('unverifiedUserAnnotations')?.check(checkUserAnnotations);
-    for (const owner of ['pod', 'serviceAccount', 'node'] as const) {
-      spec.at(`${owner}Name`).format(dnsSubdomain);
-      const uid = spec.at(`${owner}UID`);
+    for (const subject of ['pod', 'serviceAccount', 'node'] as const) {
+      spec.at(`${subject}Name`).format(dnsSubdomain);
+      const uid = spec.at(`${subject}UID`);
       if (uid.text === '') uid.invalid('must not be empty');
       uid.maxBytes(128);
     }
@@ -97,13 +97,13 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     const status = request.at('status');
     const conditions = status.at('conditions');
     for (const [at, condition] of conditions.items().entries()) {
-      const place = condition.reportedAt(conditions, `.[${at}]`);
-      if (!place.at('type').oneOf(outcomes)) continue;
+      const reported = condition.reportedAt(conditions, `.[${at}]`);
+      if (!reported.at('type').oneOf(outcomes)) continue;
       if (at > 0)
-        place
+        reported
           .at('type')
           .invalid('There may be at most one condition with type "Issued", "Denied", or "Failed"');
-      place.at('status').oneOf(['True']);
+      reported.at('status').oneOf(['True']);
     }
     checkConditions(conditions);
     if (request.errors.length > 0) return;

@@ -2,7 +2,7 @@ import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../../gen
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
-import type { Texts } from '../metadata.js';
+import type { StringMap } from '../metadata.js';
 import { checkAmount, isQuotaResource, resourceName } from '../resources.js';
 import { notAnOperator } from '../selectors.js';
 
@@ -54,7 +54,7 @@ export const quotaValidator: Validator<ResourceQuota> = {
   },
 };
 
-function checkQuotaAmounts(amounts: Cursor<Texts>): void {
+function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
   for (const [name, amount] of amounts.entries()) {
     name.format(resourceName);
     if (!name.text.includes('/') && !isQuotaResource(name.text))

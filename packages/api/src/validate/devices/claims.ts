@@ -17,7 +17,7 @@ import { checkConditions, checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { interfaceAddress } from '../network/addresses.js';
 import { checkNodeSelector } from '../selectors.js';
-import { needing } from '../storage/sources.js';
+import { requireFields } from '../storage/sources.js';
 import {
   checkAttributeName,
   checkConfiguration,
@@ -40,7 +40,7 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
   status(claim, old) {
     const status = claim.at('status');
     const [allocation, consumers] = [status.given('allocation'), status.at('reservedFor')];
-    checkList(consumers, needing('resource', 'name', 'uid'), {
+    checkList(consumers, requireFields('resource', 'name', 'uid'), {
       max: 256,
       key: (consumer) => consumer.at('uid'),
     });
@@ -106,16 +106,17 @@ function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
 }
 
 function checkDeviceRequest(request: Cursor<DeviceRequest>): void {
-  const [exactly, choices] = [request.given('exactly'), request.given('firstAvailable')];
+  const [exactly, subRequests] = [request.given('exactly'), request.given('firstAvailable')];
   const text = 'exactly one of `exactly` or `firstAvailable` is required';
-  const checkChoice = (choice: Cursor<DeviceSubRequest>) => {
-    choice.at('name').format(dnsLabel);
-    checkExactRequest(choice);
+  const checkSubRequest = (subRequest: Cursor<DeviceSubRequest>) => {
+    subRequest.at('name').format(dnsLabel);
+    checkExactRequest(subRequest);
   };
   request.at('name').format(dnsLabel);
-  if (exactly && choices) request.invalid(`${text}, but multiple fields are set`, null);
+  if (exactly && subRequests) request.invalid(`${text}, but multiple fields are set`, null);
   else if (exactly) checkExactRequest(exactly);
-  else if (choices) checkList(choices, checkChoice, { max: 8, key: (choice) => choice.at('name') });
+  else if (subRequests)
+    checkList(subRequests, checkSubRequest, { max: 8, key: (subRequest) => subRequest.at('name') });
   else request.required(text);
 }
 

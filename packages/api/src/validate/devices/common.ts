@@ -2,10 +2,10 @@ import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/t
 import { jsonText } from '../../json/exact-json.js';
 import { isObject } from '../../json/json.js';
 import type { Cursor } from '../cursor.js';
-import { dnsSubdomain, matching } from '../formats.js';
+import { dnsSubdomain, regexFormat } from '../formats.js';
 import { checkDriverName } from '../names.js';
 
-const identifier = matching(
+const identifier = regexFormat(
   '[A-Za-z_][A-Za-z0-9_]*',
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_'",
   ['my_name', 'MY_NAME', 'MyName'],

@@ -92,7 +92,7 @@ function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
       name.invalid(`each member of this list must be '*' or a DNS-1123 label; ${detail}`);
 }
 
-const urlFaults = [
+const urlRules = [
   [/^$/, 'must not be empty'],
   [/^[^/]/, 'must start with slash'],
   [/ /, 'must not contain white-space'],
@@ -105,8 +105,8 @@ function checkUrlRule(rule: Cursor<NonResourcePolicyRule>): void {
   const urls = rule.need('nonResourceURLs', 'nonResourceURLs must contain at least one value');
   if (urls === undefined || checkWildcard(urls, 'non-resource URLs')) return;
   for (const url of urls.items()) {
-    const fault = urlFaults.find(([form]) => form.test(url.text));
-    if (fault !== undefined) url.invalid(fault[1]);
+    const violated = urlRules.find(([form]) => form.test(url.text));
+    if (violated !== undefined) url.invalid(violated[1]);
   }
 }
 

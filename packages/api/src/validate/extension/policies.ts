@@ -17,9 +17,9 @@ import {
   dnsSubdomain,
   type Format,
   inAnyCase,
-  joined,
   pathSegment,
   qualifiedName,
+  withJoinedErrors,
 } from '../formats.js';
 import { checkConditions } from '../metadata.js';
 import { groupVersion } from '../names.js';
@@ -86,13 +86,15 @@ function checkParamKind(param: Cursor<ParamKind>): void {
   const apiVersion = param.need('apiVersion');
   if (apiVersion?.format(groupVersion)) {
     const [version, group] = apiVersion.text.split('/').reverse();
-    if (group) apiVersion.holding(group).format(joined(dnsSubdomain));
-    if (version) apiVersion.holding(version).format(joined(dns1035Label));
+    if (group) apiVersion.holding(group).format(withJoinedErrors(dnsSubdomain));
+    if (version) apiVersion.holding(version).format(withJoinedErrors(dns1035Label));
     else apiVersion.invalid('version must be specified');
   }
   param
     .need('kind')
-    ?.format(joined(inAnyCase(dns1035Label), ',', 'may have mixed case, but should otherwise match: '));
+    ?.format(
+      withJoinedErrors(inAnyCase(dns1035Label), ',', 'may have mixed case, but should otherwise match: '),
+    );
 }
 
 function checkValidation(validation: Cursor<Validation>): void {

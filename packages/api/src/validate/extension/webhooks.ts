@@ -2,7 +2,7 @@ import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../genera
 import { clientConfigErrors } from '../client-config.js';
 import type { Validator } from '../contract.js';
 import { type Cursor, repeats } from '../cursor.js';
-import { dns1035Label, dnsSubdomain, joined } from '../formats.js';
+import { dns1035Label, dnsSubdomain, withJoinedErrors } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkRule } from './matching.js';
 
@@ -20,7 +20,7 @@ export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
 
 function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
   const name = webhook.need('name');
-  if (name?.format(joined(dnsSubdomain)) && name.text.split('.').length < 3)
+  if (name?.format(withJoinedErrors(dnsSubdomain)) && name.text.split('.').length < 3)
     name.invalid('should be a domain with at least three segments separated by dots');
   webhook.each('rules').forEach(checkRule);
   webhook.given('failurePolicy')?.oneOf();

@@ -2,7 +2,14 @@ import type { Endpoint, EndpointSlice, EndpointSubset, Endpoints, ForZone } from
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
-import { dnsLabel, dnsSubdomain, type Format, joined, labelValue, qualifiedName } from '../formats.js';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  type Format,
+  labelValue,
+  qualifiedName,
+  withJoinedErrors,
+} from '../formats.js';
 import { checkIp, checkPort, endpointIp, protocols, strictIp } from './addresses.js';
 import { ipFamilyOf } from './service-addresses.js';
 
@@ -76,10 +83,10 @@ function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
 
 function checkFullDomain(name: Cursor<string>): void {
   if (name.text === '') name.required();
-  else if (name.format(joined(dnsSubdomain))) {
+  else if (name.format(withJoinedErrors(dnsSubdomain))) {
     if (!name.text.includes('.'))
       name.invalid('should be a domain with at least two segments separated by dots');
-    else name.text.split('.').every((label) => name.holding(label).format(joined(dnsLabel)));
+    else name.text.split('.').every((label) => name.holding(label).format(withJoinedErrors(dnsLabel)));
   }
 }
 

@@ -57,9 +57,10 @@ function checkRoute(route: Cursor<HTTPIngressPath>): void {
     return;
   }
   if (type.oneOf()) {
-    const isFree = type.text === 'ImplementationSpecific';
-    if (!path.text.startsWith('/') && !(isFree && path.text === '')) path.invalid('must be an absolute path');
-    if (!isFree) path.format(cleanPath);
+    const isImplementationSpecific = type.text === 'ImplementationSpecific';
+    if (!path.text.startsWith('/') && !(isImplementationSpecific && path.text === ''))
+      path.invalid('must be an absolute path');
+    if (!isImplementationSpecific) path.format(cleanPath);
   }
   checkBackend(route.at('backend'));
 }

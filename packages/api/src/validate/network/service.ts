@@ -2,7 +2,7 @@ import type { LoadBalancerIngress, Service, ServicePort, ServiceSpec } from '../
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
-import { checkLabels, type Texts } from '../metadata.js';
+import { checkLabels, type StringMap } from '../metadata.js';
 import { checkCidr, checkIp, checkPort, endpointIp, notAnIp, protocols, serviceName } from './addresses.js';
 import { checkFamilies, checkFamilyChanges, clusterAddresses } from './service-addresses.js';
 
@@ -111,7 +111,7 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
   }
 }
 
-function checkBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<Texts>): void {
+function checkBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
   const isBalancer = spec.fields.type === 'LoadBalancer';
   const ranges = spec.given('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
   const annotation = annotations.given(sourceRangesKey);

@@ -3,7 +3,7 @@ import type { AppArmorProfile, PodSpec } from '../../generated/types.js';
 import { getField } from '../../json/json.js';
 import type { Cursor } from '../cursor.js';
 import { descendingPath } from '../formats.js';
-import type { Texts } from '../metadata.js';
+import type { StringMap } from '../metadata.js';
 import { allContainers } from './containers.js';
 
 export const mirrorKey = 'kubernetes.io/config.mirror';
@@ -77,7 +77,7 @@ export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spe
   }
 }
 
-export function checkAnnotationChanges(annotations: Cursor<Texts>, old: Texts = {}): void {
+export function checkAnnotationChanges(annotations: Cursor<StringMap>, old: StringMap = {}): void {
   for (const key of Object.keys({ ...old, ...annotations.value })) {
     if ((key !== mirrorKey && !key.startsWith(appArmorPrefix)) || annotations.fields[key] === old[key])
       continue;

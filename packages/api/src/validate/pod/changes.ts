@@ -24,13 +24,13 @@ const mutableText =
  */
 export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
   const { activeDeadlineSeconds, tolerations, schedulingGates, nodeSelector, affinity } = old.fields;
-  const frozen = { ...spec.value, activeDeadlineSeconds, tolerations, schedulingGates };
+  const withoutAllowedChanges = { ...spec.value, activeDeadlineSeconds, tolerations, schedulingGates };
   for (const list of ['containers', 'initContainers'] as const) {
     if (spec.at(list).length !== old.at(list).length) {
       spec.at(list).forbidden('pod updates may not add or remove containers');
       return;
     }
-    frozen[list] = frozen[list]?.map((container, at) => ({
+    withoutAllowedChanges[list] = withoutAllowedChanges[list]?.map((container, at) => ({
       ...container,
       image: old.fields[list]?.[at]?.image,
     }));
@@ -48,14 +48,15 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
       name.forbidden(`only deletion is allowed, but found new scheduling gate '${name.text}'`);
   if (gates.size > 0) {
     checkNarrowed(spec, old);
-    frozen.nodeSelector = nodeSelector;
-    if (!deepEqual(frozen.affinity?.nodeAffinity, affinity?.nodeAffinity)) {
-      const restored = { ...frozen.affinity, nodeAffinity: affinity?.nodeAffinity };
-      frozen.affinity = affinity === undefined && deepEqual(restored, {}) ? undefined : restored;
+    withoutAllowedChanges.nodeSelector = nodeSelector;
+    if (!deepEqual(withoutAllowedChanges.affinity?.nodeAffinity, affinity?.nodeAffinity)) {
+      const restored = { ...withoutAllowedChanges.affinity, nodeAffinity: affinity?.nodeAffinity };
+      withoutAllowedChanges.affinity =
+        affinity === undefined && deepEqual(restored, {}) ? undefined : restored;
     }
   }
-  if (deepEqual(frozen, old.value)) return;
-  const difference = goDifference(old.shown, spec.holding(frozen).shown);
+  if (deepEqual(withoutAllowedChanges, old.value)) return;
+  const difference = goDifference(old.shown, spec.holding(withoutAllowedChanges).shown);
   // The diff is empty if the specs differ only in fields that an earlier kubelab release stored.
   if (difference !== '')
     spec.forbidden(`pod updates may not change fields other than ${mutableText}\n${difference}`);
@@ -104,11 +105,11 @@ function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
 export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: Pod): void {
   const byName = new Map(list.items().map((container) => [container.fields.name, container]));
   for (const before of list.holding(old.spec?.ephemeralContainers).items()) {
-    const now = byName.get(before.fields.name);
+    const current = byName.get(before.fields.name);
     const text = `existing ephemeral containers "${before.fields.name}" may not be`;
-    if (now === undefined) list.forbidden(`${text} removed\n`);
-    else if (!deepEqual(now.value, before.value))
-      list.forbidden(`${text} changed\n${goDifference(before.shown, now.shown)}`);
+    if (current === undefined) list.forbidden(`${text} removed\n`);
+    else if (!deepEqual(current.value, before.value))
+      list.forbidden(`${text} changed\n${goDifference(before.shown, current.shown)}`);
   }
 }
 
@@ -130,14 +131,14 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
       list,
     })),
   );
-  const ofPod = { resources: spec.at('resources'), before: old.spec?.resources ?? {} };
-  pairs.push({ ...ofPod, keepsPolicy: true, ends: false, list: 'containers' });
+  const podLevel = { resources: spec.at('resources'), before: old.spec?.resources ?? {} };
+  pairs.push({ ...podLevel, keepsPolicy: true, ends: false, list: 'containers' });
   for (const { resources, before } of pairs.filter(({ ends }) => !ends))
     for (const name of ['requests', 'limits'] as const)
       if (Object.keys(before[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
         resources.at(name).forbidden(`resource ${name} cannot be removed`);
   const resizable = { cpu: undefined, memory: undefined };
-  const fixed = ({ limits, requests, claims }: ResourceRequirements) => [
+  const nonResizable = ({ limits, requests, claims }: ResourceRequirements) => [
     { ...limits, ...resizable },
     { ...requests, ...resizable },
     claims,
@@ -145,7 +146,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   for (const { resources, before, ends, keepsPolicy, list } of pairs) {
     if (ends && !deepEqual(resources.fields, before))
       spec.forbidden('resources for non-sidecar init containers are immutable');
-    else if (!keepsPolicy || !deepEqual(fixed(resources.fields), fixed(before)))
+    else if (!keepsPolicy || !deepEqual(nonResizable(resources.fields), nonResizable(before)))
       spec.forbidden(
         `only cpu and memory resources ${list === 'containers' ? '' : 'for sidecar containers '}are mutable`,
       );

@@ -17,7 +17,7 @@ import { checkHandlers, probeFields } from './probes.js';
 import { checkContainerSecurity } from './security.js';
 
 /** The parts of a pod to which its containers refer. */
-interface Surroundings {
+interface PodContext {
   readonly spec: Partial<PodSpec>;
   readonly volumes: Volumes;
   readonly claims: ReadonlySet<string>;
@@ -26,7 +26,7 @@ interface Surroundings {
 /** The error for an unknown claim lists at most this many of the pod's claims. */
 const listedClaimsMax = 32;
 /** Fields that ephemeral containers cannot have (KEP-277). */
-const notEphemeral = [
+const forbiddenInEphemeral = [
   'ports',
   'resources',
   'resizePolicy',
@@ -67,7 +67,7 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
 
 function checkEphemeral(
   list: Cursor<EphemeralContainer[]>,
-  pod: Surroundings,
+  pod: PodContext,
   targets: ReadonlySet<string>,
 ): void {
   const text = 'cannot be set for an Ephemeral Container';
@@ -78,7 +78,7 @@ function checkEphemeral(
     container.at('name').unique(names);
     const target = container.given('targetContainerName');
     if (target !== undefined && !targets.has(target.text)) target.notFound();
-    for (const name of notEphemeral)
+    for (const name of forbiddenInEphemeral)
       if (name !== 'resources' || Object.keys(container.at(name).fields).length > 0)
         container.given(name)?.forbidden(text);
     for (const mount of container.each('volumeMounts')) {
@@ -91,7 +91,7 @@ function checkEphemeral(
 export const trimmedImage: Format = (image) =>
   image === image.trim() ? [] : ['must not have leading or trailing whitespace'];
 
-function checkContainer(container: Cursor<Container>, pod: Surroundings): void {
+function checkContainer(container: Cursor<Container>, pod: PodContext): void {
   container.need('name')?.format(dnsLabel);
   container.need('image');
   container.need('terminationMessagePolicy')?.oneOf(['File', 'FallbackToLogsOnError']);
@@ -130,7 +130,7 @@ function checkHostPorts(containers: readonly Cursor<Container>[]): void {
     }
 }
 
-export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, ofPod: ReadonlySet<string>): void {
+export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: ReadonlySet<string>): void {
   const [uses, names] = [new Set<string>(), new Set<string>()];
   for (const claim of claims.items()) {
     const { name = '', request } = claim.fields;
@@ -139,20 +139,21 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, ofPod: Readonly
       continue;
     }
     // A container may refer to a whole claim or to individual requests of it, but not to both.
-    const isNamedAgain = repeats(names, name);
-    if (uses.has(name) || (isNamedAgain && request === undefined)) claim.duplicate(name);
+    const isRepeated = repeats(names, name);
+    if (uses.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
       claim.given('request')?.format(dnsLabel);
       claim.holding(request === undefined ? name : `${name}/${request}`).unique(uses);
     }
-    if (ofPod.has(name)) continue;
-    const listed = ofPod.size > listedClaimsMax ? '' : `: ${[...ofPod].sort().join(', ').slice(0, 1_000)}`;
-    const known = ofPod.size === 0 ? ' which is empty' : listed;
+    if (podClaims.has(name)) continue;
+    const listed =
+      podClaims.size > listedClaimsMax ? '' : `: ${[...podClaims].sort().join(', ').slice(0, 1_000)}`;
+    const known = podClaims.size === 0 ? ' which is empty' : listed;
     claim.holding(name).notFound(`must be one of the names in pod.spec.resourceClaims${known}`);
   }
 }
 
-function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }: Surroundings): void {
+function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }: PodContext): void {
   const seen = new Set();
   for (const policy of policies.items()) {
     policy.at('resourceName').reportedAt(policy).unique(seen);

@@ -18,11 +18,11 @@ import {
 } from '../formats.js';
 import type { Volumes } from './mounts.js';
 
-const identity = ['metadata.name', 'metadata.namespace', 'metadata.uid'];
+const identityPaths = ['metadata.name', 'metadata.namespace', 'metadata.uid'];
 /** The fields of a pod that its containers can read through the downward API. */
-const pathsOf = {
+const downwardApiPaths = {
   variable: [
-    ...identity,
+    ...identityPaths,
     'spec.nodeName',
     'spec.serviceAccountName',
     'status.hostIP',
@@ -30,12 +30,12 @@ const pathsOf = {
     'status.podIP',
     'status.podIPs',
   ],
-  file: ['metadata.annotations', 'metadata.labels', ...identity],
+  file: ['metadata.annotations', 'metadata.labels', ...identityPaths],
 };
 /** Kubernetes knows these paths, but not every one is allowed everywhere. */
 const knownPaths = new Set([
-  ...pathsOf.variable,
-  ...pathsOf.file,
+  ...downwardApiPaths.variable,
+  ...downwardApiPaths.file,
   'spec.restartPolicy',
   'spec.schedulerName',
   'status.phase',
@@ -109,27 +109,30 @@ export function checkVariableVolumes(container: Cursor<Container>, volumes: Volu
   }
 }
 
-export function checkFieldReference(reference: Cursor<ObjectFieldSelector>, use: keyof typeof pathsOf): void {
+export function checkFieldReference(
+  reference: Cursor<ObjectFieldSelector>,
+  use: keyof typeof downwardApiPaths,
+): void {
   const path = reference.need('fieldPath');
   if (path === undefined) return;
   const { apiVersion = 'v1' } = reference.fields;
-  const unconverted = (why: string) => path.invalid(`error converting fieldPath: ${why}`);
+  const reportConversionError = (why: string) => path.invalid(`error converting fieldPath: ${why}`);
   const [, map, key] = /^([^[]+)\['(.*)'\]$/s.exec(path.text) ?? [];
   // `spec.host` is a legacy alias of `spec.nodeName`.
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;
-  if (apiVersion !== 'v1') unconverted(`unsupported pod version: ${apiVersion}`);
+  if (apiVersion !== 'v1') reportConversionError(`unsupported pod version: ${apiVersion}`);
   else if (map === 'metadata.labels') reference.holding(key).format(qualifiedName);
   else if (map === 'metadata.annotations') reference.holding(key?.toLowerCase()).format(qualifiedName);
-  else if (map !== undefined) unconverted(`field label does not support subscript: ${name}`);
-  else if (knownPaths.has(name)) path.holding(name).oneOf(pathsOf[use]);
-  else unconverted(`field label not supported: ${name}`);
+  else if (map !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
+  else if (knownPaths.has(name)) path.holding(name).oneOf(downwardApiPaths[use]);
+  else reportConversionError(`field label not supported: ${name}`);
 }
 
 export function checkResourceReference(reference: Cursor<ResourceFieldSelector>): void {
   const { resource = '', divisor = '0' } = reference.fields;
-  const isHuge = /^(limits|requests)\.hugepages-/.test(resource);
-  if ((!isHuge && !reference.need('resource')?.oneOf(readableResources)) || divisor === '0') return;
-  const name = isHuge
+  const isHugePages = /^(limits|requests)\.hugepages-/.test(resource);
+  if ((!isHugePages && !reference.need('resource')?.oneOf(readableResources)) || divisor === '0') return;
+  const name = isHugePages
     ? 'hugepages'
     : resource.replace(/^\w+\./, '').replace('ephemeral-', 'local ephemeral ');
   const allowed = name === 'cpu' ? ['1m', '1'] : byteDivisors;

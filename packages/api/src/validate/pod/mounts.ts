@@ -29,11 +29,11 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
     propagation?.oneOf(['Bidirectional', 'HostToContainer', 'None']);
     if (propagation?.text === 'Bidirectional' && securityContext?.privileged !== true)
       propagation.forbidden('Bidirectional mount propagation is available only to privileged containers');
-    checkRecursion(options);
+    checkRecursiveReadOnly(options);
   }
 }
 
-function checkRecursion(mount: Cursor<VolumeMount>): void {
+function checkRecursiveReadOnly(mount: Cursor<VolumeMount>): void {
   const mode = mount.given('recursiveReadOnly');
   if (!mode?.oneOf(['Disabled', 'Enabled', 'IfPossible']) || mode.text === 'Disabled') return;
   const { readOnly, mountPropagation = 'None' } = mount.fields;

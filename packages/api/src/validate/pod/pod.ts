@@ -24,7 +24,7 @@ export const podValidator: Validator<Pod> = {
       spec.given('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
     // An unchanged spec is not validated again. Most updates change only the metadata.
     const isNewSpec = !deepEqual(spec.value, old?.spec);
-    if (isNewSpec) checkOwnSpec(pod);
+    if (isNewSpec) checkActualPodSpec(pod);
     if (old !== undefined) {
       checkAnnotationChanges(metadata.at('annotations'), old.metadata.annotations);
       if (isNewSpec) checkSpecChanges(spec, spec.holding(old.spec));
@@ -46,29 +46,32 @@ export const podValidator: Validator<Pod> = {
       return;
     }
     // Skipped when validate() checks the old pod against itself, or it would excuse this error as an old one.
-    const obstacle = pod.value === old ? undefined : obstacleOf(pod.holding(old), name);
-    if (obstacle !== undefined) return void spec.reportedAt('[]').forbidden(obstacle);
-    checkOwnSpec(pod);
+    const reason = pod.value === old ? undefined : unsupportedReason(pod.holding(old), name);
+    if (reason !== undefined) return void spec.reportedAt('[]').forbidden(reason);
+    checkActualPodSpec(pod);
     if (name === 'resize') checkResize(spec, old);
     else checkEphemeralChanges(spec.at('ephemeralContainers'), old);
   },
 };
 
 /** Returns why the pod does not support the subresource. */
-function obstacleOf(pod: Cursor<Pod>, subresource: 'resize' | 'ephemeralcontainers'): string | undefined {
+function unsupportedReason(
+  pod: Cursor<Pod>,
+  subresource: 'resize' | 'ephemeralcontainers',
+): string | undefined {
   const { metadata, spec } = pod.fields;
   const isStatic = metadata?.annotations?.[mirrorKey] !== undefined;
   if (subresource !== 'resize')
     return isStatic ? 'static pods do not support ephemeral containers' : undefined;
-  const hasOwnResources = spec?.resources?.requests || spec?.resources?.limits;
-  if (hasOwnResources && !hasFeature(pod, 'InPlacePodLevelResourcesVerticalScaling'))
+  const hasPodLevelResources = spec?.resources?.requests || spec?.resources?.limits;
+  if (hasPodLevelResources && !hasFeature(pod, 'InPlacePodLevelResourcesVerticalScaling'))
     return 'pods with pod-level resources cannot be resized';
   if (isStatic) return 'static pods cannot be resized';
   return spec?.os?.name === 'windows' ? 'windows pods cannot be resized' : undefined;
 }
 
 /** Checks the spec of an actual pod, which has stricter rules than a pod template. */
-function checkOwnSpec(pod: Cursor<Pod>): void {
+function checkActualPodSpec(pod: Cursor<Pod>): void {
   const spec = pod.at('spec');
   checkPodSpec(spec, pod.fields.metadata?.name);
   for (const volume of spec.each('volumes')) volume.given('image')?.need('reference');

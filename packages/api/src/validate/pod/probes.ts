@@ -1,13 +1,13 @@
 import type { Container, HTTPGetAction, LifecycleHandler, Probe } from '../../generated/types.js';
 import type { Cursor } from '../cursor.js';
-import { matching } from '../formats.js';
+import { regexFormat } from '../formats.js';
 import { checkPort } from '../network/addresses.js';
 
 type Handler = LifecycleHandler & Pick<Probe, 'grpc'>;
 
 const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
 export const probeFields = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
-const headerName = matching(
+const headerName = regexFormat(
   '[-A-Za-z0-9]+',
   "a valid HTTP header must consist of alphanumeric characters or '-'",
   ['X-Header-Name'],

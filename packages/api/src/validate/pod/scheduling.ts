@@ -5,25 +5,25 @@ import type {
   TopologySpreadConstraint,
 } from '../../generated/types.js';
 import { type Cursor, repeats } from '../cursor.js';
-import { anyText, dnsLabel, joined, labelValue, qualifiedName } from '../formats.js';
+import { anyText, dnsLabel, labelValue, qualifiedName, withJoinedErrors } from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
 export const requiredTerms = 'requiredDuringSchedulingIgnoredDuringExecution';
 export const preferredTerms = 'preferredDuringSchedulingIgnoredDuringExecution';
 export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-export const taintValue = joined(labelValue, ';');
+export const taintValue = withJoinedErrors(labelValue, ';');
 const weightText = 'must be in the range 1-100';
 
 export function checkAffinity(affinity: Cursor<Affinity>): void {
-  const ofNodes = affinity.at('nodeAffinity');
-  ofNodes.given(requiredTerms)?.check(checkNodeSelector);
-  for (const term of ofNodes.each(preferredTerms)) {
+  const nodeAffinity = affinity.at('nodeAffinity');
+  nodeAffinity.given(requiredTerms)?.check(checkNodeSelector);
+  for (const term of nodeAffinity.each(preferredTerms)) {
     term.at('weight').between(1, 100, weightText);
     checkNodeTerm(term.at('preference'), anyText);
   }
-  for (const ofPods of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
-    ofPods.each(requiredTerms).forEach(checkPodTerm);
-    for (const term of ofPods.each(preferredTerms)) {
+  for (const podAffinity of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
+    podAffinity.each(requiredTerms).forEach(checkPodTerm);
+    for (const term of podAffinity.each(preferredTerms)) {
       term.at('weight').between(1, 100, weightText);
       checkPodTerm(term.at('podAffinityTerm'));
     }

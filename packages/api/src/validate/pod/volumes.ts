@@ -15,7 +15,7 @@ import { checkClaimSpec } from '../storage/claim.js';
 import {
   checkInitiator,
   checkIscsi,
-  needing,
+  requireFields,
   type SourceChecks,
   sharedSources,
   sourceUnion,
@@ -46,15 +46,15 @@ const sourceChecks: SourceChecks<Volume> = {
   },
   nfs: sharedSources.nfs,
   iscsi: (source) => checkIscsi(source, 'must be valid format starting with iqn, eui, or naa'),
-  glusterfs: needing('endpoints', 'path'),
+  glusterfs: requireFields('endpoints', 'path'),
   flocker: sharedSources.flocker,
-  persistentVolumeClaim: needing('claimName'),
-  rbd: needing('monitors', 'image'),
+  persistentVolumeClaim: requireFields('claimName'),
+  rbd: requireFields('monitors', 'image'),
   cinder: (source) => {
     source.need('volumeID');
     source.given('secretRef')?.need('name');
   },
-  cephfs: needing('monitors'),
+  cephfs: requireFields('monitors'),
   quobyte: sharedSources.quobyte,
   downwardAPI: (source) => {
     source.given('defaultMode')?.check(checkMode);
@@ -66,14 +66,14 @@ const sourceChecks: SourceChecks<Volume> = {
     source.need('name');
     checkKeys(source);
   },
-  azureFile: needing('secretName', 'shareName'),
-  vsphereVolume: needing('volumePath'),
-  photonPersistentDisk: needing('pdID'),
-  portworxVolume: needing('volumeID'),
+  azureFile: requireFields('secretName', 'shareName'),
+  vsphereVolume: requireFields('volumePath'),
+  photonPersistentDisk: requireFields('pdID'),
+  portworxVolume: requireFields('volumeID'),
   azureDisk: sharedSources.azureDisk,
   storageos: sharedSources.storageos,
   projected: checkProjected,
-  scaleIO: needing('gateway', 'system', 'volumeName'),
+  scaleIO: requireFields('gateway', 'system', 'volumeName'),
   csi: (source) => {
     checkDriverName(source.at('driver'));
     source.given('nodePublishSecretRef')?.need('name')?.reportedAt(source, '.name').format(dnsSubdomain);
@@ -87,7 +87,7 @@ const checkSource = sourceUnion(sourceChecks);
 export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined): Volumes {
   const valid = new Map<string, Volume>();
   const claimOf = (name: string) => `${podName}-${name}`;
-  const ownClaims = new Set(
+  const ephemeralClaims = new Set(
     list.value?.filter(({ ephemeral }) => podName && ephemeral).map(({ name }) => claimOf(name)),
   );
   for (const volume of list.items()) {
@@ -103,7 +103,7 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
     });
     if (isValid && volume.value !== undefined) valid.set(name.text, volume.value);
     const claim = volume.given('persistentVolumeClaim')?.at('claimName');
-    if (claim !== undefined && ownClaims.has(claim.text))
+    if (claim !== undefined && ephemeralClaims.has(claim.text))
       claim.invalid('must not reference a PVC that gets created for an ephemeral volume');
   }
   return valid;
@@ -146,7 +146,7 @@ const certificateFiles = ['credentialBundlePath', 'keyPath', 'certificateChainPa
 function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   projected.given('defaultMode')?.check(checkMode);
   const paths = new Set<string>();
-  const takePath = ({ path = '' }, shown = path) => {
+  const checkUniquePath = ({ path = '' }, shown = path) => {
     if (path !== '' && repeats(paths, path)) projected.invalid('conflicting duplicate paths', shown);
   };
   for (const source of projected.each('sources')) {
@@ -154,12 +154,12 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
       keys?.need('name');
       for (const file of keys?.each('items') ?? []) {
         checkKeyFile(file);
-        takePath(file.fields, keys?.fields.name ?? '');
+        checkUniquePath(file.fields, keys?.fields.name ?? '');
       }
     }
     for (const file of source.given('downwardAPI')?.each('items') ?? []) {
       checkDownwardFile(file.reportedAt(source, '.downwardAPI'));
-      takePath(file.fields);
+      checkUniquePath(file.fields);
     }
     const token = source.given('serviceAccountToken');
     token?.at('expirationSeconds').check(checkTokenLifetime);
@@ -174,7 +174,7 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
       );
     for (const path of bundle === undefined ? files : [bundle.at('path')]) {
       checkFilePath(path);
-      takePath({ path: path.text });
+      checkUniquePath({ path: path.text });
     }
     if (Object.keys(source.fields).length > 1)
       source.forbidden('may not specify more than 1 volume type per source');

@@ -39,13 +39,16 @@ export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOption
 }
 
 export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
-  const ofPod = spec.fields.securityContext?.windowsOptions?.hostProcess;
+  const podHostProcess = spec.fields.securityContext?.windowsOptions?.hostProcess;
   let count = 0;
   for (const container of containers) {
-    const own = container.given('securityContext')?.given('windowsOptions')?.given('hostProcess');
-    if (ofPod !== undefined)
-      own?.immutable(ofPod, `pod hostProcess value must be identical if both are specified, was ${ofPod}`);
-    if (own?.value ?? ofPod) count += 1;
+    const hostProcess = container.given('securityContext')?.given('windowsOptions')?.given('hostProcess');
+    if (podHostProcess !== undefined)
+      hostProcess?.immutable(
+        podHostProcess,
+        `pod hostProcess value must be identical if both are specified, was ${podHostProcess}`,
+      );
+    if (hostProcess?.value ?? podHostProcess) count += 1;
   }
   if (count === 0) return;
   if (count < containers.length)
@@ -78,26 +81,27 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
   if (os.fields.name === 'linux')
     for (const options of [
       context.given('windowsOptions'),
-      ...contexts.map((own) => own.given('windowsOptions')),
+      ...contexts.map((containerContext) => containerContext.given('windowsOptions')),
     ])
       options?.forbidden('windows options cannot be set for a linux pod');
   if (os.fields.name !== 'windows') return;
-  const ofContext = (...names: (keyof PodSecurityContext)[]) => names.map((name) => context.given(name));
+  const podContextFields = (...names: (keyof PodSecurityContext)[]) =>
+    names.map((name) => context.given(name));
   const fields = [
-    ...ofContext('appArmorProfile', 'seLinuxOptions'),
+    ...podContextFields('appArmorProfile', 'seLinuxOptions'),
     spec.given('hostUsers'),
     spec.given('hostPID'),
     spec.given('hostIPC'),
-    ...ofContext('seccompProfile', 'fsGroup', 'fsGroupChangePolicy', 'sysctls'),
+    ...podContextFields('seccompProfile', 'fsGroup', 'fsGroupChangePolicy', 'sysctls'),
     spec.given('shareProcessNamespace'),
-    ...ofContext(
+    ...podContextFields(
       'runAsUser',
       'runAsGroup',
       'supplementalGroups',
       'supplementalGroupsPolicy',
       'seLinuxChangePolicy',
     ),
-    ...contexts.flatMap((own) => linuxFields.map((name) => own.given(name))),
+    ...contexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.given(name))),
   ];
   for (const field of fields) field?.forbidden('cannot be set for a windows pod');
 }

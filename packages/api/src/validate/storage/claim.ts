@@ -92,27 +92,28 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
 /** An update may set a claim's volume and class if they were unset, and may enlarge a bound claim. */
 function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
-  const [now, before] = [deepClone(spec.fields), { ...old.spec }];
-  before.volumeName ??= now.volumeName;
+  const [current, before] = [deepClone(spec.fields), { ...old.spec }];
+  before.volumeName ??= current.volumeName;
   const annotation = claim.at('metadata').at('annotations').at(classAnnotation);
   const annotated = old.metadata.annotations?.[classAnnotation];
-  const getsClass =
-    before.storageClassName === undefined && now.storageClassName === (annotated ?? now.storageClassName);
-  if (getsClass) before.storageClassName = now.storageClassName;
-  if (!getsClass || annotation.value !== undefined)
+  const setsClass =
+    before.storageClassName === undefined &&
+    current.storageClassName === (annotated ?? current.storageClassName);
+  if (setsClass) before.storageClassName = current.storageClassName;
+  if (!setsClass || annotation.value !== undefined)
     annotation
       .holding(annotation.text)
       .reportedAt(`metadata.annotations.${classAnnotation}`)
       .immutable(annotated ?? '');
-  const [size = '0', oldSize = '0'] = [now, before].map(({ resources }) => resources?.requests?.storage);
+  const [size = '0', oldSize = '0'] = [current, before].map(({ resources }) => resources?.requests?.storage);
   const isBound = old.status?.phase === 'Bound';
-  if (isBound) now.volumeAttributesClassName = before.volumeAttributesClassName;
-  if (now.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
-    now.resources.requests.storage = oldSize;
-  if (!deepEqual(now, before)) {
+  if (isBound) current.volumeAttributesClassName = before.volumeAttributesClassName;
+  if (current.resources?.requests !== undefined && (isBound || compareQuantities(size, oldSize) === 0))
+    current.resources.requests.storage = oldSize;
+  if (!deepEqual(current, before)) {
     const text =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
-    spec.forbidden(`${text}\n${goDifference(spec.holding(before).shown, spec.holding(now).shown)}`);
+    spec.forbidden(`${text}\n${goDifference(spec.holding(before).shown, spec.holding(current).shown)}`);
   }
   if (
     compareQuantities(size, oldSize) < 0 &&

@@ -14,7 +14,7 @@ import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import { type Cursor, repeats } from '../cursor.js';
 import { dnsSubdomain, qualifiedName } from '../formats.js';
-import { bytesOfEntries, type Texts } from '../metadata.js';
+import { bytesOfEntries, type StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { checkTokenLifetime } from '../pod/volumes.js';
 import { nonNegativeAmount } from '../resources.js';
@@ -58,7 +58,7 @@ function checkProvisioner(name: Cursor<string>): void {
   name.holding(name.text.toLowerCase()).format(qualifiedName);
 }
 
-function checkParameters(parameters: Cursor<Texts>): void {
+function checkParameters(parameters: Cursor<StringMap>): void {
   const keys = Object.keys(parameters.fields);
   // This limits the number of parameters. It uses maxBytes() to report the error as "Too long".
   if (!parameters.maxBytes(parametersMax, keys.length)) return;

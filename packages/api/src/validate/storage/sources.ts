@@ -7,7 +7,7 @@ export type SourceChecks<T> = {
   readonly [K in keyof T & string]?: (source: Cursor<NonNullable<T[K]>>, volume: Cursor<T>) => void;
 };
 
-const misspelled = new Map([
+const namesInErrors = new Map([
   ['cephfs', 'cephFS'],
   ['downwardAPI', 'downwarAPI'],
 ]);
@@ -30,13 +30,15 @@ export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => 
       );
     for (const name of others)
       volume
-        .reportedAt(volume, `.${misspelled.get(name) ?? name}`)
+        .reportedAt(volume, `.${namesInErrors.get(name) ?? name}`)
         .forbidden('may not specify more than 1 volume type');
   };
 }
 
 /** Returns the check of a source that only has required fields. */
-export function needing<T>(...names: readonly NoInfer<keyof T & string>[]): (source: Cursor<T>) => void {
+export function requireFields<T>(
+  ...names: readonly NoInfer<keyof T & string>[]
+): (source: Cursor<T>) => void {
   return (source) => {
     for (const name of names) source.need(name);
   };

@@ -6,7 +6,7 @@ import { betaLabels } from '../../values/beta-labels.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, withoutBacksteps } from '../formats.js';
-import type { Texts } from '../metadata.js';
+import type { StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { positiveAmount } from '../resources.js';
 import { checkNodeSelector } from '../selectors.js';
@@ -14,7 +14,7 @@ import { checkAccessModes, checkStoredAmount } from './claim.js';
 import {
   checkInitiator,
   checkIscsi,
-  needing,
+  requireFields,
   type SourceChecks,
   sharedSources,
   sourceUnion,
@@ -37,28 +37,28 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   },
   flocker: sharedSources.flocker,
   nfs: sharedSources.nfs,
-  rbd: needing('monitors', 'image'),
+  rbd: requireFields('monitors', 'image'),
   quobyte: sharedSources.quobyte,
-  cephfs: needing('monitors'),
+  cephfs: requireFields('monitors'),
   iscsi: (source) => {
     checkIscsi(source, 'must be valid format');
     source.given('secretRef')?.need('name');
   },
   cinder: (source) => {
     source.need('volumeID');
-    source.given('secretRef')?.check(needing('name', 'namespace'));
+    source.given('secretRef')?.check(requireFields('name', 'namespace'));
   },
   fc: sharedSources.fc,
   flexVolume: sharedSources.flexVolume,
   azureFile: (source) => {
-    source.check(needing('secretName', 'shareName'));
+    source.check(requireFields('secretName', 'shareName'));
     if (source.fields.secretNamespace === '') source.need('secretNamespace');
   },
-  vsphereVolume: needing('volumePath'),
-  photonPersistentDisk: needing('pdID'),
-  portworxVolume: needing('volumeID'),
+  vsphereVolume: requireFields('volumePath'),
+  photonPersistentDisk: requireFields('pdID'),
+  portworxVolume: requireFields('volumeID'),
   azureDisk: sharedSources.azureDisk,
-  scaleIO: needing('gateway', 'system', 'volumeName'),
+  scaleIO: requireFields('gateway', 'system', 'volumeName'),
   local: (source, spec) => {
     source.need('path')?.format(withoutBacksteps);
     spec.need('nodeAffinity', 'Local volume requires node affinity');
@@ -118,7 +118,7 @@ function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   if (hasEarlierSource) spec.given('flexVolume')?.check(sharedSources.flexVolume);
 }
 
-function checkCapacity(capacity: Cursor<Texts>): void {
+function checkCapacity(capacity: Cursor<StringMap>): void {
   if (capacity.value === undefined) capacity.required();
   if (Object.keys(capacity.fields).join() !== 'storage') capacity.unsupported(['storage']);
   for (const [, amount] of capacity.entries()) {
@@ -134,36 +134,39 @@ function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
 }
 
 function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
-  const now = deepClone(spec.fields);
+  const updated = deepClone(spec.fields);
   // This secret may be added later, for volumes that were created before volume expansion existed.
-  if (old.csi?.controllerExpandSecretRef === undefined) delete now.csi?.controllerExpandSecretRef;
+  if (old.csi?.controllerExpandSecretRef === undefined) delete updated.csi?.controllerExpandSecretRef;
   const sourceOf = (value: PersistentVolumeSpec) =>
     goStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
-  const difference = goDifference(sourceOf(old), sourceOf(now));
+  const difference = goDifference(sourceOf(old), sourceOf(updated));
   const field = 'spec.persistentvolumesource';
   if (difference !== '')
     spec.reportedAt(field).forbidden(`${field} is immutable after creation\n${difference}`);
   spec.at('volumeMode').reportedAt('volumeMode').immutable(old.volumeMode);
   if (
     old.nodeAffinity !== undefined &&
-    !deepEqual(now.nodeAffinity, withStableLabels(old.nodeAffinity, now.nodeAffinity))
+    !deepEqual(updated.nodeAffinity, withStableLabels(old.nodeAffinity, updated.nodeAffinity))
   )
     spec
       .at('nodeAffinity')
       .reportedAt('nodeAffinity')
       .immutable(old.nodeAffinity, 'field is immutable, except for updating from beta label to GA');
-  if (old.volumeAttributesClassName !== undefined && now.volumeAttributesClassName === undefined)
+  if (old.volumeAttributesClassName !== undefined && updated.volumeAttributesClassName === undefined)
     spec.at('volumeAttributesClassName').forbidden('update from non-nil value to nil is forbidden');
 }
 
 /**
- * Returns `old` with each deprecated label key replaced by its stable key, where `now` makes that change. An
- * empty key is reported separately.
+ * Returns `old` with each deprecated label key replaced by its stable key, where `updated` makes that change.
+ * An empty key is reported separately.
  */
-function withStableLabels(old: VolumeNodeAffinity, now: VolumeNodeAffinity | undefined): VolumeNodeAffinity {
+function withStableLabels(
+  old: VolumeNodeAffinity,
+  updated: VolumeNodeAffinity | undefined,
+): VolumeNodeAffinity {
   const requirementsOf = (affinity?: VolumeNodeAffinity) =>
     affinity?.required?.nodeSelectorTerms.flatMap(({ matchExpressions = [] }) => matchExpressions) ?? [];
-  const [copy, current] = [deepClone(old), requirementsOf(now)];
+  const [copy, current] = [deepClone(old), requirementsOf(updated)];
   for (const [at, requirement] of requirementsOf(copy).entries()) {
     const stable = betaLabels.get(requirement.key)?.stable ?? '';
     if (current[at]?.key === stable) requirement.key = stable;

@@ -2,22 +2,22 @@ import type { LabelSelector, PodTemplateSpec, ReplicaSetStatus } from '../../gen
 import { deepEqual } from '../../json/json.js';
 import { matchesSelector } from '../../selectors/selectors.js';
 import type { Cursor } from '../cursor.js';
-import { matching } from '../formats.js';
+import { regexFormat } from '../formats.js';
 
-const percentage = matching(
+const percentage = regexFormat(
   '[0-9]+%',
   "a valid percent string must be a numeric string followed by an ending '%'",
   ['1%', '93%'],
 );
 
 /** Checks a number of pods, or a percentage of them. */
-export function checkShare(share: Cursor<number | string>): void {
-  if (typeof share.value === 'string') share.format(percentage);
-  else share.atLeast(0);
+export function checkIntOrPercent(amount: Cursor<number | string>): void {
+  if (typeof amount.value === 'string') amount.format(percentage);
+  else amount.atLeast(0);
 }
 
-export function checkAtMostAll(share: Cursor<number | string>): void {
-  if (share.text.endsWith('%') && amountOf(share) > 100) share.invalid('must not be greater than 100%');
+export function checkAtMost100Percent(amount: Cursor<number | string>): void {
+  if (amount.text.endsWith('%') && amountOf(amount) > 100) amount.invalid('must not be greater than 100%');
 }
 
 /** Returns the number or the percentage, and 0 for a malformed text. */
@@ -26,14 +26,17 @@ export function amountOf({ value = 0 }: Cursor<number | string>): number {
 }
 
 /** An absent selector selects nothing. */
-export function checkSelected(selector: LabelSelector | undefined, template: Cursor<PodTemplateSpec>): void {
+export function checkSelectorMatchesTemplate(
+  selector: LabelSelector | undefined,
+  template: Cursor<PodTemplateSpec>,
+): void {
   const labels = template.at('metadata').at('labels');
   if (selector === undefined || !matchesSelector(selector, labels.value))
     labels.invalid('`selector` does not match template `labels`');
 }
 
 /** Checks a template whose pods run until they are deleted. */
-export function checkLasting(template: Cursor<PodTemplateSpec>, kind: string): void {
+export function checkLongRunningTemplate(template: Cursor<PodTemplateSpec>, kind: string): void {
   const spec = template.at('spec');
   spec.at('restartPolicy').oneOf(['Always']);
   spec.given('activeDeadlineSeconds')?.forbidden(`activeDeadlineSeconds in ${kind} is not Supported`);

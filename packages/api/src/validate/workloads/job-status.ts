@@ -3,13 +3,13 @@ import { omittedValue } from '../../status-errors.js';
 import type { Cursor } from '../cursor.js';
 import { checkIndexes } from './job-indexes.js';
 
-function has(status: JobStatus | undefined, type: string, value = 'True'): boolean {
+function hasCondition(status: JobStatus | undefined, type: string, value = 'True'): boolean {
   return (status?.conditions ?? []).some(
     (condition) => condition.type === type && condition.status === value,
   );
 }
 
-function cannot(status: Cursor<JobStatus>, text: string): void {
+function reportConditionError(status: Cursor<JobStatus>, text: string): void {
   status.at('conditions').invalid(`cannot ${text}`, omittedValue);
 }
 
@@ -22,7 +22,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
     if (uid.text === '') uid.invalid('must not be empty');
     else uid.unique(seen);
   checkOutcome(status);
-  const isFinished = has(status.value, 'Complete') || has(status.value, 'Failed');
+  const isFinished = hasCondition(status.value, 'Complete') || hasCondition(status.value, 'Failed');
   if (isFinished) {
     status.at('active').atMost(0, 'active>0 is invalid for finished job');
     if (!spec.suspend || spec.completions !== 0)
@@ -32,29 +32,33 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   checkFinishedIndexes(status, spec);
   if (isFinished) status.at('terminating').atMost(0, 'terminating>0 is invalid for finished job');
   status.given('ready')?.atMost(status.at('active').number, 'cannot set more ready pods than active');
-  if (has(status.value, 'SuccessCriteriaMet')) {
+  if (hasCondition(status.value, 'SuccessCriteriaMet')) {
     for (const type of ['Failed', 'FailureTarget'])
-      if (has(status.value, type)) cannot(status, `set SuccessCriteriaMet=True and ${type}=true conditions`);
-  } else if (has(status.value, 'Complete') && spec.successPolicy !== undefined)
-    cannot(status, 'set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True');
+      if (hasCondition(status.value, type))
+        reportConditionError(status, `set SuccessCriteriaMet=True and ${type}=true conditions`);
+  } else if (hasCondition(status.value, 'Complete') && spec.successPolicy !== undefined)
+    reportConditionError(
+      status,
+      'set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True',
+    );
   checkTransitions(status, old);
 }
 
 /** A Job ends with SuccessCriteriaMet and Complete, or with FailureTarget and Failed. */
 function checkOutcome(status: Cursor<JobStatus>): void {
-  const is = (type: string) => has(status.value, type);
-  const end = status.given('completionTime');
-  if (is('Complete')) {
-    for (const type of ['Failed', 'FailureTarget'].filter(is))
-      cannot(status, `set Complete=True and ${type}=true conditions`);
+  const isTrue = (type: string) => hasCondition(status.value, type);
+  const completionTime = status.given('completionTime');
+  if (isTrue('Complete')) {
+    for (const type of ['Failed', 'FailureTarget'].filter(isTrue))
+      reportConditionError(status, `set Complete=True and ${type}=true conditions`);
     status.need('completionTime', 'completionTime is required for Complete jobs');
-  } else end?.invalid('cannot set completionTime when there is no Complete=True condition');
-  if (end !== undefined && end.text < status.at('startTime').text)
-    end.invalid('must be equal to or after `startTime`');
-  if (is('Failed') && !is('FailureTarget'))
-    cannot(status, 'set Failed=True condition without the FailureTarget=true condition');
-  if (is('Complete') && !is('SuccessCriteriaMet'))
-    cannot(status, 'set Complete=True condition without the SuccessCriteriaMet=true condition');
+  } else completionTime?.invalid('cannot set completionTime when there is no Complete=True condition');
+  if (completionTime !== undefined && completionTime.text < status.at('startTime').text)
+    completionTime.invalid('must be equal to or after `startTime`');
+  if (isTrue('Failed') && !isTrue('FailureTarget'))
+    reportConditionError(status, 'set Failed=True condition without the FailureTarget=true condition');
+  if (isTrue('Complete') && !isTrue('SuccessCriteriaMet'))
+    reportConditionError(status, 'set Complete=True condition without the SuccessCriteriaMet=true condition');
 }
 
 function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>): void {
@@ -72,23 +76,25 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
       ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
   // Intervals within one list do not overlap, so any overlap after sorting is between the two lists.
   const sorted = intervals.sort(([a], [b]) => a - b);
-  const shared = sorted.find(([from], at) => from <= (sorted[at - 1]?.[1] ?? -1))?.[0];
-  if (shared !== undefined)
-    status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${shared}`);
+  const overlap = sorted.find(([from], at) => from <= (sorted[at - 1]?.[1] ?? -1))?.[0];
+  if (overlap !== undefined)
+    status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${overlap}`);
 }
 
 function checkTransitions(status: Cursor<JobStatus>, { spec, status: before = {} }: Job): void {
-  const loses = (type: string) => has(before, type) && !has(status.value, type);
-  for (const type of ['Failed', 'Complete', 'FailureTarget'].filter(loses))
-    cannot(status, `disable the terminal ${type}=True condition`);
+  const isCleared = (type: string) => hasCondition(before, type) && !hasCondition(status.value, type);
+  for (const type of ['Failed', 'Complete', 'FailureTarget'].filter(isCleared))
+    reportConditionError(status, `disable the terminal ${type}=True condition`);
   status.at('failed').atLeast(before.failed ?? 0, 'cannot decrease the failed counter');
   const canShrink = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
   if (!canShrink)
     status.at('succeeded').atLeast(before.succeeded ?? 0, 'cannot decrease the succeeded counter');
   if (before.completionTime !== undefined) status.given('completionTime')?.immutable(before.completionTime);
   const canRestart =
-    spec?.suspend === true || (has(before, 'Suspended') && has(status.value, 'Suspended', 'False'));
+    spec?.suspend === true ||
+    (hasCondition(before, 'Suspended') && hasCondition(status.value, 'Suspended', 'False'));
   if (before.startTime !== undefined && status.fields.startTime !== before.startTime && !canRestart)
     status.at('startTime').required('startTime cannot be removed for unsuspended job');
-  if (loses('SuccessCriteriaMet')) cannot(status, 'disable the SuccessCriteriaMet=True condition');
+  if (isCleared('SuccessCriteriaMet'))
+    reportConditionError(status, 'disable the SuccessCriteriaMet=True condition');
 }

@@ -8,11 +8,11 @@ import { timeZoneError } from '../../values/time-zone.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel } from '../formats.js';
-import type { Texts } from '../metadata.js';
+import type { StringMap } from '../metadata.js';
 import { checkDomainPath } from '../names.js';
 import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
-import { checkSelected } from './common.js';
+import { checkSelectorMatchesTemplate } from './common.js';
 import { checkFailurePolicy, checkSuccessPolicy } from './job-policies.js';
 import { checkJobStatus } from './job-status.js';
 
@@ -34,7 +34,7 @@ export const jobValidator: Validator<Job> = {
     // Without a manual or existing selector there is nothing to check: the apiserver generates one.
     if (manualSelector || selector || old?.spec?.selector) {
       spec.need('selector');
-      if (checkSelector(spec.at('selector'))) checkSelected(selector, spec.at('template'));
+      if (checkSelector(spec.at('selector'))) checkSelectorMatchesTemplate(selector, spec.at('template'));
     }
     const lastHost = `${name.text}-${completions - 1}`;
     if (completionMode === 'Indexed' && completions > 0 && dnsLabel(lastHost).length > 0)
@@ -45,7 +45,7 @@ export const jobValidator: Validator<Job> = {
 };
 
 /** The labels that the server adds to the template of a Job without a manual selector. */
-export function generatedJobLabels({ name = '', uid = '' }: Partial<ObjectMeta>): Texts {
+export function generatedJobLabels({ name = '', uid = '' }: Partial<ObjectMeta>): StringMap {
   return {
     'controller-uid': uid,
     'job-name': name,
@@ -136,7 +136,7 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
     !status?.active &&
     status?.conditions?.some((condition) => condition.type === 'Suspended' && condition.status === 'True');
   const isIdle = old?.suspend === true && (status?.startTime === undefined || hasStopped);
-  if (!isIdle || !deepEqual(fixedPart(template), fixedPart(template.holding(old.template))))
+  if (!isIdle || !deepEqual(immutablePart(template), immutablePart(template.holding(old.template))))
     template.immutable(old?.template);
   for (const name of [
     'completionMode',
@@ -149,9 +149,9 @@ function checkJobChanges(spec: Cursor<JobSpec>, { spec: old, status }: Job): voi
 }
 
 /** Leaves out the fields that can change while a suspended Job has no pods (KEP-2926, KEP-5440). */
-function fixedPart(template: Cursor<PodTemplateSpec>): object {
+function immutablePart(template: Cursor<PodTemplateSpec>): object {
   const { metadata, spec } = template.fields;
-  const fixed = (container: Container) =>
+  const immutableFields = (container: Container) =>
     hasFeature(template, 'MutablePodResourcesForSuspendedJobs')
       ? { ...container, resources: undefined }
       : container;
@@ -160,8 +160,8 @@ function fixedPart(template: Cursor<PodTemplateSpec>): object {
     metadata: { ...metadata, labels: undefined, annotations: undefined },
     spec: {
       ...spec,
-      containers: spec?.containers.map(fixed),
-      initContainers: spec?.initContainers?.map(fixed),
+      containers: spec?.containers.map(immutableFields),
+      initContainers: spec?.initContainers?.map(immutableFields),
       affinity,
       nodeSelector: undefined,
       tolerations: undefined,

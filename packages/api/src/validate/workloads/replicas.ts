@@ -12,13 +12,13 @@ import { checkPodTemplate } from '../pod/spec.js';
 import { checkSelector } from '../selectors.js';
 import {
   amountOf,
-  checkAtMostAll,
+  checkAtMost100Percent,
   checkCollisionCount,
-  checkLasting,
+  checkIntOrPercent,
+  checkLongRunningTemplate,
   checkNotEmpty,
   checkReplicaCounts,
-  checkSelected,
-  checkShare,
+  checkSelectorMatchesTemplate,
 } from './common.js';
 
 export const deploymentValidator: Validator<Deployment> = {
@@ -26,7 +26,7 @@ export const deploymentValidator: Validator<Deployment> = {
   check(deployment, old) {
     const spec = deployment.at('spec');
     spec.nonNegative('replicas');
-    checkReplicated(spec);
+    checkSelectorAndTemplate(spec);
     checkStrategy(spec.at('strategy'));
     spec.nonNegative('minReadySeconds', 'revisionHistoryLimit', 'progressDeadlineSeconds');
     spec
@@ -43,7 +43,7 @@ export const deploymentValidator: Validator<Deployment> = {
   },
 };
 
-function checkReplicated(spec: Cursor<ReplicaSetSpec>): void {
+function checkSelectorAndTemplate(spec: Cursor<ReplicaSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
   spec.need('selector');
   checkNotEmpty(selector, 'deployment');
@@ -51,9 +51,9 @@ function checkReplicated(spec: Cursor<ReplicaSetSpec>): void {
     selector.invalid('invalid label selector');
     return;
   }
-  checkSelected(selector.value, template);
+  checkSelectorMatchesTemplate(selector.value, template);
   checkPodTemplate(template);
-  checkLasting(template, 'ReplicaSet');
+  checkLongRunningTemplate(template, 'ReplicaSet');
 }
 
 function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
@@ -64,11 +64,11 @@ function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
   else {
     const rolling = strategy.at('rollingUpdate');
     const [unavailable, surge] = [rolling.at('maxUnavailable'), rolling.at('maxSurge')];
-    checkShare(unavailable);
-    checkShare(surge);
+    checkIntOrPercent(unavailable);
+    checkIntOrPercent(surge);
     if (amountOf(unavailable) === 0 && amountOf(surge) === 0)
       unavailable.invalid('may not be 0 when `maxSurge` is 0');
-    checkAtMostAll(unavailable);
+    checkAtMost100Percent(unavailable);
   }
 }
 
@@ -77,7 +77,7 @@ export const replicaSetValidator: Validator<ReplicaSet> = {
   check(set, old) {
     const spec = set.at('spec');
     spec.nonNegative('replicas', 'minReadySeconds');
-    checkReplicated(spec);
+    checkSelectorAndTemplate(spec);
     if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
   },
   status: (set) => checkSetStatus(set.at('status')),
@@ -92,9 +92,9 @@ export const replicationControllerValidator: Validator<ReplicationController> = 
     spec.nonNegative('replicas');
     const template = spec.need('template');
     if (template === undefined) return;
-    checkSelected({ matchLabels: spec.fields.selector }, template);
+    checkSelectorMatchesTemplate({ matchLabels: spec.fields.selector }, template);
     checkPodTemplate(template);
-    checkLasting(template, 'ReplicationController');
+    checkLongRunningTemplate(template, 'ReplicationController');
   },
   status: (controller) => checkSetStatus(controller.at('status')),
 };

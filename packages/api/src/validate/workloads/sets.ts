@@ -17,13 +17,13 @@ import { checkSelector } from '../selectors.js';
 import { checkClaimSpec } from '../storage/claim.js';
 import {
   amountOf,
-  checkAtMostAll,
+  checkAtMost100Percent,
   checkCollisionCount,
-  checkLasting,
+  checkIntOrPercent,
+  checkLongRunningTemplate,
   checkNotEmpty,
   checkReplicaCounts,
-  checkSelected,
-  checkShare,
+  checkSelectorMatchesTemplate,
 } from './common.js';
 
 export const daemonSetValidator: Validator<DaemonSet> = {
@@ -32,10 +32,10 @@ export const daemonSetValidator: Validator<DaemonSet> = {
     const spec = set.at('spec');
     const [selector, template] = [spec.at('selector'), spec.at('template')];
     if (old !== undefined) selector.immutable(old.spec?.selector);
-    if (checkSelector(selector)) checkSelected(selector.value, template);
+    if (checkSelector(selector)) checkSelectorMatchesTemplate(selector.value, template);
     checkNotEmpty(selector, 'daemonset');
     checkPodTemplate(template);
-    checkLasting(template, 'DaemonSet');
+    checkLongRunningTemplate(template, 'DaemonSet');
     spec.nonNegative('minReadySeconds');
     const strategy = spec.at('updateStrategy');
     if (strategy.fields.type === 'RollingUpdate') checkDaemonRollout(strategy.at('rollingUpdate'));
@@ -62,16 +62,16 @@ export const daemonSetValidator: Validator<DaemonSet> = {
 
 function checkDaemonRollout(rolling: Cursor<RollingUpdateDaemonSet>): void {
   const [unavailable, surge] = [rolling.at('maxUnavailable'), rolling.at('maxSurge')];
-  [unavailable, surge].forEach(checkShare);
-  [unavailable, surge].forEach(checkAtMostAll);
+  [unavailable, surge].forEach(checkIntOrPercent);
+  [unavailable, surge].forEach(checkAtMost100Percent);
   if (amountOf(unavailable) !== 0 && amountOf(surge) !== 0)
     surge.invalid('may not be set when maxUnavailable is non-zero');
   if (amountOf(unavailable) === 0 && amountOf(surge) === 0)
     unavailable.required('cannot be 0 when maxSurge is 0');
 }
 
-const fixedFields = ['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'] as const;
-const fixedText =
+const immutableFields = ['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'] as const;
+const immutableText =
   "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', " +
   "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
@@ -92,8 +92,8 @@ export const statefulSetValidator: Validator<StatefulSet> = {
     spec.at('ordinals').nonNegative('start');
     if (old === undefined && spec.fields.serviceName) spec.at('serviceName').format(dnsLabel);
     checkStatefulTemplate(spec);
-    if (old !== undefined && fixedFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
-      spec.forbidden(fixedText);
+    if (old !== undefined && immutableFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
+      spec.forbidden(immutableText);
   },
   status(set, old) {
     const status = set.at('status');
@@ -113,9 +113,9 @@ function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void
   else rolling?.nonNegative('partition');
   const unavailable = rolling?.given('maxUnavailable');
   if (unavailable === undefined) return;
-  checkShare(unavailable);
+  checkIntOrPercent(unavailable);
   if (amountOf(unavailable) === 0) unavailable.invalid('cannot be 0');
-  checkAtMostAll(unavailable);
+  checkAtMost100Percent(unavailable);
 }
 
 /** Checks the template as the controller uses it: with the claims as volumes, and without host names. */
@@ -136,10 +136,10 @@ function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
       hostname: undefined,
       subdomain: undefined,
     };
-    checkSelected(selector.value, template);
+    checkSelectorMatchesTemplate(selector.value, template);
     checkPodTemplate(template.holding({ ...template.value, spec: pod }));
   } else selector.invalid('');
-  checkLasting(template, 'StatefulSet');
+  checkLongRunningTemplate(template, 'StatefulSet');
 }
 
 export const revisionValidator: Validator<ControllerRevision> = {
@@ -156,13 +156,13 @@ export const budgetValidator: Validator<PodDisruptionBudget> = {
   name: pathSegment,
   check(budget) {
     const spec = budget.at('spec');
-    const shares = [spec.given('minAvailable'), spec.given('maxUnavailable')].filter(
-      (share) => share !== undefined,
+    const amounts = [spec.given('minAvailable'), spec.given('maxUnavailable')].filter(
+      (amount) => amount !== undefined,
     );
-    if (shares.length > 1) spec.invalid('minAvailable and maxUnavailable cannot be both set');
-    for (const share of shares) {
-      checkShare(share);
-      checkAtMostAll(share);
+    if (amounts.length > 1) spec.invalid('minAvailable and maxUnavailable cannot be both set');
+    for (const amount of amounts) {
+      checkIntOrPercent(amount);
+      checkAtMost100Percent(amount);
     }
     checkSelector(spec.at('selector'));
     spec.given('unhealthyPodEvictionPolicy')?.oneOf();

@@ -13,8 +13,8 @@ import { fromJson } from '@kubelab/api/cel';
 import { Lookup } from '../../storage/lookup.js';
 import type { PluginDependencies, ReviewedAttributes } from '../contract.js';
 import { Equivalents } from './equivalents.js';
-import { authorizerValues, type Names } from './expressions.js';
-import { selectedKind, selectingOf } from './match.js';
+import { authorizerValues, type CelVariables } from './expressions.js';
+import { matchCriteriaOf, selectedKind } from './match.js';
 import { requestOf } from './review.js';
 
 /** The common fields of validating and mutating policies. */
@@ -68,13 +68,13 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
       const { matchConstraints = {} } = policy.spec ?? {};
       if (policyBindings.length === 0) continue;
-      const as = await selectedKind(attributes, selectingOf(matchConstraints), known);
+      const as = await selectedKind(attributes, matchCriteriaOf(matchConstraints), known);
       if (as === undefined) continue;
       for (const binding of policyBindings) {
         const { matchResources } = binding.spec ?? {};
         if (
           matchResources === undefined ||
-          (await selectedKind(attributes, selectingOf(matchResources), known)) !== undefined
+          (await selectedKind(attributes, matchCriteriaOf(matchResources), known)) !== undefined
         )
           found.push({ policy, binding, as });
       }
@@ -85,19 +85,19 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
   /**
    * Returns the values of all names in expressions except `object`, `oldObject`, `params` and `variables`.
    */
-  async values(attributes: ReviewedAttributes, as: KindInfo): Promise<Names> {
+  async values(attributes: ReviewedAttributes, as: KindInfo): Promise<CelVariables> {
     const { kind, object } = attributes;
     const { namespace } = object.metadata;
-    const inside = kind.namespaced && namespace !== undefined;
+    const isInNamespace = kind.namespaced && namespace !== undefined;
     return {
       ...authorizerValues(this.#dependencies.authorizer, attributes, as),
       request: fromJson(requestOf(attributes, as)),
-      namespaceObject: inside ? fromJson(await this.#lookup.get(namespaceKind, '', namespace)) : null,
+      namespaceObject: isInNamespace ? fromJson(await this.#lookup.get(namespaceKind, '', namespace)) : null,
     };
   }
 
   /** Returns why none of the policy's bindings can be evaluated. */
-  defectOf({ spec }: P): string | undefined {
+  configurationError({ spec }: P): string | undefined {
     const { paramKind } = spec ?? {};
     return paramKind && parameterKind(this.#dependencies, paramKind) === undefined
       ? unknownKindText(paramKind)

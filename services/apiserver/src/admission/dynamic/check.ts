@@ -24,7 +24,7 @@ import {
 } from '../kinds.js';
 import {
   authorizerTypes,
-  type Declared,
+  type CelDeclarations,
   ExpressionError,
   type Expressions,
   type ResultType,
@@ -58,12 +58,12 @@ export function checkExpressions({ kind, object, old }: Attributes): void {
   if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);
 }
 
-const requestNames: Declared = { object: types.dyn, oldObject: types.dyn, request: requestType };
+const requestNames: CelDeclarations = { object: types.dyn, oldObject: types.dyn, request: requestType };
 
 type PolicySpec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 
 /** The names that an expression of the policy may use, apart from `authorizer`. */
-function policyNames(spec: PolicySpec, variables?: readonly Variable[]): Declared {
+function policyNames(spec: PolicySpec, variables?: readonly Variable[]): CelDeclarations {
   const fields = variables?.map(({ name }) => [name, types.dyn] as const);
   return {
     ...requestNames,
@@ -151,7 +151,7 @@ const patchFields = {
   JSONPatch: { own: 'jsonPatch', other: 'applyConfiguration', wanted: 'list(JSONPatch)' },
 } as const;
 
-function mutationErrors(mutation: Mutation, parentField: string, names: Declared): FieldError[] {
+function mutationErrors(mutation: Mutation, parentField: string, names: CelDeclarations): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
   const { own, other, wanted } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
@@ -177,7 +177,7 @@ function conditionErrors(
   expressions: Expressions,
   conditions: readonly MatchCondition[],
   parentField: string,
-  names: Declared,
+  names: CelDeclarations,
 ): FieldError[] {
   return conditions.flatMap(({ expression }, at) =>
     expressionErrors(expressions, {
@@ -189,14 +189,17 @@ function conditionErrors(
   );
 }
 
-interface Checked {
+interface ExpressionToCheck {
   readonly field: string;
   readonly text: string;
   readonly wanted: ResultType;
-  readonly names: Declared;
+  readonly names: CelDeclarations;
 }
 
-function expressionErrors(expressions: Expressions, { field, text, wanted, names }: Checked): FieldError[] {
+function expressionErrors(
+  expressions: Expressions,
+  { field, text, wanted, names }: ExpressionToCheck,
+): FieldError[] {
   try {
     // Only messages are strings, and they cannot use the authorizer.
     expressions.checkNew(text, wanted, wanted === 'string' ? names : { ...names, ...authorizerTypes });

@@ -23,8 +23,8 @@ const costMax = 1_000_000;
 /** Maximum of compiled expressions in the cache. The least recently used one is dropped. */
 const programsMax = 1_000;
 
-export type Names = Readonly<Record<string, Value>>;
-export type Declared = Readonly<Record<string, Type>>;
+export type CelVariables = Readonly<Record<string, Value>>;
+export type CelDeclarations = Readonly<Record<string, Type>>;
 
 /** The type that the result of an expression must have. */
 export type ResultType =
@@ -48,7 +48,7 @@ export class OutOfBudgetError extends ExpressionError {
 }
 
 /** Returns the error if it concerns a single expression, and rethrows all others. */
-export function errorOfOne(error: unknown): ExpressionError {
+export function asExpressionError(error: unknown): ExpressionError {
   if (error instanceof ExpressionError && !(error instanceof OutOfBudgetError)) return error;
   throw error;
 }
@@ -66,7 +66,7 @@ export function authorizerValues(
   authorizer: Authorizer,
   { scope, subresource, object, kind }: ReviewedAttributes,
   { group, resource }: KindInfo,
-): Names {
+): CelVariables {
   const authorizerValue = new AuthorizerValue((...args) => authorizer.authorize(...args), scope.user);
   const { name, namespace = '' } = object.metadata;
   const target = { group, resource, subresource, name, namespace: kind.namespaced ? namespace : '' };
@@ -95,7 +95,7 @@ export class Expressions {
    * Like check(), but allows only the `declared` names and their fields. It is only for new expressions,
    * because stored ones might fail it.
    */
-  checkNew(text: string, wanted: ResultType, declared: Declared): void {
+  checkNew(text: string, wanted: ResultType, declared: CelDeclarations): void {
     this.#parse(text, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));
     this.check(text, wanted);
   }
@@ -115,7 +115,7 @@ export class Expressions {
    * `values` must come from fromJson or be a LazyMap. `budget` is reduced by the cost. Throws
    * ExpressionError, or OutOfBudgetError if the budget is exceeded.
    */
-  evaluate(text: string, values: Names, budget: Budget): Value {
+  evaluate(text: string, values: CelVariables, budget: Budget): Value {
     const program = this.#compile(text);
     let value: Value | ExpressionError;
     try {

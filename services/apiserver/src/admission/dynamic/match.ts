@@ -13,7 +13,7 @@ import type { Equivalents } from './equivalents.js';
 type Labels = Readonly<Record<string, string>>;
 
 /** The criteria by which webhooks and policies select requests. */
-export interface Selecting {
+export interface MatchCriteria {
   readonly rules: readonly (RuleWithOperations | NamedRuleWithOperations)[];
   readonly excluded?: readonly NamedRuleWithOperations[];
   readonly matchPolicy: string | undefined;
@@ -21,7 +21,7 @@ export interface Selecting {
   readonly objectSelector: MatchResources['objectSelector'];
 }
 
-export function selectingOf(resources: MatchResources): Selecting {
+export function matchCriteriaOf(resources: MatchResources): MatchCriteria {
   const { resourceRules, excludeResourceRules, matchPolicy, namespaceSelector, objectSelector } = resources;
   const rules = resourceRules ?? [
     { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*/*'] },
@@ -29,7 +29,7 @@ export function selectingOf(resources: MatchResources): Selecting {
   return { rules, excluded: excludeResourceRules ?? [], matchPolicy, namespaceSelector, objectSelector };
 }
 
-export interface Known {
+export interface MatchLookups {
   /** Called only if a selector needs the labels of a namespace. */
   readonly labelsOf: (namespace: string) => Promise<Labels>;
   readonly equivalents: Equivalents;
@@ -41,8 +41,8 @@ export interface Known {
  */
 export async function selectedKind(
   attributes: ReviewedAttributes,
-  criteria: Selecting,
-  { labelsOf, equivalents }: Known,
+  criteria: MatchCriteria,
+  { labelsOf, equivalents }: MatchLookups,
 ): Promise<KindInfo | undefined> {
   const matched = (rules: readonly AnyRule[]): KindInfo | undefined => {
     const { kind } = attributes;
@@ -85,7 +85,7 @@ function matchesRule(
 
 function matchesObject(
   { object, old, operation }: ReviewedAttributes,
-  selector: Selecting['objectSelector'],
+  selector: MatchCriteria['objectSelector'],
 ): boolean {
   if (isEmpty(selector)) return true;
   // Options of connections have no labels.
@@ -97,7 +97,7 @@ function matchesObject(
 
 async function matchesNamespace(
   { kind, object }: ReviewedAttributes,
-  selector: Selecting['namespaceSelector'],
+  selector: MatchCriteria['namespaceSelector'],
   labelsOf: (namespace: string) => Promise<Labels>,
 ): Promise<boolean> {
   if (isEmpty(selector)) return true;
@@ -106,7 +106,7 @@ async function matchesNamespace(
   return matchesSelector(selector, await labelsOf(object.metadata.namespace ?? ''));
 }
 
-function isEmpty(selector: Selecting['objectSelector']): boolean {
+function isEmpty(selector: MatchCriteria['objectSelector']): boolean {
   const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
   return Object.keys(matchLabels).length + matchExpressions.length === 0;
 }

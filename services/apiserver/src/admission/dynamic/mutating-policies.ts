@@ -16,9 +16,9 @@ import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
 import { shownName } from '../shown-name.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';
 import { convertObject } from './equivalents.js';
-import { ExpressionError, type Names } from './expressions.js';
-import { mutated } from './mutations.js';
-import { meetsConditions, type NamesWithin, withVariables } from './policy-expressions.js';
+import { type CelVariables, ExpressionError } from './expressions.js';
+import { applyMutation } from './mutations.js';
+import { meetsConditions, type VariablesFactory, withVariables } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
 import { objectsOf } from './review.js';
 
@@ -37,7 +37,7 @@ interface Failure {
 }
 
 /** The object's JSON after each invocation of a policy with `reinvocationPolicy: IfNeeded`. */
-type Seen = Map<string, string>;
+type Snapshots = Map<string, string>;
 
 /**
  * MutatingAdmissionPolicy (KEP-3962). The policies change an object one after the other. After a
@@ -50,7 +50,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
     mutatingPolicyKind,
     mutatingPolicyBindingKind,
   );
-  const seenOf = new WeakMap<KubeObject, Seen>();
+  const snapshotsByObject = new WeakMap<KubeObject, Snapshots>();
   return {
     name: 'MutatingAdmissionPolicy',
     configuredBy: mutatingPolicyBindingKind,
@@ -63,9 +63,9 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       if (selected.length === 0) return undefined;
       const failures: Failure[] = [];
       const invocations = await invocationsOf(bound, attributes, { selected, failures });
-      const before = again === true ? seenOf.get(object) : undefined;
-      const seen: Seen = new Map();
-      seenOf.set(object, seen);
+      const before = again === true ? snapshotsByObject.get(object) : undefined;
+      const snapshots: Snapshots = new Map();
+      snapshotsByObject.set(object, snapshots);
       const first = jsonText(object);
       for (const invocation of invocations) {
         const known = before?.get(invocation.key);
@@ -73,7 +73,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
         const values = await bound.values(attributes, invocation.as);
         const isInvoked = await invoke(attributes, invocation, { values, failures });
         if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
-          seen.set(invocation.key, jsonText(object));
+          snapshots.set(invocation.key, jsonText(object));
       }
       if (failures.length > 0) throw refusal(kind, object, failures);
       return again !== true && jsonText(object) !== first ? 'again' : undefined;
@@ -90,7 +90,11 @@ async function invocationsOf(
   for (const selection of selected) {
     const params = await policies.params(attributes, selection);
     if (typeof params === 'string')
-      fail(selection, { reason: 'Forbidden', message: `failed to configure binding: ${params}` }, failures);
+      recordFailure(
+        selection,
+        { reason: 'Forbidden', message: `failed to configure binding: ${params}` },
+        failures,
+      );
     else
       for (const object of params) {
         const { namespace = '', name = '' } = object?.metadata ?? {};
@@ -103,7 +107,11 @@ async function invocationsOf(
   return found;
 }
 
-function fail({ policy, binding }: BoundPolicy, { reason, message }: Failure, failures: Failure[]): void {
+function recordFailure(
+  { policy, binding }: BoundPolicy,
+  { reason, message }: Failure,
+  failures: Failure[],
+): void {
   if (policy.spec?.failurePolicy === 'Ignore') return;
   const named = `policy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
   failures.push({ reason, message: `${named} denied request: ${message}` });
@@ -115,7 +123,7 @@ function fail({ policy, binding }: BoundPolicy, { reason, message }: Failure, fa
 async function invoke(
   attributes: Attributes,
   invocation: Invocation,
-  { values, failures }: { readonly values: Names; readonly failures: Failure[] },
+  { values, failures }: { readonly values: CelVariables; readonly failures: Failure[] },
 ): Promise<boolean> {
   const { object, bodyKind } = attributes;
   const { policy, params } = invocation;
@@ -123,7 +131,7 @@ async function invoke(
   const { matchConditions = [], variables = [], mutations = [] } = policy.spec ?? {};
   const shown = await objectsOf(attributes, as);
   let current = decodeObject(as, deepClone(shown.object)).object;
-  const namesFor = (current: KubeObject): NamesWithin => {
+  const variablesFor = (current: KubeObject): VariablesFactory => {
     const all = {
       ...values,
       object: fromJson(current),
@@ -137,15 +145,15 @@ async function invoke(
       return step();
     } catch (error) {
       if (!(error instanceof ExpressionError)) throw error;
-      fail(invocation, { reason: 'Invalid', message: error.message }, failures);
+      recordFailure(invocation, { reason: 'Invalid', message: error.message }, failures);
       return false;
     }
   };
-  if (!attempt(() => meetsConditions(matchConditions, namesFor(current)))) return false;
+  if (!attempt(() => meetsConditions(matchConditions, variablesFor(current)))) return false;
   const before = jsonText(current);
   for (const mutation of mutations)
     attempt(() => {
-      current = mutated(mutation, as, current, namesFor(current));
+      current = applyMutation(mutation, as, current, variablesFor(current));
       applyDefaults(as, current);
       return true;
     });

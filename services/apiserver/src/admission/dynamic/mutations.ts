@@ -15,30 +15,39 @@ import {
 } from '@kubelab/api';
 import { EvaluationError, misplacedTypes, toJson, type Value } from '@kubelab/api/cel';
 import { ExpressionError, type ResultType } from './expressions.js';
-import { evaluateNamed, mutationExpressions, type NamesWithin, policyBudget } from './policy-expressions.js';
+import {
+  evaluateNamed,
+  mutationExpressions,
+  policyBudget,
+  type VariablesFactory,
+} from './policy-expressions.js';
 
 /**
  * Returns an object after one mutation of a MutatingAdmissionPolicy. `kind` is the version in which the
  * policy sees the object. Throws ExpressionError if the mutation fails, so that the failurePolicy decides,
  * and ApiError if the result is not a valid object of the kind. The messages are those of Kubernetes.
  */
-export function mutated(
+export function applyMutation(
   { patchType, applyConfiguration, jsonPatch: patch }: Mutation,
   kind: KindInfo,
   object: KubeObject,
-  namesWithin: NamesWithin,
+  createVariables: VariablesFactory,
 ): KubeObject {
   const next =
     patchType === 'JSONPatch'
-      ? patched(object, resultOf(patch?.expression, 'list(JSONPatch)', namesWithin))
-      : configured(kind, object, resultOf(applyConfiguration?.expression, 'Object', namesWithin));
+      ? applyJsonPatch(object, evaluateMutation(patch?.expression, 'list(JSONPatch)', createVariables))
+      : mergeApplyConfiguration(
+          kind,
+          object,
+          evaluateMutation(applyConfiguration?.expression, 'Object', createVariables),
+        );
   return decodeResult(kind, next);
 }
 
-function resultOf(expression = '', wanted: ResultType, namesWithin: NamesWithin): Value {
+function evaluateMutation(expression = '', wanted: ResultType, createVariables: VariablesFactory): Value {
   mutationExpressions.check(expression, wanted);
   const budget = policyBudget();
-  return evaluateNamed(mutationExpressions, expression, namesWithin(budget), budget);
+  return evaluateNamed(mutationExpressions, expression, createVariables(budget), budget);
 }
 
 function decodeResult(kind: KindInfo, value: unknown): KubeObject {
@@ -61,7 +70,7 @@ function decoded(kind: KindInfo, value: unknown, errorOf: (message: string) => E
  * Merges an `Object{...}` into the object like a server-side apply, except that it may not
  * replace lists and objects as a whole.
  */
-function configured(kind: KindInfo, object: KubeObject, result: Value): unknown {
+function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Value): unknown {
   const failed = (why: string) => new ExpressionError(`error applying patch: ${why}`);
   const untyped = (why: string) => failed(`failed to convert patch object to typed object: ${why}`);
   const given = jsonOf(result);
@@ -94,7 +103,7 @@ class TestFailed extends Error {
   override readonly name = 'TestFailed';
 }
 
-function patched(object: KubeObject, result: Value): unknown {
+function applyJsonPatch(object: KubeObject, result: Value): unknown {
   const given = jsonOf(result);
   const patch = (Array.isArray(given) ? given : []).map((operation) => ({ op: '', path: '', ...operation }));
   try {

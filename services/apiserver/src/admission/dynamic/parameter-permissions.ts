@@ -47,7 +47,10 @@ function policyError(
   if (wanted === undefined || deepEqual(wanted, before) || mayRead(dependencies, user, wanted, {}))
     return undefined;
   const what = `all objects of the referenced paramKind (kind=${wanted.kind}, apiVersion=${wanted.apiVersion})`;
-  return fieldErrors.forbidden('spec.paramKind', `user ${shown(user)} must have "get" permission on ${what}`);
+  return fieldErrors.forbidden(
+    'spec.paramKind',
+    `user ${formatUser(user)} must have "get" permission on ${what}`,
+  );
 }
 
 async function bindingError(
@@ -62,7 +65,7 @@ async function bindingError(
   const policy: Policy | undefined = await dependencies.storage.get(policyKind, '', policyName);
   const { paramKind } = policy?.spec ?? {};
   if (mayRead(dependencies, user, paramKind, paramRef)) return undefined;
-  const lacks = `user ${shown(user)} does not have "get" permission`;
+  const lacks = `user ${formatUser(user)} does not have "get" permission`;
   const unable = (step: string) =>
     fieldErrors.forbidden(
       'spec.paramRef',
@@ -93,7 +96,7 @@ function mayRead(
   });
 }
 
-function shown({ name, uid = '', groups, extra = {} }: UserInfo): string {
+function formatUser({ name, uid = '', groups, extra = {} }: UserInfo): string {
   const extras = Object.entries(extra).map(([key, values]) => `${key}:[${values.join(' ')}]`);
   return `&{${name} ${uid} [${groups.join(' ')}] map[${extras.sort().join(' ')}]}`;
 }

@@ -16,7 +16,7 @@ import type {
 import { admissionPolicyBindingKind, admissionPolicyKind } from '../kinds.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';
 import { checkExpressions } from './check.js';
-import { ExpressionError, errorOfOne, type Names } from './expressions.js';
+import { asExpressionError, type CelVariables, ExpressionError } from './expressions.js';
 import { checkParameterPermissions } from './parameter-permissions.js';
 import {
   evaluateNamed,
@@ -46,7 +46,7 @@ interface Denial {
 }
 
 /** Receives the value of one of a policy's auditAnnotations. */
-type Publish = (key: string, value: string) => void;
+type PublishAnnotation = (key: string, value: string) => void;
 
 const failureAnnotation = 'validation.policy.admission.k8s.io/validation_failure';
 const messageLengthMax = 5 * 1024;
@@ -87,15 +87,15 @@ class Policies {
     let denied: ApiError | undefined;
     for (const bound of await this.#bound.select(attributes)) {
       const { policy, binding } = bound;
-      const defect = this.#bound.defectOf(policy);
-      if (defect !== undefined) {
-        const text = `ValidatingAdmissionPolicy '${policy.metadata.name}' denied request: failed to configure policy: ${defect}`;
+      const configurationError = this.#bound.configurationError(policy);
+      if (configurationError !== undefined) {
+        const text = `ValidatingAdmissionPolicy '${policy.metadata.name}' denied request: failed to configure policy: ${configurationError}`;
         if (policy.spec?.failurePolicy !== 'Ignore') denied ??= refusal(attributes, 'Invalid', text);
         continue;
       }
       const named = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
       const names = { policy: policy.metadata.name, binding: binding.metadata.name };
-      const publish: Publish = (name, value) => {
+      const publish: PublishAnnotation = (name, value) => {
         const key = `${names.policy}/${name}`;
         annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
       };
@@ -129,7 +129,7 @@ class Policies {
   async #denials(
     attributes: ReviewedAttributes,
     bound: Bound<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
-    publish: Publish,
+    publish: PublishAnnotation,
   ): Promise<Denial[]> {
     const { policy, as } = bound;
     const params = await this.#bound.params(attributes, bound);
@@ -153,23 +153,23 @@ class Policies {
  */
 export function evaluatePolicy(
   { spec }: ValidatingAdmissionPolicy,
-  values: Names,
-  publish?: Publish,
+  values: CelVariables,
+  publish?: PublishAnnotation,
 ): Denial[] {
   const { matchConditions = [], validations = [], variables = [], failurePolicy } = spec ?? {};
   const failed = ({ message }: ExpressionError): Denial[] =>
     failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message }];
-  const namesWithin = (budget: Budget) => withVariables(variables, values, budget);
+  const createVariables = (budget: Budget) => withVariables(variables, values, budget);
   try {
-    if (!meetsConditions(matchConditions, namesWithin)) return [];
+    if (!meetsConditions(matchConditions, createVariables)) return [];
     const budget = policyBudget();
-    const all = namesWithin(budget);
+    const all = createVariables(budget);
     const denials = validations.flatMap((validation, expressionIndex) => {
       try {
         const isValid = evaluateNamed(policyExpressions, validation.expression.trim(), all, budget) === true;
         return isValid ? [] : [{ expressionIndex, ...denial(validation, all, budget) }];
       } catch (error) {
-        return failed(errorOfOne(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
+        return failed(asExpressionError(error)).map((failure): Denial => ({ expressionIndex, ...failure }));
       }
     });
     for (const { key, valueExpression } of spec?.auditAnnotations ?? []) {
@@ -178,7 +178,7 @@ export function evaluatePolicy(
         if (typeof value === 'string' && value.trim() !== '')
           publish?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {
-        for (const failure of failed(errorOfOne(error))) denials.push({ isFault: true, ...failure });
+        for (const failure of failed(asExpressionError(error))) denials.push({ isFault: true, ...failure });
       }
     }
     return denials;
@@ -195,7 +195,7 @@ function errorType(message: string): string {
 
 function denial(
   { expression, message = '', messageExpression, reason }: Validation,
-  values: Names,
+  values: CelVariables,
   budget: Budget,
 ): Denial {
   const known = reasons.find((candidate) => candidate === reason) ?? 'Invalid';
@@ -207,14 +207,18 @@ function denial(
  * Returns undefined if the expression fails or returns no valid message. The
  * policy's fixed message is used then.
  */
-function evaluateMessage(expression: string | undefined, values: Names, budget: Budget): string | undefined {
+function evaluateMessage(
+  expression: string | undefined,
+  values: CelVariables,
+  budget: Budget,
+): string | undefined {
   if (expression === undefined || expression === '') return undefined;
   try {
     const text = policyExpressions.evaluate(expression, values, budget);
     const line = typeof text === 'string' ? text.trim() : '';
     return line === '' || line.includes('\n') || line.length > messageLengthMax ? undefined : line;
   } catch (error) {
-    errorOfOne(error);
+    asExpressionError(error);
     return undefined;
   }
 }

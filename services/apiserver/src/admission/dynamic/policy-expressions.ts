@@ -1,6 +1,6 @@
 import type { MatchCondition, Variable } from '@kubelab/api';
 import { type Budget, budgetOf, EvaluationError, LazyMap, type Value } from '@kubelab/api/cel';
-import { ExpressionError, Expressions, errorOfOne, type Names } from './expressions.js';
+import { asExpressionError, type CelVariables, ExpressionError, Expressions } from './expressions.js';
 
 /** Names that expressions of policies may use. `params` is null without a paramKind. */
 const names = ['object', 'oldObject', 'request', 'params', 'namespaceObject', 'variables'];
@@ -21,23 +21,27 @@ export const policyBudget = (): Budget => budgetOf(policyCostMax);
 /**
  * Returns the CEL variables for expressions that share a budget. Evaluating `variables` uses that budget too.
  */
-export type NamesWithin = (budget: Budget) => Names;
+export type VariablesFactory = (budget: Budget) => CelVariables;
 
 /**
  * Adds `variables` to the other names. A variable is evaluated when an expression first
  * uses it, and reduces `budget`.
  */
-export function withVariables(variables: readonly Variable[], values: Names, budget: Budget): Names {
-  const makers = new Map<string, () => Value>();
+export function withVariables(
+  variables: readonly Variable[],
+  values: CelVariables,
+  budget: Budget,
+): CelVariables {
+  const evaluators = new Map<string, () => Value>();
   for (const { name, expression } of variables) {
     // A variable can use only those that are declared before it.
-    const all = { ...values, variables: new LazyMap(new Map(makers)) };
-    makers.set(
+    const all = { ...values, variables: new LazyMap(new Map(evaluators)) };
+    evaluators.set(
       name,
       evaluatedOnce(name, () => policyExpressions.evaluate(expression, all, budget)),
     );
   }
-  return { ...values, variables: new LazyMap(makers) };
+  return { ...values, variables: new LazyMap(evaluators) };
 }
 
 /**
@@ -61,7 +65,7 @@ function outcomeOf(name: string, evaluate: () => Value): Value | EvaluationError
   try {
     return evaluate();
   } catch (error) {
-    const { message } = errorOfOne(error);
+    const { message } = asExpressionError(error);
     return new EvaluationError(`composited variable ${JSON.stringify(name)} fails to evaluate: ${message}`);
   }
 }
@@ -70,13 +74,15 @@ function outcomeOf(name: string, evaluate: () => Value): Value | EvaluationError
 export function evaluateNamed(
   expressions: Expressions,
   expression: string,
-  values: Names,
+  values: CelVariables,
   budget: Budget,
 ): Value {
   try {
     return expressions.evaluate(expression, values, budget);
   } catch (error) {
-    throw new ExpressionError(`expression '${expression}' resulted in error: ${errorOfOne(error).message}`);
+    throw new ExpressionError(
+      `expression '${expression}' resulted in error: ${asExpressionError(error).message}`,
+    );
   }
 }
 
@@ -86,17 +92,17 @@ export function evaluateNamed(
  */
 export function meetsConditions(
   conditions: readonly MatchCondition[],
-  namesWithin: NamesWithin,
+  createVariables: VariablesFactory,
   expressions = policyExpressions,
 ): boolean {
   const errors: string[] = [];
   const budget = budgetOf(conditionsCostMax);
-  const values = namesWithin(budget);
+  const values = createVariables(budget);
   for (const { expression } of conditions)
     try {
       if (evaluateNamed(expressions, expression, values, budget) === false) return false;
     } catch (error) {
-      errors.push(errorOfOne(error).message);
+      errors.push(asExpressionError(error).message);
     }
   if (errors.length > 0)
     throw new ExpressionError(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`);

@@ -32,7 +32,7 @@ export function verifyResponse(review: DecodedReview, query: ReviewRequest): Rev
   const { uid = '', allowed = false, patchType } = response;
   const isStrict = query.version === 'v1';
   if (isStrict && uid !== query.uid) throw invalid(`expected response.uid="${query.uid}", got "${uid}"`);
-  const fault = isStrict ? (review.typeFault ?? patchFault(response, query)) : undefined;
+  const fault = isStrict ? (review.typeFault ?? patchError(response, query)) : undefined;
   if (fault !== undefined) throw invalid(fault);
   const patch = allowed && query.isMutating && response.patch ? decodePatch(response.patch) : undefined;
   if (isStrict && patch && patchType !== 'JSONPatch')
@@ -40,7 +40,7 @@ export function verifyResponse(review: DecodedReview, query: ReviewRequest): Rev
   return { ...response, allowed, patch };
 }
 
-function patchFault({ patch, patchType }: Response, { isMutating }: ReviewRequest): string | undefined {
+function patchError({ patch, patchType }: Response, { isMutating }: ReviewRequest): string | undefined {
   if (!patch && patchType === undefined) return undefined;
   if (!isMutating) return `validating webhook may not return response.${patch ? 'patch' : 'patchType'}`;
   if (patchType === undefined) return 'webhook returned response.patch but not response.patchType';

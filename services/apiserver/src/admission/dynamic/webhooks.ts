@@ -18,7 +18,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import type { Authorizer } from '../../auth/authorize.js';
 import { Lookup } from '../../storage/lookup.js';
 import { decodeReview } from '../../webhook/decode.js';
-import { bundleFault, postReview, type WebhookDependencies } from '../../webhook/post.js';
+import { caBundleError, postReview, type WebhookDependencies } from '../../webhook/post.js';
 import type {
   AdmissionObserver,
   AdmissionPlugin,
@@ -43,7 +43,7 @@ const timeoutSecondsDefault = 10;
 export const webhookExpressions = new Expressions(['object', 'oldObject', 'request']);
 
 /** A webhook that matches a request, and the version in which it wants to see the objects. */
-interface Concerned {
+interface MatchedWebhook {
   readonly hook: Webhook;
   readonly as: KindInfo;
   readonly configuration: string;
@@ -73,7 +73,7 @@ class Webhooks {
    * Yields the webhooks that match a request, by the names of their configurations. Each is matched against
    * the object as the earlier ones have left it.
    */
-  async *concerned(attributes: ReviewedAttributes): AsyncGenerator<Concerned> {
+  async *concerned(attributes: ReviewedAttributes): AsyncGenerator<MatchedWebhook> {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
     if (attributes.kind.group === mutatingWebhookKind.group) return;
     const all = await this.#lookup.all<Configuration>(this.#kind);
@@ -95,10 +95,10 @@ class Webhooks {
 
   async #matchedKind(attributes: ReviewedAttributes, hook: Webhook): Promise<KindInfo | undefined> {
     const { rules = [], matchPolicy, namespaceSelector, objectSelector } = hook;
-    const selecting = { rules, matchPolicy, namespaceSelector, objectSelector };
+    const criteria = { rules, matchPolicy, namespaceSelector, objectSelector };
     const labelsOf = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const as = await selectedKind(attributes, selecting, { labelsOf, equivalents: this.#equivalents });
+    const as = await selectedKind(attributes, criteria, { labelsOf, equivalents: this.#equivalents });
     const conditions = hook.matchConditions ?? [];
     if (as === undefined || conditions.length === 0) return as;
     const { object, oldObject } = await objectsOf(attributes, as);
@@ -123,7 +123,7 @@ class Webhooks {
    */
   async request(
     attributes: ReviewedAttributes,
-    { hook, as, auditKey }: Concerned,
+    { hook, as, auditKey }: MatchedWebhook,
   ): Promise<ReviewResponse | undefined> {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
@@ -167,7 +167,7 @@ class Webhooks {
     const uid = attributes.scope.world.random.uuid();
     try {
       const { clientConfig, timeoutSeconds = timeoutSecondsDefault } = hook;
-      const fault = bundleFault(clientConfig);
+      const fault = caBundleError(clientConfig);
       if (fault !== undefined) throw new Error(`could not get REST client: ${fault}`);
       const version =
         hook.admissionReviewVersions.find((known) => known === 'v1' || known === 'v1beta1') ?? 'v1';
@@ -193,7 +193,7 @@ class Webhooks {
 export function validatingWebhooks(dependencies: PluginDependencies): AdmissionPlugin {
   const hooks = new Webhooks(dependencies, validatingWebhookKind);
   const callAll = async (attributes: ReviewedAttributes) => {
-    const concerned: Concerned[] = [];
+    const concerned: MatchedWebhook[] = [];
     for await (const hook of hooks.concerned(attributes)) concerned.push(hook);
     if (concerned.length === 0) return;
     const outcomes = await Promise.allSettled(concerned.map((hook) => hooks.request(attributes, hook)));
@@ -209,7 +209,7 @@ export function validatingWebhooks(dependencies: PluginDependencies): AdmissionP
 }
 
 /** The object's JSON after each webhook with `reinvocationPolicy: IfNeeded` had seen it. */
-type Seen = Map<Webhook, string>;
+type Snapshots = Map<Webhook, string>;
 
 /**
  * Calls webhooks one after the other. If one of them changes the object, all plugins run once more. Webhooks
@@ -218,7 +218,7 @@ type Seen = Map<Webhook, string>;
  */
 export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlugin {
   const hooks = new Webhooks(dependencies, mutatingWebhookKind);
-  const seenOf = new WeakMap<KubeObject, Seen>();
+  const snapshotsByObject = new WeakMap<KubeObject, Snapshots>();
   const callEach = async (attributes: ReviewedAttributes) => {
     for await (const concerned of hooks.concerned(attributes)) {
       const response = await hooks.request(attributes, concerned);
@@ -234,9 +234,9 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
     seesRequests: true,
     admit: async (attributes) => {
       const { object, kind, bodyKind, again } = attributes;
-      const before = seenOf.get(object) ?? new Map<Webhook, string>();
-      const seen: Seen = new Map();
-      seenOf.set(object, seen);
+      const before = snapshotsByObject.get(object) ?? new Map<Webhook, string>();
+      const snapshots: Snapshots = new Map();
+      snapshotsByObject.set(object, snapshots);
       let changed = false;
       for await (const concerned of hooks.concerned(attributes)) {
         const { hook, as } = concerned;
@@ -248,7 +248,7 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
         changed ||= mutated;
         annotateMutation(attributes, concerned, { mutated, patch });
         if ('reinvocationPolicy' in hook && hook.reinvocationPolicy === 'IfNeeded')
-          seen.set(hook, jsonText(object));
+          snapshots.set(hook, jsonText(object));
       }
       return changed && again !== true ? 'again' : undefined;
     },
@@ -262,7 +262,7 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
 
 function annotateMutation(
   { scope }: ReviewedAttributes,
-  { hook, configuration, auditKey }: Concerned,
+  { hook, configuration, auditKey }: MatchedWebhook,
   { mutated, patch }: { readonly mutated: boolean; readonly patch: unknown },
 ): void {
   const names = { configuration, webhook: hook.name };

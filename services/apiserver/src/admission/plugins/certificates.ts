@@ -10,7 +10,11 @@ function signerOf(object: KubeObject): string {
 }
 
 /** Whether the user has the verb for this signer, or for all signers of its domain. */
-function actsFor({ authorizer }: PluginDependencies, { scope, object }: Attributes, verb: string): boolean {
+function isAuthorizedForSigner(
+  { authorizer }: PluginDependencies,
+  { scope, object }: Attributes,
+  verb: string,
+): boolean {
   const signer = signerOf(object);
   const [domain = ''] = signer.split('/');
   const authorize = (name: string) =>
@@ -25,7 +29,7 @@ function actsFor({ authorizer }: PluginDependencies, { scope, object }: Attribut
   return authorize(signer) || authorize(`${domain}/*`);
 }
 
-function refused({ kind, object }: Attributes, verb: string): Error {
+function forbiddenError({ kind, object }: Attributes, verb: string): Error {
   const why = `user not permitted to ${verb} requests with signerName "${signerOf(object)}"`;
   return statusErrors.forbidden(kind, object.metadata.name, why);
 }
@@ -38,7 +42,8 @@ export function certificateApproval(dependencies: PluginDependencies): Admission
     operations: ['UPDATE'],
     validate: (attributes) => {
       if (attributes.subresource !== 'approval') return;
-      if (!actsFor(dependencies, attributes, 'approve')) throw refused(attributes, 'approve');
+      if (!isAuthorizedForSigner(dependencies, attributes, 'approve'))
+        throw forbiddenError(attributes, 'approve');
     },
   };
 }
@@ -53,7 +58,8 @@ export function certificateSigning(dependencies: PluginDependencies): AdmissionP
       const { subresource, object, old } = attributes;
       if (subresource !== 'status') return;
       const same = deepEqual(object.status ?? {}, old?.status ?? {});
-      if (!same && !actsFor(dependencies, attributes, 'sign')) throw refused(attributes, 'sign');
+      if (!same && !isAuthorizedForSigner(dependencies, attributes, 'sign'))
+        throw forbiddenError(attributes, 'sign');
     },
   };
 }
@@ -69,7 +75,8 @@ export function clusterTrustBundleAttest(dependencies: PluginDependencies): Admi
     validate: (attributes) => {
       const { kind, object, old } = attributes;
       const isUnchanged = old !== undefined && deepEqual(contentOf(object), contentOf(old));
-      if (signerOf(object) === '' || isUnchanged || actsFor(dependencies, attributes, 'attest')) return;
+      if (signerOf(object) === '' || isUnchanged || isAuthorizedForSigner(dependencies, attributes, 'attest'))
+        return;
       const why = `user not permitted to attest for signerName "${signerOf(object)}"`;
       throw statusErrors.forbidden(kind, object.metadata.name, why);
     },

@@ -33,7 +33,8 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
       if (kind !== podKind || (operation !== 'CREATE' && subresource !== 'resize')) return;
-      for (const range of await rangesOf(attributes)) fillIn(object as Pod, range.spec?.limits ?? []);
+      for (const range of await rangesOf(attributes))
+        applyDefaultResources(object as Pod, range.spec?.limits ?? []);
     },
     validate: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
@@ -44,11 +45,11 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
       for (const range of await rangesOf(attributes)) {
         const limits = range.spec?.limits ?? [];
         const found = isPod
-          ? podFindings(object as Pod, limits)
-          : claimFindings(object as PersistentVolumeClaim, limits);
-        const wrong = [...new Set(found)];
-        if (wrong.length === 0) continue;
-        const why = wrong.length === 1 ? (wrong[0] ?? '') : `[${wrong.join(', ')}]`;
+          ? podViolations(object as Pod, limits)
+          : claimViolations(object as PersistentVolumeClaim, limits);
+        const messages = [...new Set(found)];
+        if (messages.length === 0) continue;
+        const why = messages.length === 1 ? (messages[0] ?? '') : `[${messages.join(', ')}]`;
         throw statusErrors.forbidden(kind, object.metadata.name, why);
       }
     },
@@ -56,7 +57,7 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
 }
 
 /** Adds missing requests and limits of containers. An annotation lists them. */
-function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
+function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const { spec, metadata } = pod;
   const ofContainers = limits.filter(({ type }) => type === 'Container');
   if (spec === undefined || ofContainers.length === 0) return;
@@ -98,14 +99,14 @@ interface Amounts {
   readonly limits: Resources;
 }
 
-function podFindings({ spec }: Pod, items: readonly LimitRangeItem[]): string[] {
+function podViolations({ spec }: Pod, items: readonly LimitRangeItem[]): string[] {
   if (spec === undefined) return [];
   const containers = [...spec.containers, ...(spec.initContainers ?? [])];
   return items.flatMap((item) => {
-    if (item.type === 'Pod') return findings(item, podAmounts(spec));
+    if (item.type === 'Pod') return violations(item, podAmounts(spec));
     if (item.type !== 'Container') return [];
     return containers.flatMap(({ resources }) =>
-      findings(item, { requests: resources?.requests ?? {}, limits: resources?.limits ?? {} }),
+      violations(item, { requests: resources?.requests ?? {}, limits: resources?.limits ?? {} }),
     );
   });
 }
@@ -119,7 +120,7 @@ function podAmounts(spec: PodSpec): Amounts {
   return { requests: total('requests'), limits: total('limits') };
 }
 
-function findings(item: LimitRangeItem, { requests, limits }: Amounts): string[] {
+function violations(item: LimitRangeItem, { requests, limits }: Amounts): string[] {
   const { type, min = {}, max = {}, maxLimitRequestRatio = {} } = item;
   return [
     ...sorted(min).flatMap(([name, least]) => {
@@ -155,12 +156,12 @@ function findings(item: LimitRangeItem, { requests, limits }: Amounts): string[]
 const millis = (quantity: string | undefined) => Math.round(quantityValue(quantity) * 1_000);
 
 /** Checks claims, which have requests but no limits. */
-function claimFindings({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
+function claimViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
   const requests = spec?.resources?.requests ?? {};
   return items
     .filter(({ type }) => type === 'PersistentVolumeClaim')
     .flatMap(({ type, min, max = {} }) => [
-      ...findings({ type, min: min ?? {} }, { requests, limits: {} }),
+      ...violations({ type, min: min ?? {} }, { requests, limits: {} }),
       ...sorted(max).flatMap(([name, most]) => {
         const rule = `maximum ${name} usage per ${type} is ${most}`;
         const request = requests[name];

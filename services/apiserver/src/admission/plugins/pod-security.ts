@@ -18,15 +18,15 @@ import {
   described,
   evaluate,
   labelErrors,
+  labelPrefix,
   mayRefuseMore,
   type Policy,
   policyOf,
-  prefix,
 } from '../pod-security/evaluate.js';
 
 /** Maximum of existing pods that are checked when the level of a namespace becomes stricter. */
 const existingPodsMax = 3_000;
-const templates: Readonly<Record<string, readonly string[]>> = {
+const templatePaths: Readonly<Record<string, readonly string[]>> = {
   'apps/Deployment': ['spec', 'template'],
   'apps/ReplicaSet': ['spec', 'template'],
   'apps/DaemonSet': ['spec', 'template'],
@@ -51,10 +51,10 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
       const { operation, kind, object, subresource, scope } = attributes;
       if (operation === 'DELETE') return;
       if (kind === namespaceKind) return validateNamespaceLabels(attributes, lookup);
-      const path = templates[`${kind.group}/${kind.kind}`];
+      const path = templatePaths[`${kind.group}/${kind.kind}`];
       if (kind !== podKind && path === undefined) return;
       if (kind === podKind ? !isSignificant(attributes) : subresource !== '') return;
-      const template = at(object, kind === podKind ? [] : (path ?? []));
+      const template = fieldAt(object, kind === podKind ? [] : (path ?? []));
       if (!isTemplate(template)) return;
       const pod = { metadata: template.metadata ?? {}, spec: template.spec };
       const labels = await labelsOf(object.metadata.namespace ?? '');
@@ -62,11 +62,11 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
         const policy = policyOf(labels, 'audit');
         const found = await violations(lookup, policy, pod);
         if (found.length > 0)
-          scope.annotate(`${prefix}audit-violations`, described('would violate', policy, found));
+          scope.annotate(`${labelPrefix}audit-violations`, described('would violate', policy, found));
       }
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
-        scope.annotate?.(`${prefix}enforce-policy`, `${policy.level}:${policy.version}`);
+        scope.annotate?.(`${labelPrefix}enforce-policy`, `${policy.level}:${policy.version}`);
         const found = await violations(lookup, policy, pod);
         if (found.length > 0)
           throw statusErrors.forbidden(kind, object.metadata.name, described('violates', policy, found));
@@ -107,7 +107,7 @@ function isTemplate(value: unknown): value is Template {
   return isObject(value) && isObject(value.spec) && Array.isArray(value.spec.containers);
 }
 
-function at(object: KubeObject, path: readonly string[]): unknown {
+function fieldAt(object: KubeObject, path: readonly string[]): unknown {
   return path.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), object);
 }
 
@@ -142,19 +142,19 @@ async function validateNamespaceLabels(
     scope.warn(
       `new PodSecurity enforce level only checked against the first ${pods.length} of ${all.length} existing pods`,
     );
-  const wrong = new Map<string, string[]>();
+  const podsByViolation = new Map<string, string[]>();
   for (const pod of pods) {
     if (pod.spec === undefined) continue;
     const found = await violations(lookup, policy, { metadata: pod.metadata, spec: pod.spec });
     if (found.length === 0) continue;
     const reasons = found.map(({ reason }) => reason).join(', ');
-    wrong.set(reasons, [...(wrong.get(reasons) ?? []), pod.metadata.name]);
+    podsByViolation.set(reasons, [...(podsByViolation.get(reasons) ?? []), pod.metadata.name]);
   }
-  if (wrong.size === 0) return;
+  if (podsByViolation.size === 0) return;
   scope.warn(
     `existing pods in namespace "${name}" violate the new PodSecurity enforce level "${policy.level}:${policy.version}"`,
   );
-  for (const [reasons, [first = '', ...others]] of wrong) {
+  for (const [reasons, [first = '', ...others]] of podsByViolation) {
     const more = others.length === 1 ? ' (and 1 other pod)' : ` (and ${others.length} other pods)`;
     scope.warn(`${first}${others.length === 0 ? '' : more}: ${reasons}`);
   }

@@ -1,12 +1,12 @@
 import {
   addResources,
-  changingScopes,
   compareQuantities,
   countedBy,
   deepEqual,
   type KindInfo,
   matchesQuotaScopes,
-  missingOfQuota,
+  missingResourcesMessage,
+  mutableScopeFields,
   type Pod,
   podKind,
   quotaUsage,
@@ -43,12 +43,12 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
     if (!kind.namespaced) return [];
     const resized = kind === podKind && subresource === 'resize';
     const movesScope = () =>
-      old !== undefined && !deepEqual(changingScopes(kind, old), changingScopes(kind, object));
+      old !== undefined && !deepEqual(mutableScopeFields(kind, old), mutableScopeFields(kind, object));
     const charged = resized || (subresource === '' && (chargedOnUpdate(kind) || movesScope()));
     if (operation === 'DELETE' || (operation === 'UPDATE' && !charged)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
     const quotas = await lookup.all<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
-    return quotas.filter((quota) => namesOf(quota, kind).length > 0);
+    return quotas.filter((quota) => trackedResources(quota, kind).length > 0);
   };
   return {
     name: 'ResourceQuota',
@@ -88,7 +88,7 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
  * The resources of a quota that apply to a kind. They are in the spec, and in the status
  * once the controller has seen them.
  */
-function namesOf({ spec, status }: ResourceQuota, kind: KindInfo): string[] {
+function trackedResources({ spec, status }: ResourceQuota, kind: KindInfo): string[] {
   const names = Object.keys({ ...spec?.hard, ...status?.hard });
   return names.filter((name) => countedBy(name, kind));
 }
@@ -100,18 +100,18 @@ function namesOf({ spec, status }: ResourceQuota, kind: KindInfo): string[] {
 function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resources | undefined {
   if (!matchesQuotaScopes(quota, kind, object)) return undefined;
   const { name } = object.metadata;
-  const names = namesOf(quota, kind);
+  const names = trackedResources(quota, kind);
   const refuse = (why: string) => statusErrors.forbidden(kind, name, why);
   if (kind === podKind) {
-    const missing = missingOfQuota(names, object as Pod);
+    const missing = missingResourcesMessage(names, object as Pod);
     if (missing !== undefined) throw refuse(`failed quota: ${quota.metadata.name}: ${missing}`);
   }
   const { hard = {}, used = {} } = quota.status ?? {};
-  const charged = only(quotaUsage(kind, object), names);
+  const charged = pick(quotaUsage(kind, object), names);
   const delta =
     old === undefined || !matchesQuotaScopes(quota, kind, old)
       ? charged
-      : subtractResources(charged, only(quotaUsage(kind, old), names));
+      : subtractResources(charged, pick(quotaUsage(kind, old), names));
   // Only increases are charged. The quota controller subtracts the amounts that an update releases.
   const increase = positive(delta);
   if (Object.keys(increase).length === 0) return undefined;
@@ -121,11 +121,13 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
   if (unknown.length > 0)
     throw refuse(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
   const next = addResources(used, increase);
-  const over = Object.keys(increase).filter(
+  const exceeded = Object.keys(increase).filter(
     (resource) => compareQuantities(next[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
-  if (over.length > 0) {
-    const [requested, before, limited] = [increase, used, hard].map((list) => shown(only(list, over)));
+  if (exceeded.length > 0) {
+    const [requested, before, limited] = [increase, used, hard].map((list) =>
+      formatResources(pick(list, exceeded)),
+    );
     throw refuse(
       `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${before}, limited: ${limited}`,
     );
@@ -133,7 +135,7 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
   return deepEqual(next, used) ? undefined : next;
 }
 
-function only(list: Resources, names: readonly string[]): Resources {
+function pick(list: Resources, names: readonly string[]): Resources {
   return Object.fromEntries(Object.entries(list).filter(([name]) => names.includes(name)));
 }
 
@@ -141,7 +143,7 @@ function positive(list: Resources): Resources {
   return Object.fromEntries(Object.entries(list).filter(([, value]) => compareQuantities(value, '0') > 0));
 }
 
-function shown(list: Resources): string {
+function formatResources(list: Resources): string {
   return Object.entries(list)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, value]) => `${name}=${value}`)

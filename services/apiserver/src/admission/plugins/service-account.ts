@@ -2,10 +2,10 @@ import {
   apiError,
   type Container,
   nameDetails,
-  namedBy,
   type Pod,
   type PodSpec,
   podKind,
+  referencedObjects,
   type ServiceAccount,
   serviceAccountKind,
   statusErrors,
@@ -80,7 +80,7 @@ const refusal = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKi
 
 function checkMirror(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
   if (serviceAccountName) throw refusal(pod, 'a mirror pod may not reference service accounts');
-  if (namedBy(pod).some((reference) => reference.startsWith('secrets/')))
+  if (referencedObjects(pod).some((reference) => reference.startsWith('secrets/')))
     throw refusal(pod, 'a mirror pod may not reference secrets');
   if (volumes.some(({ projected }) => projected?.sources?.some((source) => source.serviceAccountToken)))
     throw refusal(pod, 'a mirror pod may not use ServiceAccountToken volume projections');

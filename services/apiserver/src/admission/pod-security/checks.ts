@@ -39,7 +39,7 @@ function plural(singular: string, many: string, count: number): string {
   return count === 1 ? singular : many;
 }
 
-function named(names: readonly string[]): string {
+function describeContainers(names: readonly string[]): string {
   return `${plural('container', 'containers', names.length)} ${quoted(names)}`;
 }
 
@@ -47,7 +47,7 @@ function unique(values: readonly string[]): string[] {
   return [...new Set(values)].sort();
 }
 
-function violating(
+function violatingContainers(
   spec: PodSpec,
   violates: (context: Context, container: AnyContainer) => boolean,
 ): string[] {
@@ -57,8 +57,8 @@ function violating(
 }
 
 /** Returns a text such as `pod and containers "a", "b"`. */
-function setters(pod: boolean, names: readonly string[]): string | undefined {
-  const all = [...(pod ? ['pod'] : []), ...(names.length > 0 ? [named(names)] : [])];
+function describeViolators(pod: boolean, names: readonly string[]): string | undefined {
+  const all = [...(pod ? ['pod'] : []), ...(names.length > 0 ? [describeContainers(names)] : [])];
   return all.length === 0 ? undefined : all.join(' and ');
 }
 
@@ -94,15 +94,16 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
   const isWrong = (type: string | undefined) =>
     type !== undefined && !['RuntimeDefault', 'Localhost'].includes(type);
   const podType = spec.securityContext?.appArmorProfile?.type;
-  const names = violating(spec, (context) => isWrong(context.appArmorProfile?.type));
+  const names = violatingContainers(spec, (context) => isWrong(context.appArmorProfile?.type));
   const types = unique(
     [
       podType,
       ...containersOf(spec).map((container) => container.securityContext?.appArmorProfile?.type),
     ].flatMap((type) => (type !== undefined && isWrong(type) ? [type] : [])),
   );
-  const who = setters(isWrong(podType), names);
-  if (who !== undefined) wrong.unshift(`${who} must not set AppArmor profile type to ${quoted(types)}`);
+  const violators = describeViolators(isWrong(podType), names);
+  if (violators !== undefined)
+    wrong.unshift(`${violators} must not set AppArmor profile type to ${quoted(types)}`);
   if (wrong.length === 0) return undefined;
   const reason = plural('forbidden AppArmor profile', 'forbidden AppArmor profiles', wrong.length);
   return { reason, detail: wrong.join(', ') };
@@ -111,10 +112,10 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
 const capabilitiesBaseline: Check = ({ spec }) => {
   const extra = (context: Context) =>
     (context.capabilities?.add ?? []).filter((capability) => !baselineCapabilities.has(capability));
-  const names = violating(spec, (context) => extra(context).length > 0);
+  const names = violatingContainers(spec, (context) => extra(context).length > 0);
   if (names.length === 0) return undefined;
   const added = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
-  const detail = `${named(names)} must not include ${quoted(added)} in securityContext.capabilities.add`;
+  const detail = `${describeContainers(names)} must not include ${quoted(added)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
 
@@ -123,14 +124,19 @@ const capabilitiesRestricted: Check = (pod) => {
   const { spec } = pod;
   const extra = (context: Context) =>
     (context.capabilities?.add ?? []).filter((capability) => capability !== 'NET_BIND_SERVICE');
-  const keeping = violating(spec, (context) => context.capabilities?.drop?.includes('ALL') !== true);
-  const adding = violating(spec, (context) => extra(context).length > 0);
+  const keeping = violatingContainers(
+    spec,
+    (context) => context.capabilities?.drop?.includes('ALL') !== true,
+  );
+  const adding = violatingContainers(spec, (context) => extra(context).length > 0);
   const details: string[] = [];
   if (keeping.length > 0)
-    details.push(`${named(keeping)} must set securityContext.capabilities.drop=["ALL"]`);
+    details.push(`${describeContainers(keeping)} must set securityContext.capabilities.drop=["ALL"]`);
   if (adding.length > 0) {
     const added = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
-    details.push(`${named(adding)} must not include ${quoted(added)} in securityContext.capabilities.add`);
+    details.push(
+      `${describeContainers(adding)} must not include ${quoted(added)} in securityContext.capabilities.add`,
+    );
   }
   return details.length === 0
     ? undefined
@@ -157,11 +163,11 @@ const hostPathVolumes: Check = ({ spec }) => {
 const hostPorts: Check = ({ spec }) => {
   const portsOf = (container: AnyContainer) =>
     (container.ports ?? []).flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : [hostPort]));
-  const names = violating(spec, (_context, container) => portsOf(container).length > 0);
+  const names = violatingContainers(spec, (_context, container) => portsOf(container).length > 0);
   if (names.length === 0) return undefined;
   const ports = unique(containersOf(spec).flatMap(portsOf).map(String));
   const use = `${plural('uses', 'use', names.length)} ${plural('hostPort', 'hostPorts', ports.length)}`;
-  return { reason: 'hostPort', detail: `${named(names)} ${use} ${ports.join(', ')}` };
+  return { reason: 'hostPort', detail: `${describeContainers(names)} ${use} ${ports.join(', ')}` };
 };
 
 const hostProbes: Check = ({ spec, minor }) => {
@@ -169,22 +175,28 @@ const hostProbes: Check = ({ spec, minor }) => {
     [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop].flatMap(
       (handler) => handler?.httpGet?.host || handler?.tcpSocket?.host || [],
     );
-  const names = violating(spec, (_context, container) => hostsOf(container).length > 0);
+  const names = violatingContainers(spec, (_context, container) => hostsOf(container).length > 0);
   if (minor < 34 || names.length === 0) return undefined;
   const hosts = unique(containersOf(spec).flatMap(hostsOf));
   const use = `${plural('uses', 'use', names.length)} probe or lifecycle ${plural('host', 'hosts', hosts.length)}`;
-  return { reason: 'probe or lifecycle host', detail: `${named(names)} ${use} ${quoted(hosts)}` };
+  return {
+    reason: 'probe or lifecycle host',
+    detail: `${describeContainers(names)} ${use} ${quoted(hosts)}`,
+  };
 };
 
 const privileged: Check = ({ spec }) => {
-  const names = violating(spec, (context) => context.privileged === true);
+  const names = violatingContainers(spec, (context) => context.privileged === true);
   if (names.length === 0) return undefined;
-  return { reason: 'privileged', detail: `${named(names)} must not set securityContext.privileged=true` };
+  return {
+    reason: 'privileged',
+    detail: `${describeContainers(names)} must not set securityContext.privileged=true`,
+  };
 };
 
 const defaultProcMount: Check = ({ spec }) => {
   const violates = ({ procMount: mount = 'Default' }: Context) => mount !== 'Default';
-  const names = violating(spec, violates);
+  const names = violatingContainers(spec, violates);
   if (names.length === 0) return undefined;
   const mounts = unique(
     containersOf(spec).flatMap(({ securityContext }) =>
@@ -195,7 +207,7 @@ const defaultProcMount: Check = ({ spec }) => {
   );
   return {
     reason: 'procMount',
-    detail: `${named(names)} must not set securityContext.procMount to ${quoted(mounts)}`,
+    detail: `${describeContainers(names)} must not set securityContext.procMount to ${quoted(mounts)}`,
   };
 };
 
@@ -212,8 +224,8 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
     return !allowed.includes(type) || user !== '' || role !== '';
   };
   const pod = spec.securityContext ?? {};
-  const who = setters(violates(pod), violating(spec, violates));
-  if (who === undefined) return undefined;
+  const violators = describeViolators(violates(pod), violatingContainers(spec, violates));
+  if (violators === undefined) return undefined;
   const options = [pod, ...containersOf(spec).map((container) => container.securityContext ?? {})].map(
     (context) => context.seLinuxOptions ?? {},
   );
@@ -223,7 +235,7 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
     ...(options.some(({ user = '' }) => user !== '') ? ['user may not be set'] : []),
     ...(options.some(({ role = '' }) => role !== '') ? ['role may not be set'] : []),
   ];
-  const detail = `${who} set forbidden securityContext.seLinuxOptions: ${facts.join('; ')}`;
+  const detail = `${violators} set forbidden securityContext.seLinuxOptions: ${facts.join('; ')}`;
   return { reason: 'seLinuxOptions', detail };
 };
 
@@ -232,15 +244,15 @@ function badSeccomp({ spec }: CheckedPod): Violation | undefined {
   const violates = (type: string | undefined) =>
     type !== undefined && !['RuntimeDefault', 'Localhost'].includes(type);
   const podType = spec.securityContext?.seccompProfile?.type;
-  const names = violating(spec, (context) => violates(context.seccompProfile?.type));
-  const who = setters(violates(podType), names);
-  if (who === undefined) return undefined;
+  const names = violatingContainers(spec, (context) => violates(context.seccompProfile?.type));
+  const violators = describeViolators(violates(podType), names);
+  if (violators === undefined) return undefined;
   const types = [
     podType,
     ...containersOf(spec).map((container) => container.securityContext?.seccompProfile?.type),
   ];
   const values = unique(types.flatMap((type) => (type !== undefined && violates(type) ? [type] : [])));
-  const detail = `${who} must not set securityContext.seccompProfile.type to ${quoted(values)}`;
+  const detail = `${violators} must not set securityContext.seccompProfile.type to ${quoted(values)}`;
   return { reason: 'seccompProfile', detail };
 }
 
@@ -251,9 +263,9 @@ const seccompRestricted: Check = (pod) => {
   const bad = badSeccomp(pod);
   if (bad !== undefined) return bad;
   if (pod.spec.securityContext?.seccompProfile !== undefined) return undefined;
-  const names = violating(pod.spec, (context) => context.seccompProfile === undefined);
+  const names = violatingContainers(pod.spec, (context) => context.seccompProfile === undefined);
   if (names.length === 0) return undefined;
-  const detail = `pod or ${named(names)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`;
+  const detail = `pod or ${describeContainers(names)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`;
   return { reason: 'seccompProfile', detail };
 };
 
@@ -282,20 +294,20 @@ const sysctls: Check = ({ spec, minor }) => {
 };
 
 const windowsHostProcess: Check = ({ spec }) => {
-  const names = violating(spec, (context) => context.windowsOptions?.hostProcess === true);
-  const who = setters(spec.securityContext?.windowsOptions?.hostProcess === true, names);
-  if (who === undefined) return undefined;
+  const names = violatingContainers(spec, (context) => context.windowsOptions?.hostProcess === true);
+  const violators = describeViolators(spec.securityContext?.windowsOptions?.hostProcess === true, names);
+  if (violators === undefined) return undefined;
   return {
     reason: 'hostProcess',
-    detail: `${who} must not set securityContext.windowsOptions.hostProcess=true`,
+    detail: `${violators} must not set securityContext.windowsOptions.hostProcess=true`,
   };
 };
 
 const allowPrivilegeEscalation: Check = (pod) => {
   if (isForWindows(pod)) return undefined;
-  const names = violating(pod.spec, (context) => context.allowPrivilegeEscalation !== false);
+  const names = violatingContainers(pod.spec, (context) => context.allowPrivilegeEscalation !== false);
   if (names.length === 0) return undefined;
-  const detail = `${named(names)} must set securityContext.allowPrivilegeEscalation=false`;
+  const detail = `${describeContainers(names)} must set securityContext.allowPrivilegeEscalation=false`;
   return { reason: 'allowPrivilegeEscalation != false', detail };
 };
 
@@ -330,20 +342,23 @@ const runAsNonRoot: Check = ({ spec, minor }) => {
   if (minor >= 35 && spec.hostUsers === false) return undefined;
   const reason = 'runAsNonRoot != true';
   const pod = spec.securityContext?.runAsNonRoot;
-  const bad = violating(spec, (context) => context.runAsNonRoot === false);
-  const who = setters(pod === false, bad);
-  if (who !== undefined) return { reason, detail: `${who} must not set securityContext.runAsNonRoot=false` };
+  const bad = violatingContainers(spec, (context) => context.runAsNonRoot === false);
+  const violators = describeViolators(pod === false, bad);
+  if (violators !== undefined)
+    return { reason, detail: `${violators} must not set securityContext.runAsNonRoot=false` };
   if (pod === true) return undefined;
-  const names = violating(spec, (context) => context.runAsNonRoot === undefined);
+  const names = violatingContainers(spec, (context) => context.runAsNonRoot === undefined);
   if (names.length === 0) return undefined;
-  return { reason, detail: `pod or ${named(names)} must set securityContext.runAsNonRoot=true` };
+  return { reason, detail: `pod or ${describeContainers(names)} must set securityContext.runAsNonRoot=true` };
 };
 
 const runAsUser: Check = ({ spec, minor }) => {
   if (minor < 23 || (minor >= 35 && spec.hostUsers === false)) return undefined;
-  const names = violating(spec, (context) => context.runAsUser === 0);
-  const who = setters(spec.securityContext?.runAsUser === 0, names);
-  return who === undefined ? undefined : { reason: 'runAsUser=0', detail: `${who} must not set runAsUser=0` };
+  const names = violatingContainers(spec, (context) => context.runAsUser === 0);
+  const violators = describeViolators(spec.securityContext?.runAsUser === 0, names);
+  return violators === undefined
+    ? undefined
+    : { reason: 'runAsUser=0', detail: `${violators} must not set runAsUser=0` };
 };
 
 /** In the order in which messages list them. */

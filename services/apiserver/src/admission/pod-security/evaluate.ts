@@ -12,7 +12,7 @@ export interface Policy {
   readonly version: string;
 }
 
-export const prefix = 'pod-security.kubernetes.io/';
+export const labelPrefix = 'pod-security.kubernetes.io/';
 export type Mode = 'enforce' | 'audit' | 'warn';
 
 const levels: Readonly<Record<string, readonly Check[]>> = {
@@ -28,10 +28,12 @@ type Labels = Readonly<Record<string, string>> | undefined;
  * error does not disable the checks. Without a level of its own, `warn` follows a valid `enforce`.
  */
 export function policyOf(labels: Labels, mode: Mode): Policy {
-  const isEnforced = Object.hasOwn(levels, labels?.[`${prefix}enforce`] ?? '');
-  const source = mode === 'warn' && isEnforced && labels?.[`${prefix}warn`] === undefined ? 'enforce' : mode;
-  const level = labels?.[`${prefix}${source}`];
-  const version = labels?.[`${prefix}${mode}-version`] ?? labels?.[`${prefix}${source}-version`] ?? 'latest';
+  const isEnforced = Object.hasOwn(levels, labels?.[`${labelPrefix}enforce`] ?? '');
+  const source =
+    mode === 'warn' && isEnforced && labels?.[`${labelPrefix}warn`] === undefined ? 'enforce' : mode;
+  const level = labels?.[`${labelPrefix}${source}`];
+  const version =
+    labels?.[`${labelPrefix}${mode}-version`] ?? labels?.[`${labelPrefix}${source}-version`] ?? 'latest';
   const known =
     level === undefined ? 'privileged' : getField(levels, level) === undefined ? 'restricted' : level;
   return { level: known, version: minorOf(version) === undefined ? 'latest' : version };
@@ -45,14 +47,14 @@ function minorOf(version: string): number | undefined {
 
 export function labelErrors(labels: Labels): FieldError[] {
   return (['enforce', 'audit', 'warn'] as const).flatMap((mode) => {
-    const level = labels?.[`${prefix}${mode}`];
-    const version = labels?.[`${prefix}${mode}-version`];
+    const level = labels?.[`${labelPrefix}${mode}`];
+    const version = labels?.[`${labelPrefix}${mode}-version`];
     return [
       ...(level === undefined || getField(levels, level) !== undefined
         ? []
         : [
             fieldErrors.invalid(
-              `metadata.labels[${prefix}${mode}]`,
+              `metadata.labels[${labelPrefix}${mode}]`,
               level,
               'must be one of privileged, baseline, restricted',
             ),
@@ -61,7 +63,7 @@ export function labelErrors(labels: Labels): FieldError[] {
         ? []
         : [
             fieldErrors.invalid(
-              `metadata.labels[${prefix}${mode}-version]`,
+              `metadata.labels[${labelPrefix}${mode}-version]`,
               version,
               'must be "latest" or "v1.x"',
             ),

@@ -6,13 +6,13 @@ import { type RoleTable, writesEvents } from './rules.js';
  * clients and operators use by name. controller-roles.ts contains those of controllers.
  */
 
-const info = '/healthz /livez /readyz /version /version/';
+const publicInfoPaths = '/healthz /livez /readyz /version /version/';
 
 /**
  * Access to the Lease of one leader election. It is restricted by name, because updating a
  * Lease can end the leader's term.
  */
-export const leads = (name: string) => [
+export const leaderElectionRules = (name: string) => [
   'create | coordination.k8s.io | leases',
   `get update | coordination.k8s.io | leases | ${name}`,
 ];
@@ -130,12 +130,12 @@ export const clusterRoles: RoleTable = {
   'system:certificates.k8s.io:legacy-unknown-approver': [
     'approve | certificates.k8s.io | signers | kubernetes.io/legacy-unknown',
   ],
-  'system:discovery': [`get | /api /api/* /apis /apis/* /openapi /openapi/* ${info}`],
+  'system:discovery': [`get | /api /api/* /apis /apis/* /openapi /openapi/* ${publicInfoPaths}`],
   'system:heapster': ['read | - | events namespaces nodes pods', 'read | extensions | deployments'],
   'system:kube-aggregator': ['read | - | endpoints services'],
   'system:kube-controller-manager': [
     writesEvents,
-    ...leads('kube-controller-manager'),
+    ...leaderElectionRules('kube-controller-manager'),
     'create | - | secrets serviceaccounts',
     'delete | - | secrets',
     'get | - | configmaps namespaces secrets serviceaccounts',
@@ -196,7 +196,7 @@ export const clusterRoles: RoleTable = {
     'watch | - | events',
     writesEvents,
   ],
-  'system:public-info-viewer': [`get | ${info}`],
+  'system:public-info-viewer': [`get | ${publicInfoPaths}`],
   'system:service-account-issuer-discovery': [
     'get | /.well-known/openid-configuration /.well-known/openid-configuration/',
     'get | /openid/v1/jwks /openid/v1/jwks/',

@@ -11,12 +11,14 @@ const shorthands: Readonly<Record<string, readonly string[]>> = {
  * stand for several verbs. A line `verbs | /path /path/*` is a rule for paths. Values are sorted,
  * like in Kubernetes' own roles.
  */
-export function ruleOf(line: string): PolicyRule {
-  const [verbs = [], second = [], resources, names] = line.split('|').map((part) => part.trim().split(/\s+/));
-  const spelled = [...new Set(verbs.flatMap((verb) => shorthands[verb] ?? [verb]))].sort();
-  if (resources === undefined) return { nonResourceURLs: [...second].sort(), verbs: spelled };
-  const apiGroups = second.map((group) => (group === '-' ? '' : group)).sort();
-  const rule = { apiGroups, resources: [...resources].sort(), verbs: spelled };
+export function parseRule(line: string): PolicyRule {
+  const [verbs = [], groupsOrPaths = [], resources, names] = line
+    .split('|')
+    .map((part) => part.trim().split(/\s+/));
+  const expandedVerbs = [...new Set(verbs.flatMap((verb) => shorthands[verb] ?? [verb]))].sort();
+  if (resources === undefined) return { nonResourceURLs: [...groupsOrPaths].sort(), verbs: expandedVerbs };
+  const apiGroups = groupsOrPaths.map((group) => (group === '-' ? '' : group)).sort();
+  const rule = { apiGroups, resources: [...resources].sort(), verbs: expandedVerbs };
   return names === undefined ? rule : { ...rule, resourceNames: [...names].sort() };
 }
 

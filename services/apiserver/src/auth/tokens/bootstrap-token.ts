@@ -2,11 +2,11 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Secret, secretKind } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { LookUp } from './service-account.js';
-import { refused, type TokenKind } from './verdict.js';
+import { refused, type TokenVerifier } from './verdict.js';
 
-const form = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
+const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 const defaultGroup = 'system:bootstrappers';
-const groupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
+const groupPattern = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
 
 /**
  * Bootstrap tokens (`ID.SECRET`), with which new nodes join a cluster. They are stored in the Secret
@@ -16,9 +16,9 @@ const groupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
 export function bootstrapTokens(dependencies: {
   readonly world: Pick<World, 'clock'>;
   readonly lookUp: LookUp;
-}): TokenKind {
+}): TokenVerifier {
   return async (token, audiences) => {
-    const [, id = '', secret = ''] = form.exec(token) ?? [];
+    const [, id = '', secret = ''] = tokenPattern.exec(token) ?? [];
     if (id === '') return undefined;
     const found = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${id}`)) as
       | Secret
@@ -29,7 +29,7 @@ export function bootstrapTokens(dependencies: {
       found.metadata.deletionTimestamp !== undefined ||
       found.type !== 'bootstrap.kubernetes.io/token' ||
       data('token-id') !== id ||
-      !sameText(data('token-secret'), secret)
+      !constantTimeEqual(data('token-secret'), secret)
     )
       return refused('there is no such bootstrap token');
     const expires = data('expiration');
@@ -38,18 +38,18 @@ export function bootstrapTokens(dependencies: {
       return refused('the bootstrap token has expired');
     if (data('usage-bootstrap-authentication') !== 'true')
       return refused('the bootstrap token is not for authentication');
-    const more = data('auth-extra-groups')
+    const extraGroups = data('auth-extra-groups')
       .split(',')
       .filter((group) => group !== '');
-    if (more.some((group) => !groupForm.test(group)))
+    if (extraGroups.some((group) => !groupPattern.test(group)))
       return refused('the bootstrap token names groups that are not of bootstrappers');
-    const groups = [...new Set([defaultGroup, ...more, 'system:authenticated'])];
+    const groups = [...new Set([defaultGroup, ...extraGroups, 'system:authenticated'])];
     return { holds: true, user: { name: `system:bootstrap:${id}`, groups }, audiences };
   };
 }
 
 /** Compares in a time that does not depend on the position of the first difference. */
-export function sameText(a: string, b: string): boolean {
+export function constantTimeEqual(a: string, b: string): boolean {
   const digest = (text: string) => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(a), digest(b));
 }

@@ -21,7 +21,7 @@ import {
 } from '@kubelab/pki/tokens';
 import type { World } from '@kubelab/world';
 import type { UserInfo } from '../../request/scope.js';
-import { audiencesText, refused, type TokenKind, type Verdict } from './verdict.js';
+import { audiencesText, refused, type TokenResult, type TokenVerifier } from './verdict.js';
 
 /** Returns the current object, or undefined if it does not exist. */
 export type LookUp = (
@@ -54,7 +54,7 @@ const extraKeyDomain = 'authentication.kubernetes.io';
  * for one of the audiences, and is bound to objects that still exist with the same uid (KEP-1205, KEP-2799).
  * Deleting such an object revokes the token as soon as this server's cache contains the deletion.
  */
-export function serviceAccountTokens(dependencies: ServiceAccountTokenDependencies): TokenKind {
+export function serviceAccountTokens(dependencies: ServiceAccountTokenDependencies): TokenVerifier {
   const verified = new Map<string, JwtClaims>();
   const verifiedClaims = (token: string): JwtClaims | undefined => {
     const digest = createHash('sha256').update(token).digest('base64url');
@@ -73,32 +73,32 @@ export function serviceAccountTokens(dependencies: ServiceAccountTokenDependenci
     const claims = verifiedClaims(token);
     if (claims === undefined) return refused('the signature is of none of the accepted keys');
     return issuer === legacyIssuer
-      ? judgeLegacy(dependencies, claims, token, audiences)
-      : judge(dependencies, claims, audiences);
+      ? validateLegacyToken(dependencies, claims, token, audiences)
+      : validateBoundToken(dependencies, claims, audiences);
   };
 }
 
-async function judge(
+async function validateBoundToken(
   dependencies: ServiceAccountTokenDependencies,
   claims: JwtClaims,
   wanted: readonly string[],
-): Promise<Verdict> {
-  const read = readTokenClaims(claims);
-  if (read === undefined) return refused('the claims are not those of a service account');
-  const audiences = read.audiences.filter((audience) => wanted.includes(audience));
+): Promise<TokenResult> {
+  const parsed = readTokenClaims(claims);
+  if (parsed === undefined) return refused('the claims are not those of a service account');
+  const audiences = parsed.audiences.filter((audience) => wanted.includes(audience));
   if (audiences.length === 0)
     return refused(
-      `token audiences ${audiencesText(read.audiences)} is invalid for the target audiences ${audiencesText(wanted)}`,
+      `token audiences ${audiencesText(parsed.audiences)} is invalid for the target audiences ${audiencesText(wanted)}`,
     );
   const nowSeconds = dependencies.world.clock.nowMs() / 1000;
-  if (nowSeconds >= read.expires) return refused('service account token has expired');
-  if (nowSeconds < read.issuedAt) return refused('service account token is not valid yet');
-  const fault = await faultOf(dependencies, read);
-  if (fault !== undefined) return refused(fault);
-  return { holds: true, user: boundUser(read), audiences };
+  if (nowSeconds >= parsed.expires) return refused('service account token has expired');
+  if (nowSeconds < parsed.issuedAt) return refused('service account token is not valid yet');
+  const error = await boundObjectError(dependencies, parsed);
+  if (error !== undefined) return refused(error);
+  return { holds: true, user: boundUser(parsed), audiences };
 }
 
-async function faultOf(
+async function boundObjectError(
   dependencies: ServiceAccountTokenDependencies,
   { namespace, serviceAccount, pod, secret, node }: TokenClaims,
 ): Promise<string | undefined> {
@@ -110,9 +110,9 @@ async function faultOf(
     // pod exists.
     { what: 'node', kind: nodeKind, namespace: '', bound: pod === undefined ? node : undefined },
   ] as const;
-  for (const { what, kind, namespace: inside, bound } of checks) {
+  for (const { what, kind, namespace: objectNamespace, bound } of checks) {
     if (bound === undefined) continue;
-    const found = await dependencies.lookUp(kind, inside, bound.name);
+    const found = await dependencies.lookUp(kind, objectNamespace, bound.name);
     if (!stillExists(dependencies, found, bound.uid))
       return `the ${what} ${JSON.stringify(bound.name)} that it is bound to is gone`;
   }
@@ -133,15 +133,15 @@ function stillExists(
  * A token that is stored in a Secret. It does not expire, but becomes invalid when the Secret
  * is deleted or its token changes.
  */
-async function judgeLegacy(
+async function validateLegacyToken(
   dependencies: ServiceAccountTokenDependencies,
   claims: JwtClaims,
   token: string,
   audiences: readonly string[],
-): Promise<Verdict> {
-  const read = readLegacyClaims(claims);
-  if (read === undefined) return refused('the claims are not those of a service account');
-  const { namespace, secretName, serviceAccount } = read;
+): Promise<TokenResult> {
+  const parsed = readLegacyClaims(claims);
+  if (parsed === undefined) return refused('the claims are not those of a service account');
+  const { namespace, secretName, serviceAccount } = parsed;
   const secret = (await dependencies.lookUp(secretKind, namespace, secretName)) as Secret | undefined;
   if (secret === undefined || secret.metadata.deletionTimestamp !== undefined)
     return refused(`Token has been invalidated`);

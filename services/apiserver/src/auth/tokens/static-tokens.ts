@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { UserFileError } from '@kubelab/world';
 import type { UserInfo } from '../../request/scope.js';
-import type { TokenKind } from './verdict.js';
+import type { TokenVerifier } from './verdict.js';
 
 /** Users by the SHA-256 of their token. The tokens themselves are not kept in memory. */
 export type StaticTokens = ReadonlyMap<string, UserInfo>;
@@ -34,7 +34,7 @@ export function readStaticTokens(text: string): StaticTokens {
   return found;
 }
 
-export function staticTokens(tokens: StaticTokens): TokenKind {
+export function staticTokens(tokens: StaticTokens): TokenVerifier {
   return async (token, audiences) => {
     const user = tokens.get(digestOf(token));
     return user === undefined ? undefined : { holds: true, user, audiences };

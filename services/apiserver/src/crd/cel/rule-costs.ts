@@ -11,7 +11,7 @@ const namedMax = 4;
 const advice =
   '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
 
-function exceeds(what: string, cost: number, limit: number): string {
+function overBudgetMessage(what: string, cost: number, limit: number): string {
   const factor = cost / limit;
   const shown =
     factor > 100 ? 'more than 100x' : factor < 1.5 ? `${factor.toFixed(6)}x` : `${factor.toFixed(1)}x`;
@@ -23,7 +23,7 @@ function exceeds(what: string, cost: number, limit: number): string {
  * Undefined if the schema sets no limit.
  */
 export function childCount(schema: Schema, count: number | undefined): number | undefined {
-  const own =
+  const childrenMax =
     schema.type === 'array'
       ? schema.maxItems
       : schema.type === 'object'
@@ -31,7 +31,9 @@ export function childCount(schema: Schema, count: number | undefined): number | 
           ? 1
           : schema.maxProperties
         : 0;
-  return count === undefined || own === undefined ? undefined : Math.min(saturationLimit, count * own);
+  return count === undefined || childrenMax === undefined
+    ? undefined
+    : Math.min(saturationLimit, count * childrenMax);
 }
 
 /** Adds up the estimated costs of a schema's rules, and rejects rules that could take too long. */
@@ -62,7 +64,7 @@ export class RuleCosts {
     const all = Math.min(saturationLimit, cost * times);
     if (all > expressionCostMax)
       this.errors.push(
-        fieldErrors.forbidden(field, exceeds(`estimated ${what} cost`, all, expressionCostMax)),
+        fieldErrors.forbidden(field, overBudgetMessage(`estimated ${what} cost`, all, expressionCostMax)),
       );
     this.#total = Math.min(saturationLimit, this.#total + all);
     if (all >= schemaCostMax / 100) this.#costly.push({ field, cost: all });
@@ -77,7 +79,7 @@ export class RuleCosts {
     return [
       ...this.errors,
       ...costly.map((rule) => fieldErrors.forbidden(rule.field, why)),
-      fieldErrors.forbidden(field, exceeds(what, this.#total, schemaCostMax)),
+      fieldErrors.forbidden(field, overBudgetMessage(what, this.#total, schemaCostMax)),
     ];
   }
 }

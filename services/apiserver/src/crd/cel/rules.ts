@@ -1,6 +1,5 @@
 import {
   additionalOf,
-  definitionPart,
   type FieldError,
   fieldErrors,
   getField,
@@ -13,6 +12,7 @@ import {
   propertyOf,
   resolveFieldPath,
   type Schema,
+  toCrdGoStruct,
 } from '@kubelab/api';
 import {
   type Budget,
@@ -50,13 +50,13 @@ interface CompiledRule {
 }
 
 /** The rules of a schema and of its nested schemas. */
-interface Node {
+interface RuleNode {
   readonly schema: Schema;
   readonly type: Type;
   readonly rules: readonly CompiledRule[];
-  readonly properties: ReadonlyMap<string, Node>;
-  readonly items: Node | undefined;
-  readonly additional: Node | undefined;
+  readonly properties: ReadonlyMap<string, RuleNode>;
+  readonly items: RuleNode | undefined;
+  readonly additional: RuleNode | undefined;
 }
 
 export interface CompiledRules {
@@ -85,21 +85,21 @@ export function compileRules(schema: Schema, path: string): CompiledRules {
     errors,
     costErrors: compiler.costs.finish(path),
     defaultErrors: () => {
-      const run = new Run();
+      const run = new RuleEvaluator();
       if (root !== undefined) run.defaults(root, path);
       return run.errors;
     },
     isEmpty: root === undefined,
     validate: (object, old, warn = () => undefined) => {
       if (root === undefined || errors.length > 0) return [];
-      const run = new Run(warn);
+      const run = new RuleEvaluator(warn);
       run.node(root, { value: object, old, path: '' });
       return run.errors;
     },
   };
 }
 
-interface Place {
+interface SchemaLocation {
   readonly path: string;
   /** The name of the schema's type in error messages. */
   readonly name: string;
@@ -111,39 +111,39 @@ interface Place {
 }
 
 /** Adds the schemas that have rules, or contain one with rules. Most schemas of a large CRD do not. */
-function findRuled(schema: Schema, found: Set<Schema>): boolean {
-  let isRuled = (schema['x-kubernetes-validations'] ?? []).length > 0;
+function findSchemasWithRules(schema: Schema, found: Set<Schema>): boolean {
+  let hasRules = (schema['x-kubernetes-validations'] ?? []).length > 0;
   const { properties = {} } = schema;
   for (const name of Object.keys(properties)) {
     const property = properties[name];
-    if (property !== undefined && findRuled(property, found)) isRuled = true;
+    if (property !== undefined && findSchemasWithRules(property, found)) hasRules = true;
   }
   for (const inner of [itemsOf(schema), additionalOf(schema)])
-    if (inner !== undefined && findRuled(inner, found)) isRuled = true;
-  if (isRuled) found.add(schema);
-  return isRuled;
+    if (inner !== undefined && findSchemasWithRules(inner, found)) hasRules = true;
+  if (hasRules) found.add(schema);
+  return hasRules;
 }
 
 class Compiler {
   readonly costs = new RuleCosts();
   readonly #types = new SchemaTypes();
-  readonly #ruled = new Set<Schema>();
+  readonly #schemasWithRules = new Set<Schema>();
   readonly errors: FieldError[] = [];
   count = 0;
 
   constructor(schema: Schema) {
-    findRuled(schema, this.#ruled);
+    findSchemasWithRules(schema, this.#schemasWithRules);
   }
 
-  node(schema: Schema, place: Place): Node | undefined {
-    if (!this.#ruled.has(schema)) return undefined;
-    const { path, name: own, keylessList } = place;
+  node(schema: Schema, place: SchemaLocation): RuleNode | undefined {
+    if (!this.#schemasWithRules.has(schema)) return undefined;
+    const { path, name: typeName, keylessList } = place;
     const count = childCount(schema, place.count);
-    const properties = new Map<string, Node>();
+    const properties = new Map<string, RuleNode>();
     for (const [name, property] of propertiesOf(schema)) {
       const inner = this.node(property, {
         path: `${path}.properties[${name}]`,
-        name: propertyName(own, name),
+        name: propertyName(typeName, name),
         count,
         isResource: isEmbedded(property),
         keylessList,
@@ -157,7 +157,7 @@ class Compiler {
         ? undefined
         : this.node(items, {
             path: `${path}.items`,
-            name: itemName(own),
+            name: itemName(typeName),
             count,
             isResource: isEmbedded(items),
             keylessList: keylessList ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
@@ -167,7 +167,7 @@ class Compiler {
         ? undefined
         : this.node(additional, {
             path: `${path}.additionalProperties`,
-            name: valueName(own),
+            name: valueName(typeName),
             count,
             isResource: isEmbedded(additional),
             keylessList,
@@ -178,15 +178,19 @@ class Compiler {
     return { schema, type, rules, properties, items: itemsNode, additional: additionalNode };
   }
 
-  #rules(schema: Schema, own: readonly Rule[], place: Place): { type: Type; rules: CompiledRule[] } {
-    if (own.length === 0 || this.count > rulesMax) return { type: types.dyn, rules: [] };
+  #rules(
+    schema: Schema,
+    validations: readonly Rule[],
+    place: SchemaLocation,
+  ): { type: Type; rules: CompiledRule[] } {
+    if (validations.length === 0 || this.count > rulesMax) return { type: types.dyn, rules: [] };
     const found = this.#types.of(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
     // Rules are not evaluated for null.
     const type = { ...found.type, isNullable: false };
     const environments = [type, optionalOf(type)].map(
       (oldSelf) => new CelEnvironment({ variables: { self: type, oldSelf } }),
     );
-    const rules = own.flatMap((rule, at) => {
+    const rules = validations.flatMap((rule, at) => {
       const environment = environments[rule.optionalOldSelf === true ? 1 : 0];
       const path = `${place.path}.x-kubernetes-validations[${at}]`;
       return environment === undefined
@@ -200,7 +204,7 @@ class Compiler {
     environment: CelEnvironment,
     { schema, found }: { readonly schema: Schema; readonly found: SchemaType },
     rule: Rule,
-    place: Place,
+    place: SchemaLocation,
   ): CompiledRule[] {
     const { path, count } = place;
     const before = this.errors.length;
@@ -228,7 +232,7 @@ class Compiler {
     field: string,
   ): CelProgram | undefined {
     const refuse = (why: string) =>
-      void this.errors.push(fieldErrors.invalid(field, definitionPart('rule', rule), why));
+      void this.errors.push(fieldErrors.invalid(field, toCrdGoStruct('rule', rule), why));
     try {
       const program = environment.compile(rule[what] ?? '');
       const wanted = what === 'rule' ? 'bool' : 'string';
@@ -248,7 +252,7 @@ class Compiler {
 
 function oldSelfErrors(
   { rule, optionalOldSelf }: Rule,
-  { path, keylessList }: Place,
+  { path, keylessList }: SchemaLocation,
   usesOldSelf: boolean,
 ): FieldError[] {
   if (usesOldSelf && keylessList !== undefined) {
@@ -288,7 +292,7 @@ function isUnchanged({ schema, value, old, parent }: Position): boolean {
     : isUnchangedValue(schema, value, old);
 }
 
-class Run {
+class RuleEvaluator {
   readonly errors: FieldError[] = [];
   readonly #budget: Budget = budgetOf(objectCostMax);
   readonly #warn: ((text: string) => void) | undefined;
@@ -300,7 +304,7 @@ class Run {
   }
 
   /** A default must pass its rules both as an unchanged and as a new value. `path` is that of the schema. */
-  defaults(node: Node, path: string): void {
+  defaults(node: RuleNode, path: string): void {
     const value = node.schema.default;
     const before = this.errors.length;
     for (const old of [value, undefined])
@@ -309,7 +313,7 @@ class Run {
     for (const [name, property] of node.properties) this.defaults(property, `${path}.properties[${name}]`);
   }
 
-  node(node: Node, position: Omit<Position, 'schema'>): void {
+  node(node: RuleNode, position: Omit<Position, 'schema'>): void {
     const parent = { schema: node.schema, ...position };
     const { value, old, path } = parent;
     // Rules of nullable fields apply only to non-null values.
@@ -338,7 +342,7 @@ class Run {
     }
   }
 
-  #rules({ rules, type, schema }: Node, position: Position): void {
+  #rules({ rules, type, schema }: RuleNode, position: Position): void {
     if (rules.length === 0) return;
     const { value } = position;
     const old = position.old ?? undefined;

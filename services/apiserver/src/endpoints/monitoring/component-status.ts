@@ -49,8 +49,8 @@ export async function componentStatuses(
   form: AcceptedForm,
 ): Promise<ApiReply> {
   const all = await Promise.all([
-    ...leaders.map((name) => leader(dependencies, name)),
-    store(dependencies.storage),
+    ...leaders.map((name) => leaderStatus(dependencies, name)),
+    etcdStatus(dependencies.storage),
   ]);
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
   const found = all.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
@@ -84,7 +84,7 @@ function status(name: string, message: string, error?: string): ComponentStatus 
   };
 }
 
-async function leader(
+async function leaderStatus(
   { world, storage }: { readonly world: World; readonly storage: Storage },
   name: string,
 ): Promise<ComponentStatus> {
@@ -97,20 +97,20 @@ async function leader(
       return status(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(lateMs / 1000)} s ago`);
     return status(name, 'ok');
   } catch (error) {
-    return unreadable(name, error);
+    return errorStatus(name, error);
   }
 }
 
-async function store(storage: Storage): Promise<ComponentStatus> {
+async function etcdStatus(storage: Storage): Promise<ComponentStatus> {
   try {
     await storage.currentRevision();
     return status('etcd-0', 'ok');
   } catch (error) {
-    return unreadable('etcd-0', error);
+    return errorStatus('etcd-0', error);
   }
 }
 
-function unreadable(name: string, error: unknown): ComponentStatus {
+function errorStatus(name: string, error: unknown): ComponentStatus {
   if (error instanceof StoreError || error instanceof ApiError) return status(name, '', error.message);
   throw error;
 }

@@ -19,7 +19,7 @@ export interface HealthChecks {
   run(check: HealthCheck, endpoint: string): boolean;
 }
 
-const always = (name: string): HealthCheck => ({ name, holds: () => true });
+const alwaysPassing = (name: string): HealthCheck => ({ name, holds: () => true });
 
 /** `ready` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
 export function healthChecks(ready: Readonly<Record<string, () => boolean>>): HealthChecks {
@@ -29,8 +29,8 @@ export function healthChecks(ready: Readonly<Record<string, () => boolean>>): He
   const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
   const runs = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
   return {
-    live: [always('ping'), always('log'), ...given.filter(({ name }) => name === 'etcd')],
-    ready: [always('ping'), ...given],
+    live: [alwaysPassing('ping'), alwaysPassing('log'), ...given.filter(({ name }) => name === 'etcd')],
+    ready: [alwaysPassing('ping'), ...given],
     results,
     run: ({ name, holds }, type) => {
       const passed = holds();
@@ -57,7 +57,7 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
   const [endpoint = '', ...rest] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
   const all = endpoint === 'readyz' ? checks.ready : checks.live;
-  if (rest.length > 0) return single(all.find((check) => check.name === rest.join('/')));
+  if (rest.length > 0) return singleCheckReply(all.find((check) => check.name === rest.join('/')));
   const excluded = call.query.exclude ?? [];
   const failed: HealthCheck[] = [];
   const lines = all.map((check) => {
@@ -76,7 +76,7 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
   return textReply(200, call.query.verbose === undefined ? 'ok' : `${report} passed\n`);
 }
 
-function single(check: HealthCheck | undefined): ApiReply {
+function singleCheckReply(check: HealthCheck | undefined): ApiReply {
   if (check === undefined) return textReply(404, '404 page not found\n');
   if (check.holds()) return textReply(200, 'ok');
   return textReply(500, `internal server error: ${check.name} does not hold\n`);

@@ -29,7 +29,7 @@ import { jsonForm, reply } from '../negotiate.js';
 
 const group = 'metrics.k8s.io';
 /** Kubelets measure every 10 s, so reports are cached for half of that. */
-const keepMs = 5_000;
+const cacheTtlMs = 5_000;
 const requestMsMax = 3_000;
 /** Maximum number of kubelets that are queried concurrently. */
 const requestsMax = 32;
@@ -137,7 +137,7 @@ export class MetricsApi {
   #query(key: string, node: Node): Promise<Report | undefined> {
     const nowMs = this.#context.world.clock.monotonicMs();
     const known = this.#cache.get(key);
-    if (known !== undefined && nowMs - known.atMs < keepMs) return known.report;
+    if (known !== undefined && nowMs - known.atMs < cacheTtlMs) return known.report;
     const report = this.#request(node);
     this.#cache.set(key, { atMs: nowMs, report });
     return report;
@@ -166,7 +166,7 @@ function nodeMetrics(apiObjects: ApiObjects, reports: readonly Report[]) {
       const usage = report?.nodes.get(name);
       if (report === undefined || usage === undefined) return [];
       const labels = object.metadata.labels ?? {};
-      return [{ ...head({ name, labels }, report), usage: quantities(usage) }];
+      return [{ ...commonFields({ name, labels }, report), usage: quantities(usage) }];
     });
 }
 
@@ -175,7 +175,7 @@ function podMetrics(
   info: { readonly namespace: string },
   reports: readonly Report[],
 ) {
-  const used = new Map(
+  const reportsByPod = new Map(
     reports.flatMap((report) => [...report.pods.keys()].map((key) => [key, report] as const)),
   );
   return apiObjects.storage
@@ -184,17 +184,17 @@ function podMetrics(
     .flatMap(({ object }) => {
       const { name, namespace = '', labels = {} } = object.metadata;
       if (info.namespace !== '' && namespace !== info.namespace) return [];
-      const report = used.get(`${namespace}/${name}`);
+      const report = reportsByPod.get(`${namespace}/${name}`);
       if (report === undefined || (object as Pod).status?.phase !== 'Running') return [];
       const containers = (report.pods.get(`${namespace}/${name}`) ?? []).map((container) => ({
         name: container.name,
         usage: quantities(container),
       }));
-      return [{ ...head({ name, namespace, labels }, report), containers }];
+      return [{ ...commonFields({ name, namespace, labels }, report), containers }];
     });
 }
 
-function head(
+function commonFields(
   metadata: {
     readonly name: string;
     readonly namespace?: string;

@@ -135,7 +135,7 @@ export class ApiMetrics {
 }
 
 /** Metrics that are computed when /metrics is read. */
-export function lookedUpMetrics(metrics: Metrics, flow: FlowControl, storage: Storage): void {
+export function registerScrapeTimeMetrics(metrics: Metrics, flow: FlowControl, storage: Storage): void {
   const inFlight = metrics.gauge(
     'apiserver_current_inflight_requests',
     'Number of requests that are being processed.',

@@ -57,7 +57,7 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const pod = (await apiObjects.get(ref)) as Pod;
   assertEvictsOwnPod(scope.user, pod);
   const evicting = { ...request, scope: { ...scope, dryRun } };
-  const unchargedBudget = await takeFromBudget(evicting, pod);
+  const unchargedBudget = await chargeBudget(evicting, pod);
   const { resourceVersion } = pod.metadata;
   const isPinned = unchargedBudget !== undefined && options.preconditions?.resourceVersion === undefined;
   const pinnedOptions = isPinned
@@ -133,7 +133,7 @@ async function markDisrupted(
  * Throws if the eviction is forbidden. Returns the pod's budget if the eviction was not charged to it. Such
  * an eviction is valid only while the pod stays unready.
  */
-async function takeFromBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptionBudget | undefined> {
+async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptionBudget | undefined> {
   const phase = pod.status?.phase;
   const isNotRunning = phase !== 'Running' && phase !== 'Unknown';
   if (isNotRunning || pod.metadata.deletionTimestamp !== undefined) return undefined;
@@ -163,13 +163,13 @@ async function takeFromBudget(request: ObjectCall, pod: Pod): Promise<PodDisrupt
   };
   const scope = { ...request.scope, fieldManager: 'kube-apiserver' };
   await request.apiObjects.mutate(scope, ref, 'status', (found) => {
-    take(found as PodDisruptionBudget, pod.metadata.name, request.world.clock.nowMs());
+    consumeDisruption(found as PodDisruptionBudget, pod.metadata.name, request.world.clock.nowMs());
   });
   return undefined;
 }
 
 /** Uses one allowed disruption of the budget, in place. */
-function take(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
+function consumeDisruption(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
   const { metadata, status } = budget;
   const { disruptionsAllowed = 0, disruptedPods = {}, observedGeneration = 0 } = status ?? {};
   if (observedGeneration < (metadata.generation ?? 0)) throw notProcessed(budget);
@@ -183,7 +183,7 @@ function take(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
     );
   if (disruptionsAllowed === 0) {
     const { desiredHealthy = 0, currentHealthy = 0 } = status ?? {};
-    throw refused(
+    throw budgetError(
       `The disruption budget ${metadata.name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
       0,
     );
@@ -204,13 +204,13 @@ function take(budget: PodDisruptionBudget, pod: string, nowMs: number): void {
 }
 
 function notProcessed({ metadata }: PodDisruptionBudget): Error {
-  return refused(
+  return budgetError(
     `The disruption budget ${metadata.name} is still being processed by the server.`,
     retryAfterSeconds,
   );
 }
 
-function refused(message: string, seconds: number): Error {
+function budgetError(message: string, seconds: number): Error {
   const text = "Cannot evict pod as it would violate the pod's disruption budget.";
   const wait = seconds === 0 ? {} : { retryAfterSeconds: seconds };
   return apiError('TooManyRequests', text, { details: { causes: [{ reason: cause, message }], ...wait } });

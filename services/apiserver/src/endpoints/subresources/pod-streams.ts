@@ -23,13 +23,13 @@ export async function podCommand(
   const { call, apiObjects, namespace, name, subresource } = request;
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
   const container = containerName(pod, call.query.container?.[0]);
-  const on = (parameter: string) => readBoolean(call.query, parameter);
-  const tty = on('tty');
+  const isEnabled = (parameter: string) => readBoolean(call.query, parameter);
+  const tty = isEnabled('tty');
   // A terminal has a single output. kubectl requests no stderr with it, and other clients get none either.
   const wanted: CommandStreamsWanted = {
-    stdin: on('stdin'),
-    stdout: on('stdout'),
-    stderr: on('stderr') && !tty,
+    stdin: isEnabled('stdin'),
+    stdout: isEnabled('stdout'),
+    stderr: isEnabled('stderr') && !tty,
     tty,
   };
   const command = call.query.command ?? [];

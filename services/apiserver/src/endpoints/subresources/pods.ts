@@ -82,8 +82,8 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
   const ref = { kind: podKind, namespace, name };
   const assign = (pod: Pod) => {
     checkPreconditions(ref, pod, body.metadata);
-    const obstacle = obstacleOf(pod);
-    if (obstacle !== undefined) throw statusErrors.conflict(bindingResource, name, `pod ${name} ${obstacle}`);
+    const conflict = bindingConflict(pod);
+    if (conflict !== undefined) throw statusErrors.conflict(bindingResource, name, `pod ${name} ${conflict}`);
     if (pod.spec === undefined) return;
     pod.spec.nodeName = node;
     if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations };
@@ -102,7 +102,7 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
   await apiObjects.mutate(asBinding, ref, 'binding', assign, { tracked: true });
 }
 
-function obstacleOf({ metadata, spec }: Pod): string | undefined {
+function bindingConflict({ metadata, spec }: Pod): string | undefined {
   if (metadata.deletionTimestamp !== undefined) return 'is being deleted, cannot be assigned to a host';
   if (spec?.nodeName !== undefined) return `is already assigned to node "${spec.nodeName}"`;
   return spec?.schedulingGates === undefined ? undefined : 'has non-empty .spec.schedulingGates';

@@ -50,14 +50,14 @@ export async function proxy(request: ObjectCall, context: WireContext, tls: TlsM
   if (rest === '' && (call.method === 'GET' || call.method === 'HEAD'))
     return textReply(301, '', { location: `${prefix}/${search}` });
   const reference = proxyReference(name);
-  const shown = { path: `${rest || '/'}${search}`, prefix, scheme: reference.scheme };
-  const found = async (): Promise<Omit<ProxyTarget, keyof typeof shown> | ApiReply> => {
+  const urlParts = { path: `${rest || '/'}${search}`, prefix, scheme: reference.scheme };
+  const resolveTarget = async (): Promise<Omit<ProxyTarget, keyof typeof urlParts> | ApiReply> => {
     if (kind === podKind) return podTarget(request, reference, context, tls);
     if (kind === serviceKind) return serviceTarget(request, { ...reference, podsOnly: true }, context, tls);
-    return nodeTarget(request, reference, shown.path, context, tls);
+    return nodeTarget(request, reference, urlParts.path, context, tls);
   };
-  const target = await found();
-  return 'code' in target ? target : proxyHttp(request.world, call, { ...shown, ...target });
+  const target = await resolveTarget();
+  return 'code' in target ? target : proxyHttp(request.world, call, { ...urlParts, ...target });
 }
 
 export type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
@@ -78,7 +78,7 @@ async function podTarget(
 }
 
 /** The parts of a request that are needed to connect to a pod or Service. */
-export type Dialing = Pick<ObjectCall, 'apiObjects' | 'namespace' | 'world'> & {
+export type DialContext = Pick<ObjectCall, 'apiObjects' | 'namespace' | 'world'> & {
   readonly call: Pick<ApiCall, 'signal' | 'trace'>;
 };
 
@@ -86,7 +86,7 @@ export type Dialing = Pick<ObjectCall, 'apiObjects' | 'namespace' | 'world'> & {
  * Connects through the pod's kubelet, which can reach the pod even if the apiserver is in another network.
  */
 export async function throughKubelet(
-  request: Dialing,
+  request: DialContext,
   pod: Pod,
   port: number,
   context: WireContext,
@@ -103,7 +103,7 @@ export async function throughKubelet(
  * address that the apiserver reaches.
  */
 export async function serviceTarget(
-  request: Dialing,
+  request: DialContext,
   { name, port, podsOnly = false }: Pick<Reference, 'name' | 'port'> & { readonly podsOnly?: boolean },
   context: WireContext,
   tls: TlsMaterial,

@@ -8,8 +8,8 @@ import {
   type KindInfo,
   type KubeObject,
   labelSelectorText,
-  ownersFromScale,
-  ownersOfScale,
+  managedFieldsFromScale,
+  managedFieldsOfScale,
   type Scale,
   scaleKind,
   setField,
@@ -47,7 +47,7 @@ export async function scale(request: ObjectCall, customPaths: CustomPaths): Prom
   const { call, apiObjects, form, world } = request;
   const isRead = call.method === 'GET' || call.method === 'HEAD';
   const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths, customPaths));
-  if (typeof at(object, paths.spec) !== 'number')
+  if (typeof getAt(object, paths.spec) !== 'number')
     throw statusErrors.internal(`the spec replicas field ".${paths.spec.join('.')}" does not exist`);
   const view = scaleOf(object, paths);
   if (form.form !== 'table') return reply(call, 200, view, form);
@@ -66,21 +66,21 @@ function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomP
   const pathIn = (apiVersion = '') => (customPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
   const change = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
-    old.metadata.managedFields = ownersOfScale(object, pathIn);
-    if (at(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
+    old.metadata.managedFields = managedFieldsOfScale(object, pathIn);
+    if (getAt(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
     const sent = changedScale(request, old);
-    if (old.spec?.replicas === noReplicas && at(sent, builtInPaths.spec) === noReplicas)
+    if (old.spec?.replicas === noReplicas && getAt(sent, builtInPaths.spec) === noReplicas)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNamed(request, sent);
     checkPreconditions(request, object, sent.metadata);
-    const owners = ownersFromScale(object, pathIn, sent);
+    const managedFields = managedFieldsFromScale(object, pathIn, sent);
     // Webhooks see a Scale as a client does: without managedFields.
     for (const { metadata } of [sent, old]) delete metadata.managedFields;
     const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
-    const replicas = Number(at(body, builtInPaths.spec) ?? 0);
+    const replicas = Number(getAt(body, builtInPaths.spec) ?? 0);
     if (replicas < 0 && paths === builtInPaths) throw negativeReplicas(request, replicas);
-    put(object, paths.spec, replicas);
-    object.metadata.managedFields = owners.length === 0 ? undefined : owners;
+    setAt(object, paths.spec, replicas);
+    object.metadata.managedFields = managedFields.length === 0 ? undefined : managedFields;
   };
   return apiObjects.mutate({ ...scope, isReviewed: true }, request, 'scale', change, { tracked: true });
 }
@@ -96,7 +96,7 @@ function changedScale({ call, scope, world, kind }: ObjectCall, old: Scale): Kub
   };
   const tracked = (next: KubeObject) => {
     // Go omits a zero, so no field manager owns the replicas after a scale to 0.
-    if ((at(next, builtInPaths.spec) ?? 0) === 0) next.spec = {};
+    if ((getAt(next, builtInPaths.spec) ?? 0) === 0) next.spec = {};
     trackUpdate(context, old, next);
     return next;
   };
@@ -121,10 +121,10 @@ function negativeReplicas({ name }: ObjectCall, replicas: number): Error {
 function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
   const count = (path: readonly string[]) => {
-    const value = at(object, path);
+    const value = getAt(object, path);
     return typeof value === 'number' ? value : 0;
   };
-  const selector = paths.selector && at(object, paths.selector);
+  const selector = paths.selector && getAt(object, paths.selector);
   const text = paths === builtInPaths ? selectorText(object, selector) : selector;
   return {
     kind: 'Scale',
@@ -144,13 +144,13 @@ function selectorText({ kind }: KubeObject, selector: unknown): string {
   return isObject(whole) ? labelSelectorText(whole) : '';
 }
 
-function at(object: unknown, path: readonly string[]): unknown {
+function getAt(object: unknown, path: readonly string[]): unknown {
   return path.reduce<unknown>((inner, name) => (isObject(inner) ? getField(inner, name) : undefined), object);
 }
 
-function put(object: JsonObject, [name = '', ...rest]: readonly string[], value: number): void {
+function setAt(object: JsonObject, [name = '', ...rest]: readonly string[], value: number): void {
   const known = getField(object, name);
   const inner = isObject(known) ? known : {};
-  if (rest.length > 0) put(inner, rest, value);
+  if (rest.length > 0) setAt(inner, rest, value);
   setField(object, name, rest.length > 0 ? inner : value);
 }

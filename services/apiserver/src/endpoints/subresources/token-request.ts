@@ -30,7 +30,7 @@ const secondsMax = 2 ** 32;
  * valid for a year. Its claim `warnafter` names the time by which it should have been renewed (KEP-1205,
  * `--service-account-extend-token-expiration`).
  */
-const admittedSeconds = 3_607;
+const projectedTokenSeconds = 3_607;
 const extendedSeconds = 365 * 86_400;
 
 interface Spec {
@@ -69,7 +69,7 @@ export async function createToken(
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
     bound.pod !== undefined &&
-    spec.seconds === admittedSeconds &&
+    spec.seconds === projectedTokenSeconds &&
     spec.audiences.every((audience) => tokens.config.audiences.includes(audience));
   const claims: TokenClaims = {
     namespace,
@@ -170,8 +170,8 @@ async function boundObjects(
   bound: Spec['bound'],
 ): Promise<Bound> {
   if (bound === undefined) return {};
-  const found = async (kind: typeof podKind, inside: string) => {
-    const object = await apiObjects.get({ kind, namespace: inside, name: bound.name });
+  const getBoundObject = async (kind: typeof podKind, objectNamespace: string) => {
+    const object = await apiObjects.get({ kind, namespace: objectNamespace, name: bound.name });
     if (bound.uid !== '' && bound.uid !== object.metadata.uid) throw uidConflict(bound);
     return object;
   };
@@ -184,27 +184,27 @@ async function boundObjects(
         );
       if (bound.uid !== '' && bound.uid !== pod.metadata.uid) throw uidConflict(bound);
       const node = pod.spec.nodeName ?? '';
-      if (node === '') return { pod: named(pod) };
+      if (node === '') return { pod: toBoundObject(pod) };
       // The token contains the node's name even if the node no longer exists.
       const uid = (await apiObjects.storage.get(nodeKind, '', node))?.metadata.uid;
-      return { pod: named(pod), node: { name: node, uid } };
+      return { pod: toBoundObject(pod), node: { name: node, uid } };
     }
     case 'Node':
-      return { node: named(await found(nodeKind, '')) };
+      return { node: toBoundObject(await getBoundObject(nodeKind, '')) };
     case 'Secret':
-      return { secret: named(await found(secretKind, namespace)) };
+      return { secret: toBoundObject(await getBoundObject(secretKind, namespace)) };
     default: {
-      const [owner = '', version = ''] = bound.apiVersion.includes('/')
+      const [apiGroup = '', version = ''] = bound.apiVersion.includes('/')
         ? bound.apiVersion.split('/')
         : ['', bound.apiVersion];
       throw statusErrors.badRequest(
-        `cannot bind token to object of type ${owner}/${version}, Kind=${bound.kind}`,
+        `cannot bind token to object of type ${apiGroup}/${version}, Kind=${bound.kind}`,
       );
     }
   }
 }
 
-function named({ metadata }: KubeObject): BoundObject {
+function toBoundObject({ metadata }: KubeObject): BoundObject {
   return { name: metadata.name, uid: metadata.uid ?? '' };
 }
 

@@ -8,7 +8,7 @@ import {
   timestamp,
 } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
-import { keyPairFault } from './key-pair.js';
+import { keyPairError } from './key-pair.js';
 
 /** The signer relies on the requester's identity, so the server writes it, and the spec is immutable. */
 export const certificateStrategy: Strategy = {
@@ -34,7 +34,7 @@ export const certificateStrategy: Strategy = {
   },
   prepareUpdate: (object, old, subresource, nowMs) => {
     object.spec = old.spec;
-    if (subresource === 'status') recordDecisions(object, old);
+    if (subresource === 'status') keepApprovalConditions(object, old);
     for (const condition of subresource === '' ? [] : conditionsOf(object)) {
       const before = conditionsOf(old).find(
         ({ type, status }) => type === condition.type && status === condition.status,
@@ -54,13 +54,13 @@ type Request = Partial<CertificateSigningRequest>;
 function issuedErrors({ status }: Request, old: Request): FieldError[] {
   if (status?.certificate === old.status?.certificate) return [];
   const fault = pemBlocks(status?.certificate ?? '')
-    .map((block) => keyPairFault(block))
+    .map((block) => keyPairError(block))
     .find(Boolean);
   return fault === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', fault)];
 }
 
 /** Only the subresource `approval` changes a decision. */
-function recordDecisions({ status }: Request, old: Request): void {
+function keepApprovalConditions({ status }: Request, old: Request): void {
   if (status?.conditions === undefined) return;
   const decisions = old.status?.conditions?.filter(({ type }) => type === 'Approved' || type === 'Denied');
   status.conditions = status.conditions.map((sent) => ({

@@ -27,18 +27,18 @@ export const deviceClassStrategy: Strategy = {
 };
 
 /** Gives taints the time from which `tolerationSeconds` count. */
-function datingTaints<T extends KubeObject>(taintsOf: (object: T) => DeviceTaint[]): Strategy {
-  const date = (object: T, now: string | undefined) => {
+function taintTimestampStrategy<T extends KubeObject>(taintsOf: (object: T) => DeviceTaint[]): Strategy {
+  const setTimeAdded = (object: T, now: string | undefined) => {
     for (const taint of taintsOf(object)) taint.timeAdded ??= now;
   };
   return {
-    prepareCreate: (object: T) => date(object, object.metadata.creationTimestamp),
-    prepareUpdate: (object: T, _old, _subresource, nowMs) => date(object, timestamp(nowMs)),
+    prepareCreate: (object: T) => setTimeAdded(object, object.metadata.creationTimestamp),
+    prepareUpdate: (object: T, _old, _subresource, nowMs) => setTimeAdded(object, timestamp(nowMs)),
   };
 }
 
-export const taintRuleStrategy = datingTaints(({ spec }: DeviceTaintRule) => [spec.taint]);
-export const resourceSliceStrategy = datingTaints(({ spec }: ResourceSlice) =>
+export const taintRuleStrategy = taintTimestampStrategy(({ spec }: DeviceTaintRule) => [spec.taint]);
+export const resourceSliceStrategy = taintTimestampStrategy(({ spec }: ResourceSlice) =>
   (spec.devices ?? []).flatMap(({ taints = [] }) => taints),
 );
 

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { ipAddressKind } from '../../admission/kinds.js';
 import { serverScope } from '../../request/scope.js';
 import { objectKey, objectKeyText } from '../../storage/keys.js';
-import { type Companions, guarded } from '../../storage/storage.js';
+import { type Companions, withStatusErrors } from '../../storage/storage.js';
 import { encodeStored } from '../../storage/stored-object.js';
 import { type CheckDependencies, CheckOnChange } from '../check-on-change.js';
 import { assignIdentity } from '../identity.js';
@@ -37,14 +37,14 @@ export function addressCompanions(
 ): Companions {
   const [old, now] = [clusterAddresses(before), clusterAddresses(after)];
   const added = now.filter((address) => !old.includes(address));
-  const puts = after === undefined ? [] : added.map((address) => creation(world, after, address));
+  const puts = after === undefined ? [] : added.map((address) => putIpAddress(world, after, address));
   const deletes = old
     .filter((address) => !now.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
   return { compare: added.map(isAbsent), operations: [...puts, ...deletes] };
 }
 
-function creation(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
+function putIpAddress(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
   const labels = {
     'ipaddress.kubernetes.io/ip-family': ipFamilyOf(address) ?? '',
     'ipaddress.kubernetes.io/managed-by': 'ipallocator.k8s.io',
@@ -61,7 +61,7 @@ function creation(world: World, { metadata: { namespace, name } }: Service, addr
 }
 
 /** Creates the IPAddresses that a client has deleted, and those for the Services of earlier releases. */
-export function repairedAddresses(dependencies: CheckDependencies): CheckOnChange {
+export function ipAddressRepairController(dependencies: CheckDependencies): CheckOnChange {
   const { world, storage } = dependencies;
   const run = async () => {
     for (const { object, key, revision } of [...storage.cache(serviceKind).all()]) {
@@ -75,8 +75,10 @@ export function repairedAddresses(dependencies: CheckDependencies): CheckOnChang
           result: 'equal',
           number: revision,
         };
-        const success = [creation(world, service, address)];
-        await guarded(storage.store.txn({ compare: [isUnchanged, isAbsent(address)], success, failure: [] }));
+        const success = [putIpAddress(world, service, address)];
+        await withStatusErrors(
+          storage.store.txn({ compare: [isUnchanged, isAbsent(address)], success, failure: [] }),
+        );
       }
     }
   };

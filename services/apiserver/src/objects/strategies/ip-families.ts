@@ -15,11 +15,11 @@ const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple"
  * removes a family: Services stay as they are when a cluster gets a second service range or loses it.
  */
 export function completeFamilies(spec: ServiceSpec, { before, families }: FamilyContext): FieldError[] {
-  if (spec.type === 'ExternalName' || isSettled(spec, before)) return [];
+  if (spec.type === 'ExternalName' || familiesAreUnchanged(spec, before)) return [];
   const allowsAnyFamily = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (allowsAnyFamily ? 'RequireDualStack' : 'SingleStack');
   const errors = [
-    ...(before === undefined ? [] : release(spec, before)),
+    ...(before === undefined ? [] : releaseSecondFamily(spec, before)),
     ...policyErrors(spec),
     ...inferFamilies(spec, families),
   ];
@@ -38,7 +38,7 @@ export function completeFamilies(spec: ServiceSpec, { before, families }: Family
 
 const otherFamily = (family: string): IpFamily => (family === 'IPv4' ? 'IPv6' : 'IPv4');
 
-function isSettled(spec: ServiceSpec, before: ServiceSpec | undefined): boolean {
+function familiesAreUnchanged(spec: ServiceSpec, before: ServiceSpec | undefined): boolean {
   if (before === undefined || before.type === 'ExternalName') return false;
   const getsSelector =
     spec.clusterIP === 'None' && before.selector === undefined && spec.selector !== undefined;
@@ -50,7 +50,7 @@ const isReduced = (now: readonly string[], before: readonly string[]) =>
   now.length > 0 && now.length < before.length;
 
 /** Setting the policy to SingleStack is enough to release the second address and family. */
-function release(spec: ServiceSpec, before: ServiceSpec): FieldError[] {
+function releaseSecondFamily(spec: ServiceSpec, before: ServiceSpec): FieldError[] {
   const { clusterIPs = [], ipFamilies = [], ipFamilyPolicy: policy } = spec;
   const { clusterIPs: oldAddresses = [], ipFamilies: oldFamilies = [] } = before;
   if (policy === 'SingleStack') {

@@ -5,7 +5,7 @@ import type { PemBlock } from '@kubelab/api';
  * Returns Go's message if the certificate is malformed, or if the key is malformed or belongs to another
  * one.
  */
-export function keyPairFault(certificate: PemBlock, key?: PemBlock): string | undefined {
+export function keyPairError(certificate: PemBlock, key?: PemBlock): string | undefined {
   let leaf: X509Certificate | undefined;
   try {
     leaf = new X509Certificate(certificate.text);

@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { type FieldError, fieldErrors, type PodCertificateRequest, pemBlocks } from '@kubelab/api';
 import { requestDefect, requestedKey } from '@kubelab/pki';
-import { keyPairFault } from './key-pair.js';
+import { keyPairError } from './key-pair.js';
 
 const minuteMs = 60_000;
 const omitted = '<value omitted>';
@@ -24,7 +24,7 @@ export async function requestErrors(
   const invalid = (fault: string) => [fieldErrors.invalid('status.certificateChain', omitted, fault)];
   if (blocks[0] === undefined)
     return invalid('issued certificate chain must contain at least one certificate');
-  if (blocks.some((block) => keyPairFault(block)))
+  if (blocks.some((block) => keyPairError(block)))
     return invalid('issued certificate chain must consist entirely of CERTIFICATE PEM blocks');
   const leaf = new X509Certificate(blocks[0].text);
   if (!leaf.publicKey.equals(await key()))

@@ -1,13 +1,13 @@
 import { pemBlocks, type Secret } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
-import { keyPairFault } from './key-pair.js';
+import { keyPairError } from './key-pair.js';
 
 export const secretStrategy: Strategy = {
   warnings: ({ type: secretType, data = {} }: Secret) => {
     if (secretType !== 'kubernetes.io/tls') return [];
     const certificate = pemBlocks(data['tls.crt'] ?? '').find(({ type }) => type === 'CERTIFICATE');
     const key = pemBlocks(data['tls.key'] ?? '').find(({ type }) => type.endsWith('PRIVATE KEY'));
-    const fault = certificate && key && keyPairFault(certificate, key);
+    const fault = certificate && key && keyPairError(certificate, key);
     return fault === undefined ? [] : [fault];
   },
 };

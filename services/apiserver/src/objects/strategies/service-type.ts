@@ -23,7 +23,7 @@ export function prepareServiceUpdate({ spec }: Service, { spec: before }: Servic
   if (spec === undefined || before === undefined) return;
   if (before.type === 'ExternalName' && spec.clusterIP) spec.clusterIPs ??= [spec.clusterIP];
   keepAllocated(spec, before);
-  dropOfOtherType(spec, before);
+  dropInapplicableFields(spec, before);
 }
 
 /** An update without allocated values keeps them. Node ports are matched by the names of the ports. */
@@ -77,9 +77,9 @@ const typeFields: readonly TypeField[] = [
  * `kubectl patch` may change only the type. Fields that the new type lacks are removed,
  * unless the update changed them too.
  */
-function dropOfOtherType(spec: ServiceSpec, before: ServiceSpec): void {
-  const gone = typeFields.filter(({ belongs }) => belongs(before) && !belongs(spec));
-  for (const name of gone.flatMap(({ names }) => names))
+function dropInapplicableFields(spec: ServiceSpec, before: ServiceSpec): void {
+  const inapplicable = typeFields.filter(({ belongs }) => belongs(before) && !belongs(spec));
+  for (const name of inapplicable.flatMap(({ names }) => names))
     if (deepEqual(spec[name], before[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';
   if (!hasNodePorts(before) || hasNodePorts(spec)) return;

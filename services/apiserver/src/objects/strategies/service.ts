@@ -15,10 +15,10 @@ import {
 } from '@kubelab/api';
 import { type Compare, type Operation, prefixEnd } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { together } from '../../admission/admission.js';
+import { mergeCompanions } from '../../admission/admission.js';
 import { ipAddressKind, serviceCidrKind } from '../../admission/kinds.js';
 import { bytesOf, collectionPrefix, internalPrefix, textOf } from '../../storage/keys.js';
-import { type Companions, guarded, type Storage } from '../../storage/storage.js';
+import { type Companions, type Storage, withStatusErrors } from '../../storage/storage.js';
 import { addressCompanions, canonicalAddress, clusterAddresses } from './ip-addresses.js';
 import { completeFamilies } from './ip-families.js';
 import { type NodePortPolicy, nodePortRangeDefault } from './node-ports.js';
@@ -116,7 +116,7 @@ export class ServiceAllocator {
     const compare = added.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
     const puts = added.map((key): Operation => ({ type: 'put', key, value: owner }));
     const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));
-    return together(
+    return mergeCompanions(
       { compare, operations: [...puts, ...deletes] },
       addressCompanions(this.#world, before, after),
     );
@@ -159,7 +159,7 @@ export class ServiceAllocator {
       if (addresses[at] !== undefined) errors.push(...(await this.#addressErrors(addresses, at, held)));
       // If the cluster no longer has the Service's second family, the Service keeps the family but gets no
       // address.
-      else if (range !== undefined) addresses[at] = await this.#freeAddress(range);
+      else if (range !== undefined) addresses[at] = await this.#findFreeAddress(range);
     }
     spec.clusterIPs = addresses;
     spec.clusterIP = addresses[0];
@@ -184,7 +184,7 @@ export class ServiceAllocator {
       else {
         if ((port.nodePort ?? 0) === 0)
           port.nodePort =
-            numbers.get(port.port) ?? (await this.#freePort(chosen, isPreferable(ports, port.port)));
+            numbers.get(port.port) ?? (await this.#findFreePort(chosen, isPreferable(ports, port.port)));
         const { nodePort = 0 } = port;
         const field = `spec.ports[${index}].nodePort`;
 
@@ -206,7 +206,8 @@ export class ServiceAllocator {
       delete spec.healthCheckNodePort;
       return [];
     }
-    if ((spec.healthCheckNodePort ?? 0) === 0) spec.healthCheckNodePort = await this.#freePort(chosen, false);
+    if ((spec.healthCheckNodePort ?? 0) === 0)
+      spec.healthCheckNodePort = await this.#findFreePort(chosen, false);
     const { healthCheckNodePort: port = 0 } = spec;
     const field = 'spec.healthCheckNodePort';
     if (chosen.has(port)) return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
@@ -227,7 +228,7 @@ export class ServiceAllocator {
     if (!(await this.#serves(address)))
       return failed('the provided network does not match the current range');
     const isTaken =
-      (await this.#taken(key)) || (await this.#taken(`${objectPrefix}${canonicalAddress(address)}`));
+      (await this.#isTaken(key)) || (await this.#isTaken(`${objectPrefix}${canonicalAddress(address)}`));
     return isTaken ? failed('provided IP is already allocated') : [];
   }
 
@@ -261,7 +262,7 @@ export class ServiceAllocator {
         ),
       ];
     }
-    return (await this.#taken(key))
+    return (await this.#isTaken(key))
       ? [fieldErrors.invalid(field, port, 'provided port is already allocated')]
       : [];
   }
@@ -272,42 +273,44 @@ export class ServiceAllocator {
     return key.startsWith(portPrefix) && (port < first || port > last);
   }
 
-  async #taken(key: string): Promise<boolean> {
-    return (await guarded(this.#storage.store.range({ key: bytesOf(key), countOnly: true }))).count > 0;
+  async #isTaken(key: string): Promise<boolean> {
+    return (
+      (await withStatusErrors(this.#storage.store.range({ key: bytesOf(key), countOnly: true }))).count > 0
+    );
   }
 
-  async #all(prefix: string): Promise<Set<string>> {
+  async #allocatedKeys(prefix: string): Promise<Set<string>> {
     const key = bytesOf(prefix);
-    const { kvs } = await guarded(
+    const { kvs } = await withStatusErrors(
       this.#storage.store.range({ key, rangeEnd: prefixEnd(key), keysOnly: true }),
     );
     return new Set(kvs.map((kv) => textOf(kv.key).slice(prefix.length)));
   }
 
   /** Added ranges are used once the cluster's own range is full. */
-  async #freeAddress(serviceRange: ServiceRange): Promise<string> {
-    const taken = await this.#all(ipPrefix);
-    const freeIn = async (range: ServiceRange): Promise<string | undefined> => {
+  async #findFreeAddress(serviceRange: ServiceRange): Promise<string> {
+    const taken = await this.#allocatedKeys(ipPrefix);
+    const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
       const { first, count } = range.automatic;
       for (;;) {
         const free = count > 0 ? this.#pick(count, (at) => !taken.has(range.at(first + at))) : undefined;
         if (free === undefined) return undefined;
         const address = range.at(first + free);
-        if (range.serves(address) && !(await this.#taken(`${objectPrefix}${address}`))) return address;
+        if (range.serves(address) && !(await this.#isTaken(`${objectPrefix}${address}`))) return address;
         taken.add(address);
       }
     };
-    let address = await freeIn(serviceRange);
+    let address = await findFreeIn(serviceRange);
     for (const range of address === undefined ? await this.#addedRanges() : [])
-      if (range.family === serviceRange.family) address ??= await freeIn(range);
+      if (range.family === serviceRange.family) address ??= await findFreeIn(range);
     if (address === undefined) throw statusErrors.internal('failed to allocate a serviceIP: range is full');
     return address;
   }
 
   /** Returns the first free preferred port if `prefers` is set, and otherwise a random one of the others. */
-  async #freePort(chosen: ReadonlySet<number>, prefers: boolean): Promise<number> {
+  async #findFreePort(chosen: ReadonlySet<number>, prefers: boolean): Promise<number> {
     const { preferred, reserved } = this.#nodePorts;
-    const taken = await this.#all(portPrefix);
+    const taken = await this.#allocatedKeys(portPrefix);
     const isFree = (port: number) =>
       !taken.has(String(port)) && !chosen.has(port) && !reserved.includes(port);
     const first = prefers ? preferred.find(isFree) : undefined;

@@ -5,22 +5,23 @@ import { isOpenSslError } from './key-pair.js';
 
 export const trustBundleStrategy: Strategy = {
   validate: ({ spec }: ClusterTrustBundle) =>
-    bundleFaults(pemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((fault) =>
+    bundleErrors(pemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((fault) =>
       fieldErrors.invalid('spec.trustBundle', '<value omitted>', fault),
     ),
 };
 
-function bundleFaults(blocks: readonly PemBlock[]): string[] {
+function bundleErrors(blocks: readonly PemBlock[]): string[] {
   if (blocks.length === 0) return ['at least one trust anchor must be provided'];
-  const faults = blocks.map(anchorFault).flatMap((fault, at) => (fault ? `entry ${at} ${fault}` : []));
+  const faults = blocks.map(anchorError).flatMap((fault, at) => (fault ? `entry ${at} ${fault}` : []));
   if (faults.length > 0) return faults;
-  const places = new Map<string, number[]>();
-  for (const [at, { text }] of blocks.entries()) places.set(text, [...(places.get(text) ?? []), at]);
-  const repeated = [...places.values()].filter(({ length }) => length > 1);
+  const indicesByPem = new Map<string, number[]>();
+  for (const [at, { text }] of blocks.entries())
+    indicesByPem.set(text, [...(indicesByPem.get(text) ?? []), at]);
+  const repeated = [...indicesByPem.values()].filter(({ length }) => length > 1);
   return repeated.map((indices) => `duplicate trust anchor (indices [${indices.join(' ')}])`);
 }
 
-function anchorFault({ type, hasHeaders, text }: PemBlock): string | undefined {
+function anchorError({ type, hasHeaders, text }: PemBlock): string | undefined {
   if (type !== 'CERTIFICATE') return `has bad block type: ${type}`;
   if (hasHeaders) return 'has PEM block headers';
   try {

@@ -106,14 +106,14 @@ export class SpdyConnection {
     if (id % 2 === 0 || this.#streams.has(id)) throw new SpdyError(`stream ${id} cannot be opened`);
     if (this.#streams.size >= streamsMax)
       return this.#transport.write(resetFrame(id, resetStatus.refusedStream));
-    const stream = this.#stream(id, headers);
+    const stream = this.#createStream(id, headers);
     this.#streams.set(id, stream);
     await this.#transport.write(synReplyFrame(id, await this.#codec.encode(new Map())));
     this.#handlers.opened(stream);
     if (fin) this.#remoteEnd(stream);
   }
 
-  #stream(id: number, headers: Headers): OpenStream {
+  #createStream(id: number, headers: Headers): OpenStream {
     let closed = false;
     return {
       id,

@@ -5,7 +5,7 @@ import type { Upgrade } from '../../request/contract.js';
 import { queuedBytesMax } from './command.js';
 import { SpdyConnection, type SpdyStream } from './connection.js';
 
-interface Pair {
+interface StreamPair {
   data?: SpdyStream;
   error?: SpdyStream;
   kubelet?: WireStream;
@@ -19,8 +19,8 @@ export async function portForwardOverSpdy(
   transport: ByteTransport,
   upgrade: Extract<Upgrade, { type: 'portForward' }>,
 ): Promise<void> {
-  const pairs = new Map<string, Pair>();
-  const ofStream = (stream: SpdyStream): Pair => {
+  const pairs = new Map<string, StreamPair>();
+  const pairFor = (stream: SpdyStream): StreamPair => {
     const id = stream.headers.get('requestid') ?? `${stream.id}`;
     const pair = pairs.get(id) ?? {};
     pairs.set(id, pair);
@@ -29,7 +29,7 @@ export async function portForwardOverSpdy(
   const forget = (stream: SpdyStream) => pairs.delete(stream.headers.get('requestid') ?? `${stream.id}`);
   const connection = new SpdyConnection(transport, {
     opened: (stream) => {
-      const pair = ofStream(stream);
+      const pair = pairFor(stream);
       if (stream.headers.get('streamtype') === 'error') pair.error = stream;
       else pair.data = stream;
       const { data, error } = pair;
@@ -40,7 +40,7 @@ export async function portForwardOverSpdy(
       void relay(kubelet, data, error, port).finally(() => forget(data));
     },
     data: async (stream, payload) => {
-      const { kubelet, data } = ofStream(stream);
+      const { kubelet, data } = pairFor(stream);
       if (kubelet === undefined || data !== stream) return;
       kubelet.send({ head: null, payload });
       if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();

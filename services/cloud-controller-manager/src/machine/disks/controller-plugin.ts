@@ -33,10 +33,10 @@ export function diskController(disks: DiskStore, hasNode: (name: string) => bool
     },
     controllerPublishVolume: async ({ volumeId, nodeId, volumeCapability }) => {
       required({ volumeId, nodeId, volumeCapability });
-      await existing(disks, volumeId);
+      await requireDisk(disks, volumeId);
       if (!isDiskName(nodeId) || !hasNode(nodeId))
         throw new GrpcError(notFound, `there is no node ${nodeId}`);
-      const refusal = refusalOf(volumeCapability === undefined ? [] : [volumeCapability]);
+      const refusal = unsupportedReason(volumeCapability === undefined ? [] : [volumeCapability]);
       if (refusal !== undefined) throw new GrpcError(invalidArgument, refusal);
       if (await disks.attach(volumeId, nodeId)) return {};
       throw new GrpcError(
@@ -54,15 +54,15 @@ export function diskController(disks: DiskStore, hasNode: (name: string) => bool
     },
     validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {
       required({ volumeId, volumeCapabilities });
-      await existing(disks, volumeId);
-      const message = refusalOf(volumeCapabilities);
+      await requireDisk(disks, volumeId);
+      const message = unsupportedReason(volumeCapabilities);
       return message === undefined ? { confirmed: { volumeCapabilities } } : { message };
     },
     listVolumes: (request) => listVolumes(disks, request),
     controllerExpandVolume: async ({ volumeId, capacityRange }) => {
       required({ volumeId, capacityRange });
-      const record = await existing(disks, volumeId);
-      const capacityBytes = Math.max(record.capacityBytes, sizeIn(capacityRange));
+      const record = await requireDisk(disks, volumeId);
+      const capacityBytes = Math.max(record.capacityBytes, chooseSize(capacityRange));
       await disks.save(volumeId, { ...record, capacityBytes });
       return { capacityBytes };
     },
@@ -76,13 +76,15 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   required({ name, volumeCapabilities });
   const [parameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
   const refusal =
-    parameter === undefined ? refusalOf(volumeCapabilities) : `parameter "${parameter}" is not supported`;
+    parameter === undefined
+      ? unsupportedReason(volumeCapabilities)
+      : `parameter "${parameter}" is not supported`;
   if (refusal !== undefined) throw new GrpcError(invalidArgument, refusal);
   if (contentSource?.snapshot !== undefined)
     throw new GrpcError(invalidArgument, 'snapshots are not supported');
   const volumeId = isDiskName(name) ? name : createHash('sha256').update(name).digest('hex');
   const source = contentSource?.volume?.volumeId;
-  const capacityBytes = sizeIn(capacityRange);
+  const capacityBytes = chooseSize(capacityRange);
   const known = await disks.find(volumeId);
   if (known !== undefined) {
     const { requiredBytes = 0, limitBytes = 0 } = capacityRange ?? {};
@@ -93,7 +95,7 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
     return { volume: { volumeId, capacityBytes: known.capacityBytes, contentSource } };
   }
   if (source !== undefined) {
-    if ((await existing(disks, source)).capacityBytes > capacityBytes)
+    if ((await requireDisk(disks, source)).capacityBytes > capacityBytes)
       throw new GrpcError(outOfRange, `a clone must be at least as large as its source, disk ${source}`);
     // The source must be detached. Files are copied one by one, so a concurrent writer would make the clone
     // inconsistent.
@@ -118,7 +120,7 @@ async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: Requ
   return { entries, nextToken: ids.length < rest.length ? `after:${ids.at(-1)}` : '' };
 }
 
-async function existing(disks: DiskStore, id: string): Promise<DiskRecord> {
+async function requireDisk(disks: DiskStore, id: string): Promise<DiskRecord> {
   const record = await disks.find(id);
   if (record === undefined) throw new GrpcError(notFound, `there is no disk ${id}`);
   return record;
@@ -133,14 +135,14 @@ async function assertDetached(disks: DiskStore, id: string, action: string): Pro
     );
 }
 
-function sizeIn(range: CapacityRange | undefined): number {
+function chooseSize(range: CapacityRange | undefined): number {
   const { requiredBytes = 0, limitBytes = 0 } = range ?? {};
   if (requiredBytes < 0 || limitBytes < 0 || (limitBytes > 0 && limitBytes < requiredBytes))
     throw new GrpcError(outOfRange, 'no size is within the capacity range');
   return requiredBytes || limitBytes || defaultBytes;
 }
 
-function refusalOf(capabilities: readonly VolumeCapability[]): string | undefined {
+function unsupportedReason(capabilities: readonly VolumeCapability[]): string | undefined {
   for (const { mount, accessMode } of capabilities) {
     if (mount === undefined) return 'volumeMode Block is not supported: a disk is a folder';
     if (mount.mountFlags.length > 0) return 'mountOptions are not supported: a disk is a folder';

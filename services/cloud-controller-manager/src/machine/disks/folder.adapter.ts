@@ -33,7 +33,7 @@ export class DiskFolder {
   }
 
   async list(): Promise<string[]> {
-    return (await namesIn(this.#root)).filter(isDiskName).sort();
+    return (await listDirectory(this.#root)).filter(isDiskName).sort();
   }
 
   async find(id: string): Promise<DiskRecord | undefined> {
@@ -54,13 +54,13 @@ export class DiskFolder {
   async create(id: string, record: DiskRecord): Promise<void> {
     const { data, state } = diskPaths(this.#root, id);
     await this.save(id, record);
-    const draft = await mkdtemp(`${state}/draft-`);
+    const temporaryDirectory = await mkdtemp(`${state}/draft-`);
     try {
-      if (record.source === undefined) await chmod(draft, 0o777);
-      else await this.#copy(record.source, draft);
-      await rename(draft, data);
+      if (record.source === undefined) await chmod(temporaryDirectory, 0o777);
+      else await this.#copy(record.source, temporaryDirectory);
+      await rename(temporaryDirectory, data);
     } finally {
-      await rm(draft, { recursive: true, force: true });
+      await rm(temporaryDirectory, { recursive: true, force: true });
     }
     await this.#world.disk.syncDirectory(this.#root);
   }
@@ -88,7 +88,7 @@ export class DiskFolder {
 
   /** Returns the node that has the disk, also while it is being detached. */
   async holderOf(id: string): Promise<string | undefined> {
-    return (await namesIn(diskPaths(this.#root, id).attached))[0];
+    return (await listDirectory(diskPaths(this.#root, id).attached))[0];
   }
 
   /**
@@ -99,10 +99,10 @@ export class DiskFolder {
     const { data, state, attached, device } = diskPaths(this.#root, id);
     if ((await this.holderOf(id)) !== node) {
       await mkdir(state, { recursive: true });
-      const draft = await mkdtemp(`${state}/attaching-`);
-      await mkdir(`${draft}/${node}`);
-      await rename(draft, attached).catch(ignoring('ENOTEMPTY', 'EEXIST'));
-      await rm(draft, { recursive: true, force: true });
+      const temporaryDirectory = await mkdtemp(`${state}/attaching-`);
+      await mkdir(`${temporaryDirectory}/${node}`);
+      await rename(temporaryDirectory, attached).catch(ignoring('ENOTEMPTY', 'EEXIST'));
+      await rm(temporaryDirectory, { recursive: true, force: true });
       if ((await this.holderOf(id)) !== node) return false;
     }
     await symlink(relative(dirname(device(node)), data), device(node)).catch(ignoring('EEXIST'));
@@ -117,7 +117,7 @@ export class DiskFolder {
     const { clock, timers } = this.#world;
     const { attachment, device } = diskPaths(this.#root, id);
     await rm(device(node), { force: true });
-    const names = (await namesIn(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
+    const names = (await listDirectory(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
     const guards = names.map((name) => `${attachment(node)}/${name}`);
     const untilMs = clock.monotonicMs() + guardWaitMs;
     for (const guard of guards)
@@ -130,6 +130,6 @@ export class DiskFolder {
   }
 }
 
-async function namesIn(folder: string): Promise<string[]> {
+async function listDirectory(folder: string): Promise<string[]> {
   return (await readdir(folder).catch(ignoring('ENOENT'))) ?? [];
 }

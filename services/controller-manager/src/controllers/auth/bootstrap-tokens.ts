@@ -67,7 +67,7 @@ export const bootstrapSigner: Controller = {
         ...Object.entries(map.data ?? {}).filter(([name]) => !name.startsWith(signaturePrefix)),
         ...secrets
           .list()
-          .filter((secret) => isToken(secret) && signs(secret, nowMs))
+          .filter((secret) => isToken(secret) && canSign(secret, nowMs))
           .map((secret) => [
             `${signaturePrefix}${fieldOf(secret, 'token-id')}`,
             signature(kubeconfig, secret),
@@ -80,7 +80,7 @@ export const bootstrapSigner: Controller = {
   },
 };
 
-function signs(token: Secret, nowMs: number): boolean {
+function canSign(token: Secret, nowMs: number): boolean {
   const id = fieldOf(token, 'token-id');
   const expires = fieldOf(token, 'expiration');
   return (

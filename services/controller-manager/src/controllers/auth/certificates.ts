@@ -8,12 +8,12 @@ import {
 import { type CallContext, keyOf } from '@kubelab/client';
 import { type AuthorityPem, type RequestedCertificate, readRequest, signRequest } from '@kubelab/pki';
 import { readPemFile, type World } from '@kubelab/world';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { certificateRequestKind, podCertificateKind } from '../../kinds.js';
 
-type Request = CertificateSigningRequest;
+type Csr = CertificateSigningRequest;
 
 const clientSigner = 'kubernetes.io/kube-apiserver-client';
 const kubeletClientSigner = 'kubernetes.io/kube-apiserver-client-kubelet';
@@ -36,11 +36,11 @@ export async function readSigner(
   return { certPem: await read(certFile), keyPem: await read(keyFile) };
 }
 
-function pemOf(request: Request): string {
+function pemOf(request: Csr): string {
   return Buffer.from(request.spec?.request ?? '', 'base64').toString();
 }
 
-const isDecided = ({ status }: Request): boolean =>
+const isDecided = ({ status }: Csr): boolean =>
   isTrue(status?.conditions, 'Approved') ||
   isTrue(status?.conditions, 'Denied') ||
   isTrue(status?.conditions, 'Failed');
@@ -49,12 +49,13 @@ const isDecided = ({ status }: Request): boolean =>
  * Returns why a signer rejects a request (Kubernetes' reference "Certificate Signing Requests"),
  * or undefined if it accepts it.
  */
-export function refusal(
+export function rejectionReason(
   signerName: string,
   requested: RequestedCertificate,
   usages: readonly string[],
 ): string | undefined {
-  if (signerName !== clientSigner) return nodeRefusal(signerName === servingSigner, requested, usages);
+  if (signerName !== clientSigner)
+    return nodeRejectionReason(signerName === servingSigner, requested, usages);
   const extra = usages.find(
     (usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage),
   );
@@ -64,7 +65,7 @@ export function refusal(
     : 'missing required usage for client certificate: client auth';
 }
 
-function nodeRefusal(
+function nodeRejectionReason(
   isServer: boolean,
   requested: RequestedCertificate,
   usages: readonly string[],
@@ -89,7 +90,7 @@ export const certificateApprover: Controller = {
   name: 'csrapproving',
   workers: 1,
   start: (context, queue) => {
-    const requests = context.informer<Request>(certificateRequestKind);
+    const requests = context.informer<Csr>(certificateRequestKind);
     requests.handle({
       changed: (request, _old, trace) => !isDecided(request) && queue.add(keyOf(request), trace),
     });
@@ -104,7 +105,7 @@ export const certificateApprover: Controller = {
       const requested = await readRequest(pemOf(request));
       if (
         requested === undefined ||
-        refusal(kubeletClientSigner, requested, request.spec.usages ?? []) !== undefined
+        rejectionReason(kubeletClientSigner, requested, request.spec.usages ?? []) !== undefined
       )
         return undefined;
       const isSelf = request.spec.username === requested.commonName;
@@ -116,8 +117,8 @@ export const certificateApprover: Controller = {
         const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message };
         const conditions = withCondition(request.status?.conditions, condition, context.world.clock.nowMs());
         const body = { ...request, status: { ...request.status, conditions } };
-        await unlessGone(
-          context.client.for<Request>(certificateRequestKind).put({ name: key }, 'approval', body, call),
+        await ignoringNotFound(
+          context.client.for<Csr>(certificateRequestKind).put({ name: key }, 'approval', body, call),
         );
         return undefined;
       }
@@ -134,7 +135,7 @@ const reviewKind: KindInfo | undefined = findKind({
 
 async function mayRequest(
   context: ControllerContext,
-  { spec }: Request,
+  { spec }: Csr,
   subresource: string,
   call: CallContext,
 ): Promise<boolean> {
@@ -167,8 +168,8 @@ export const certificateSigner: Controller = {
   name: 'csrsigning',
   workers: 1,
   start: (context, queue) => {
-    const requests = context.informer<Request>(certificateRequestKind);
-    const needsSigning = ({ spec, status }: Request) =>
+    const requests = context.informer<Csr>(certificateRequestKind);
+    const needsSigning = ({ spec, status }: Csr) =>
       [clientSigner, kubeletClientSigner, servingSigner].includes(spec?.signerName ?? '') &&
       isTrue(status?.conditions, 'Approved') &&
       !isTrue(status?.conditions, 'Denied') &&
@@ -186,12 +187,14 @@ export const certificateSigner: Controller = {
       const nowMs = world.clock.nowMs();
       const requested = await readRequest(pemOf(request));
       const why =
-        requested === undefined ? 'the request cannot be read' : refusal(signerName, requested, usages);
-      const client = context.client.for<Request>(certificateRequestKind);
+        requested === undefined
+          ? 'the request cannot be read'
+          : rejectionReason(signerName, requested, usages);
+      const client = context.client.for<Csr>(certificateRequestKind);
       if (why !== undefined) {
         const condition = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message: why };
         const conditions = withCondition(request.status?.conditions, condition, nowMs);
-        await unlessGone(
+        await ignoringNotFound(
           client.updateStatus({ ...request, status: { ...request.status, conditions } }, call),
         );
         return undefined;
@@ -201,7 +204,9 @@ export const certificateSigner: Controller = {
       const options = { usages, nowMs, durationMs, serialNumber: world.random.bytes(16) };
       const pem = await signRequest(signer, pemOf(request), options);
       const certificate = Buffer.from(pem).toString('base64');
-      await unlessGone(client.updateStatus({ ...request, status: { ...request.status, certificate } }, call));
+      await ignoringNotFound(
+        client.updateStatus({ ...request, status: { ...request.status, certificate } }, call),
+      );
       return undefined;
     };
   },
@@ -237,7 +242,7 @@ function cleanerOf<T extends KubeObject>(
         const leftMs = endMsOf(request) - context.world.clock.nowMs();
         if (leftMs > 0) return { requeueAfterMs: leftMs };
         const preconditions = { uid: request.metadata.uid };
-        await unlessGone(context.client.for(kind).delete(request.metadata, { preconditions }, call));
+        await ignoringNotFound(context.client.for(kind).delete(request.metadata, { preconditions }, call));
         return undefined;
       };
     },
@@ -248,7 +253,7 @@ function cleanerOf<T extends KubeObject>(
  * Returns when a request is deleted: an hour after its decision, or a day after
  * its creation if there is none.
  */
-export function expiresAtMs({ metadata, status }: Request): number {
+export function expiresAtMs({ metadata, status }: Csr): number {
   const createdMs = Date.parse(metadata.creationTimestamp ?? '');
   const decisions = (status?.conditions ?? []).filter(({ type }) => /^(Approved|Denied|Failed)$/.test(type));
   const ends = decisions.map(({ type, lastUpdateTime }) => {

@@ -1,5 +1,5 @@
 import { aggregatedRules, type ClusterRole, clusterRoleKind, deepEqual } from '@kubelab/api';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
 
 const fieldManager = 'clusterrole-aggregation-controller';
@@ -14,10 +14,10 @@ export const clusterRoleAggregationController: Controller = {
   start: (context, queue) => {
     const roles = context.informer<ClusterRole>(clusterRoleKind);
     // Any role may match a selector, so all aggregated roles are checked. There are only a few.
-    const all = (_role: ClusterRole) => {
+    const enqueueAggregated = (_role: ClusterRole) => {
       for (const role of roles.list()) if (role.aggregationRule !== undefined) queue.add(role.metadata.name);
     };
-    roles.handle({ changed: all, deleted: all });
+    roles.handle({ changed: enqueueAggregated, deleted: enqueueAggregated });
     return async (name, call) => {
       const role = roles.get(name);
       const rules = role === undefined ? undefined : aggregatedRules(role, roles.list());
@@ -32,7 +32,7 @@ export const clusterRoleAggregationController: Controller = {
       const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
       const applied = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
       const options = { fieldManager, force: true, ...call };
-      await unlessGone(context.client.for(clusterRoleKind).patch({ name }, 'apply', applied, options));
+      await ignoringNotFound(context.client.for(clusterRoleKind).patch({ name }, 'apply', applied, options));
       return undefined;
     };
   },

@@ -31,15 +31,15 @@ export const serviceAccountTokenController: Controller = {
     const accounts = context.informer<ServiceAccount>(serviceAccountKind);
     const add = (secret: Secret) => secret.type === tokenType && queue.add(keyOf(secret));
     secrets.handle({ changed: add, deleted: add });
-    const ofAccount = ({ metadata }: ServiceAccount) => {
+    const enqueueSecretsOf = ({ metadata }: ServiceAccount) => {
       for (const secret of secrets.list())
         if (secret.type === tokenType && secret.metadata.namespace === metadata.namespace)
           if (secret.metadata.annotations?.[nameAnnotation] === metadata.name) queue.add(keyOf(secret));
     };
-    accounts.handle({ changed: ofAccount, deleted: ofAccount });
+    accounts.handle({ changed: enqueueSecretsOf, deleted: enqueueSecretsOf });
     return async (key, call) => {
       const secret = secrets.get(key);
-      if (secret === undefined) await unlist(context, key, call);
+      if (secret === undefined) await removeFromAccounts(context, key, call);
       else if (secret.type === tokenType) await reconcile(context, secret, call);
       return undefined;
     };
@@ -47,7 +47,7 @@ export const serviceAccountTokenController: Controller = {
 };
 
 /** Removes a deleted token from the `secrets` of accounts. */
-async function unlist(context: ControllerContext, key: string, call: CallContext): Promise<void> {
+async function removeFromAccounts(context: ControllerContext, key: string, call: CallContext): Promise<void> {
   const { namespace, name } = splitKey(key);
   for (const account of context.informer<ServiceAccount>(serviceAccountKind).inNamespace(namespace)) {
     const secrets = account.secrets?.filter((listed) => listed.name !== name);
@@ -73,7 +73,7 @@ async function reconcile(context: ControllerContext, secret: Secret, call: CallC
       );
       return;
     }
-    const next = filled(context, secret, account);
+    const next = withTokenData(context, secret, account);
     if (next !== undefined) await client.update(next, call);
   } catch (error) {
     const isRace = error instanceof ApiError && error.reason === 'Conflict';
@@ -102,7 +102,7 @@ async function accountOf(
 }
 
 /** Returns the Secret with its missing data, or undefined if nothing is missing. */
-function filled(
+function withTokenData(
   { options: { tokenKey, caPem } }: ControllerContext,
   secret: Secret,
   account: ServiceAccount,
@@ -116,8 +116,8 @@ function filled(
   const serviceAccount = { name: account.metadata.name, uid };
   if ((known.token ?? '') === '' && tokenKey !== undefined)
     data.token = base64(signLegacyToken(tokenKey, { namespace, secretName: name, serviceAccount }));
-  const isWhole = Object.entries(data).every(([key, value]) => known[key] === value);
-  if (isWhole && annotations?.[uidAnnotation] === uid) return undefined;
+  const isComplete = Object.entries(data).every(([key, value]) => known[key] === value);
+  if (isComplete && annotations?.[uidAnnotation] === uid) return undefined;
   return {
     ...secret,
     metadata: { ...secret.metadata, annotations: { ...annotations, [uidAnnotation]: uid } },

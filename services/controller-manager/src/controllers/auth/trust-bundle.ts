@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { ClusterTrustBundle } from '@kubelab/api';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
 import { trustBundleKind } from '../../kinds.js';
 
@@ -14,12 +14,12 @@ export const trustBundlePublisher: Controller = {
   start: (context, queue) => {
     const bundles = context.informer<ClusterTrustBundle>(trustBundleKind);
     const client = context.client.for<ClusterTrustBundle>(trustBundleKind);
-    const isOwn = ({ spec }: ClusterTrustBundle) => spec.signerName === signerName;
-    const revisit = (bundle: ClusterTrustBundle) => isOwn(bundle) && queue.add(signerName);
+    const hasOurSigner = ({ spec }: ClusterTrustBundle) => spec.signerName === signerName;
+    const enqueue = (bundle: ClusterTrustBundle) => hasOurSigner(bundle) && queue.add(signerName);
     const spec = { signerName, trustBundle: context.options.caPem };
     // A simulated cluster has no CA.
     if (spec.trustBundle !== '') {
-      bundles.handle({ changed: revisit, deleted: revisit });
+      bundles.handle({ changed: enqueue, deleted: enqueue });
       queue.add(signerName);
     }
     return async (_key, call) => {
@@ -29,8 +29,8 @@ export const trustBundlePublisher: Controller = {
       const head = { apiVersion: 'certificates.k8s.io/v1', kind: trustBundleKind.kind, metadata: { name } };
       if (known === undefined) await client.create({ ...head, spec }, call);
       else if (known.spec.trustBundle !== spec.trustBundle) await client.update({ ...known, spec }, call);
-      for (const { metadata } of bundles.list().filter(isOwn))
-        if (metadata.name !== name) await unlessGone(client.delete(metadata, {}, call));
+      for (const { metadata } of bundles.list().filter(hasOurSigner))
+        if (metadata.name !== name) await ignoringNotFound(client.delete(metadata, {}, call));
       return undefined;
     };
   },

@@ -12,7 +12,7 @@ import {
   tolerates,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
 import { disrupt } from '../../common/disrupt.js';
 import type { ControllerContext } from '../../controller.js';
@@ -25,7 +25,7 @@ interface DeviceUse {
 }
 
 const never = Number.POSITIVE_INFINITY;
-const why = {
+const disruptionReason = {
   reason: 'DeletionByDeviceTaintManager',
   message: 'Device Taint manager: deleting due to NoExecute taint',
 };
@@ -43,9 +43,9 @@ export async function evictFromDevices(
   const uses = deviceUses(context);
   const dueMs = new Map<Pod, number>();
   for (const { pod, device } of uses) {
-    const ofRules = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
+    const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
     for (const taint of [
-      ...ofRules,
+      ...ruleTaints,
       ...(published.get(`${device.driver}/${device.pool}/${device.device}`) ?? []),
     ])
       dueMs.set(pod, Math.min(dueMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
@@ -54,7 +54,7 @@ export async function evictFromDevices(
   for (const [pod, atMs] of dueMs) {
     const leftMs = atMs - world.clock.nowMs();
     if (leftMs > 0) requeueAfterMs = Math.min(requeueAfterMs, leftMs);
-    else if (await disrupt(context, pod, why, call))
+    else if (await disrupt(context, pod, disruptionReason, call))
       events.record(pod, {
         type: 'Normal',
         reason: 'DeviceTaintManagerEviction',
@@ -120,5 +120,5 @@ async function reportProgress(
   };
   const status = { conditions: withCondition(rule.status?.conditions, condition, world.clock.nowMs()) };
   if (!sameStatus(taintRuleKind, status, rule.status))
-    await unlessGone(client.for(taintRuleKind).updateStatus({ ...rule, status }, call));
+    await ignoringNotFound(client.for(taintRuleKind).updateStatus({ ...rule, status }, call));
 }

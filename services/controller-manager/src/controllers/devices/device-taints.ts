@@ -9,11 +9,11 @@ export const deviceTaintController: Controller = {
   feature: 'DRADeviceTaints',
   workers: 1,
   start: (context, queue) => {
-    const revisit = () => queue.add('devices');
+    const enqueue = () => queue.add('devices');
     for (const kind of [resourceClaimKind, resourceSliceKind, taintRuleKind])
       if (servesKind(context.world, kind))
-        context.informer(kind).handle({ changed: revisit, deleted: revisit });
-    context.informer<Pod>(podKind).handle({ changed: ({ spec }) => spec?.resourceClaims && revisit() });
+        context.informer(kind).handle({ changed: enqueue, deleted: enqueue });
+    context.informer<Pod>(podKind).handle({ changed: ({ spec }) => spec?.resourceClaims && enqueue() });
     return (_key, call) => evictFromDevices(context, call);
   },
 };

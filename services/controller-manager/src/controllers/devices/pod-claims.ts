@@ -37,7 +37,7 @@ export async function provideClaims(context: ControllerContext, pod: Pod, call: 
     const claim = claims.get(`${pod.metadata.namespace}/${source.resourceClaimName}`);
     return claim === undefined || !isOwnedBy(claim, pod);
   });
-  if (missing.length > 0) return makeClaims(context, pod, missing, call);
+  if (missing.length > 0) return createClaims(context, pod, missing, call);
   if (!pod.spec?.nodeName) return;
   for (const key of claimKeysOf(pod)) {
     const claim = claims.get(key);
@@ -46,7 +46,7 @@ export async function provideClaims(context: ControllerContext, pod: Pod, call: 
   }
 }
 
-async function makeClaims(
+async function createClaims(
   context: ControllerContext,
   pod: Pod,
   entries: readonly PodResourceClaim[],
@@ -61,7 +61,7 @@ async function makeClaims(
   for (const entry of entries) {
     const claim =
       ownedClaims.find(({ metadata }) => metadata.annotations?.[entryAnnotation] === entry.name) ??
-      (await makeClaim(context, pod, entry, call));
+      (await createClaim(context, pod, entry, call));
     if (claim === undefined) return;
     statuses.set(entry.name, { name: entry.name, resourceClaimName: claim.metadata.name });
   }
@@ -74,7 +74,7 @@ async function makeClaims(
 }
 
 /** Returns undefined if the template does not exist. */
-async function makeClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, call: CallContext) {
+async function createClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, call: CallContext) {
   const warn = (problem: string) => {
     const message = `PodResourceClaim ${entry.name}: ${problem}`;
     context.events.record(pod, { type: 'Warning', reason: 'FailedResourceClaimCreation', message });

@@ -6,7 +6,7 @@ import {
   type ResourceClaimConsumerReference,
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { claimTemplateKind, resourceClaimKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
@@ -51,7 +51,7 @@ export const resourceClaimController: Controller = {
       if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isDone(pod))
         await provideClaims(context, pod, call);
       const claim = kind === 'claim' ? claims.get(name) : undefined;
-      if (claim !== undefined) await unlessGone(release(context, claim, call));
+      if (claim !== undefined) await ignoringNotFound(release(context, claim, call));
       return undefined;
     };
   },
@@ -96,6 +96,6 @@ async function stillNeeds(
   const pod =
     known?.metadata.uid === uid
       ? known
-      : await unlessGone(context.client.for<Pod>(podKind).get(namespace, name, call));
+      : await ignoringNotFound(context.client.for<Pod>(podKind).get(namespace, name, call));
   return pod?.metadata.uid === uid && !isDone(pod);
 }

@@ -27,7 +27,7 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   return { next: (afterMs) => nextTime(fields, zone, afterMs) };
 }
 
-interface Wall {
+interface WallClockTime {
   readonly month: number;
   readonly day: number;
   readonly hour: number;
@@ -37,7 +37,7 @@ interface Wall {
   readonly offsetMs: number;
 }
 
-type Zone = (ms: number) => Wall;
+type Zone = (ms: number) => WallClockTime;
 
 function zoneOf(timeZone: string): Zone {
   let format: Intl.DateTimeFormat;
@@ -79,7 +79,7 @@ function nextTime(fields: CronFields, zone: Zone, afterMs: number): number | und
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
   while (ms - afterMs < horizonMs) {
     const wall = zone(ms);
-    if (!fields.month.values.has(wall.month) || !isDay(fields, wall)) {
+    if (!fields.month.values.has(wall.month) || !matchesDay(fields, wall)) {
       ms = nextMidnight(zone, ms, wall);
     } else if (!fields.hour.values.has(wall.hour)) ms += (60 - wall.minute) * minuteMs;
     else if (!fields.minute.values.has(wall.minute)) ms += minuteMs;
@@ -89,12 +89,12 @@ function nextTime(fields: CronFields, zone: Zone, afterMs: number): number | und
 }
 
 /** If both day fields are restricted, it is enough that one matches (crontab(5)). */
-function isDay({ day, weekday }: CronFields, wall: Wall): boolean {
+function matchesDay({ day, weekday }: CronFields, wall: WallClockTime): boolean {
   const [byDay, byWeekday] = [day.values.has(wall.day), weekday.values.has(wall.weekday)];
   return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday;
 }
 
-function nextMidnight(zone: Zone, ms: number, wall: Wall): number {
+function nextMidnight(zone: Zone, ms: number, wall: WallClockTime): number {
   const left = dayMs - (wall.hour * 60 + wall.minute) * minuteMs;
   const guess = ms + left;
   // Correct the estimate if the time zone's offset changed in between.

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, isNotFound, keyOf, type WorkQueue } from '@kubelab/client';
 import { messageOf } from '@kubelab/world/helpers';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { cronJobKind, jobKind } from '../../kinds.js';
 import { controllerOf, controllerReference, isOwnedBy } from '../../owners.js';
@@ -38,13 +38,13 @@ export const cronJobController: Controller = {
       changed: (cronJob, _old, trace) => queue.add(keyOf(cronJob), trace),
       deleted: (cronJob) => queue.add(keyOf(cronJob)),
     });
-    const owner = (job: Job, trace: CallContext['trace']) => {
+    const enqueueOwner = (job: Job, trace: CallContext['trace']) => {
       const reference = controllerOf(job);
       if (reference?.kind === 'CronJob') queue.add(`${job.metadata.namespace}/${reference.name}`, trace);
     };
     context.informer<Job>(jobKind).handle({
-      changed: (job, _old, trace) => owner(job, trace),
-      deleted: owner,
+      changed: (job, _old, trace) => enqueueOwner(job, trace),
+      deleted: enqueueOwner,
     });
     return (key, call) => reconcile(context, queue, key, call);
   },
@@ -61,7 +61,7 @@ async function reconcile(
   const { deletionTimestamp } = cronJob.metadata;
   const jobs = await jobsOf(context, cronJob, call);
   const removed = await cleanUp(context, cronJob, jobs, call);
-  const { status, ended, unexpected } = observe(cronJob, jobs, removed);
+  const { status, ended, unexpected } = computeStatus(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
     recordEvent(context, cronJob, 'Warning', 'UnexpectedJob', message);
@@ -84,16 +84,16 @@ async function reconcile(
 /** Returns the CronJob's jobs. If the cache disagrees with `status.active`, the apiserver decides. */
 async function jobsOf(context: ControllerContext, cronJob: CronJob, call: CallContext): Promise<Job[]> {
   const { namespace } = cronJob.metadata;
-  const doubtful = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
+  const unconfirmed = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
   const jobs: Job[] = [];
   for (const job of context.informer<Job>(jobKind).inNamespace(namespace)) {
     if (!isOwnedBy(job, cronJob)) continue;
-    if (doubtful.delete(job.metadata.name) || finishedType(job) !== undefined) jobs.push(job);
-    else doubtful.add(job.metadata.name);
+    if (unconfirmed.delete(job.metadata.name) || finishedType(job) !== undefined) jobs.push(job);
+    else unconfirmed.add(job.metadata.name);
   }
-  doubtful.delete('');
-  for (const name of doubtful) {
-    const job = await unlessGone(context.client.for<Job>(jobKind).get(namespace, name, call));
+  unconfirmed.delete('');
+  for (const name of unconfirmed) {
+    const job = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, call));
     if (job !== undefined && isOwnedBy(job, cronJob)) jobs.push(job);
   }
   return jobs;
@@ -141,7 +141,7 @@ function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | un
  * jobs that finished. A job without a scheduled time was created by another client
  * (`kubectl create job --from`); it is ignored and does not delay any run.
  */
-function observe(
+function computeStatus(
   cronJob: CronJob,
   jobs: readonly Job[],
   removed: readonly Job[],
@@ -192,7 +192,7 @@ function referenceTo(job: Job): ObjectReference {
   };
 }
 
-interface Due {
+interface ScheduleInput {
   readonly cronJob: CronJob;
   readonly jobs: readonly Job[];
   readonly status: CronJobStatus;
@@ -250,10 +250,10 @@ function latestBefore(schedule: Schedule, fromMs: number, nowMs: number): number
 
 async function runDue(
   context: ControllerContext,
-  due: Due,
+  input: ScheduleInput,
   call: CallContext,
 ): Promise<CronJobStatus | undefined> {
-  const { cronJob, jobs, status, schedule } = due;
+  const { cronJob, jobs, status, schedule } = input;
   const { suspend, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec ?? {};
   if (suspend === true) return undefined;
   const nowMs = context.world.clock.nowMs();
@@ -281,7 +281,8 @@ async function runDue(
     );
     return undefined;
   }
-  if (jobs.some((job) => job.metadata.name === nameOfRun(cronJob, atMs))) return scheduled(due, atMs);
+  if (jobs.some((job) => job.metadata.name === nameOfRun(cronJob, atMs)))
+    return withLastScheduleTime(input, atMs);
   const running = jobs.filter(({ metadata }) => status.active?.some(({ uid }) => uid === metadata.uid));
   if (concurrencyPolicy === 'Forbid' && running.length > 0) {
     const message = 'Not starting job because prior execution is running and concurrency policy is Forbid';
@@ -294,10 +295,10 @@ async function runDue(
   const created = await createRun(context, cronJob, atMs, call);
   if (created === undefined) return undefined;
   const retained = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
-  return { ...scheduled(due, atMs), active: [...retained, referenceTo(created)] };
+  return { ...withLastScheduleTime(input, atMs), active: [...retained, referenceTo(created)] };
 }
 
-function scheduled({ status }: Due, atMs: number): CronJobStatus {
+function withLastScheduleTime({ status }: ScheduleInput, atMs: number): CronJobStatus {
   return { ...status, lastScheduleTime: timestamp(atMs) };
 }
 
@@ -322,7 +323,10 @@ async function createRun(
       name,
       ...(namespace === undefined ? {} : { namespace }),
       ...(jobTemplate?.metadata?.labels === undefined ? {} : { labels: jobTemplate.metadata.labels }),
-      annotations: { ...jobTemplate?.metadata?.annotations, [scheduledAnnotation]: inZone(atMs, timeZone) },
+      annotations: {
+        ...jobTemplate?.metadata?.annotations,
+        [scheduledAnnotation]: formatInZone(atMs, timeZone),
+      },
       ownerReferences: [controllerReference(cronJobKind, cronJob)],
     },
     ...(jobTemplate?.spec === undefined ? {} : { spec: jobTemplate.spec }),
@@ -344,7 +348,7 @@ async function createRun(
 }
 
 /** Formats the time in RFC 3339 with the time zone's offset, like the annotation in Kubernetes. */
-function inZone(atMs: number, timeZone: string | undefined): string {
+function formatInZone(atMs: number, timeZone: string | undefined): string {
   if (timeZone === undefined || timeZone === 'UTC' || timeZone === 'Etc/UTC') return timestamp(atMs);
   const parts = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }).formatToParts(
     atMs,

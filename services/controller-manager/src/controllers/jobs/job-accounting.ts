@@ -1,6 +1,6 @@
 import { type Job, type JobStatus, type Pod, podKind } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';
 import { isActive, isTerminating } from '../../pods.js';
@@ -12,9 +12,9 @@ export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
 /** Limit of uids in status.uncountedTerminatedPods, the same as in Kubernetes. */
 const uncountedMax = 500;
 /** Limit of concurrent patches that remove the finalizer of terminated pods. */
-const atOnceMax = 20;
+const concurrentPatchesMax = 20;
 
-export interface Counted {
+export interface PodAccounting {
   readonly status: JobStatus;
   /** The pods whose finalizer may be removed after this status was written. */
   readonly release: readonly Pod[];
@@ -27,7 +27,7 @@ export interface Counted {
 }
 
 /** The condition of a job that is about to end. */
-export type Ending = 'FailureTarget' | 'SuccessCriteriaMet';
+export type EndingCondition = 'FailureTarget' | 'SuccessCriteriaMet';
 
 export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.includes(trackingFinalizer) === true;
 
@@ -37,7 +37,7 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  * uids of pods without a finalizer are removed from the list and added to the counts. After a crash at any
  * point, either the finalizer or the uid still exists. Pure.
  */
-export function countPods(job: Job, pods: readonly Pod[], ending?: Ending): Counted {
+export function countPods(job: Job, pods: readonly Pod[], ending?: EndingCondition): PodAccounting {
   const before = job.status ?? {};
   const tracked = pods.filter(isTracked);
   const trackedUids = new Set(tracked.map(uidOf));
@@ -51,19 +51,19 @@ export function countPods(job: Job, pods: readonly Pod[], ending?: Ending): Coun
   const known = new Set([...succeeded, ...failed]);
   const isNew = (pod: Pod) => !known.has(uidOf(pod)) && hasValidIndex(job, pod);
   // Pods that a successful job deletes do not count as failed.
-  const isOver = (pod: Pod) =>
+  const isFinished = (pod: Pod) =>
     isSucceeded(pod) || (isFailed(job, pod) && !(ending === 'SuccessCriteriaMet' && isTerminating(pod)));
-  const ended = tracked.filter((pod) => isNew(pod) && isOver(pod));
+  const ended = tracked.filter((pod) => isNew(pod) && isFinished(pod));
   const indexes = isIndexed(job.spec) ? countIndexes(job, ended, pods.filter(isActive)) : undefined;
   const retried = indexes?.retried ?? new Map<number, Pod>();
   const releasesAll = ending !== undefined || job.metadata.deletionTimestamp !== undefined;
   const release = tracked
-    .filter((pod) => releasesAll || (isOver(pod) && retried.get(indexOf(pod) ?? -1) !== pod))
+    .filter((pod) => releasesAll || (isFinished(pod) && retried.get(indexOf(pod) ?? -1) !== pod))
     .slice(0, uncountedMax);
   for (const pod of release.filter(isNew)) {
     if (isSucceeded(pod)) {
       if (indexes === undefined) succeeded.push(uidOf(pod));
-    } else if ((isOver(pod) || ending === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
+    } else if ((isFinished(pod) || ending === 'FailureTarget') && judgeFailure(job, pod).action !== 'Ignore')
       failed.push(uidOf(pod));
   }
   const status = { ...before, ...counts, ...indexes?.status, uncountedTerminatedPods: { succeeded, failed } };
@@ -86,7 +86,7 @@ function countIndexes(
   job: Job,
   finished: readonly Pod[],
   active: readonly Pod[],
-): Pick<Counted, 'status' | 'retried'> {
+): Pick<PodAccounting, 'status' | 'retried'> {
   const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
   const completed = parseIndexes(job.status?.completedIndexes, completions);
   for (const pod of finished.filter(isSucceeded)) completed.add(indexOf(pod) ?? 0);
@@ -114,8 +114,8 @@ export async function releasePods(
   pods: readonly Pod[],
   call: CallContext,
 ): Promise<void> {
-  for (let at = 0; at < pods.length; at += atOnceMax)
-    await Promise.all(pods.slice(at, at + atOnceMax).map((pod) => releasePod(context, pod, call)));
+  for (let at = 0; at < pods.length; at += concurrentPatchesMax)
+    await Promise.all(pods.slice(at, at + concurrentPatchesMax).map((pod) => releasePod(context, pod, call)));
 }
 
 async function releasePod(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
@@ -123,5 +123,7 @@ async function releasePod(context: ControllerContext, pod: Pod, call: CallContex
   // An orphan that a job has adopted meanwhile must keep the finalizer.
   const unchanged = controllerOf(pod) === undefined ? { resourceVersion } : {};
   const patch = { metadata: { ...unchanged, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
-  await unlessGone(context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, call));
+  await ignoringNotFound(
+    context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, call),
+  );
 }

@@ -1,18 +1,18 @@
 import { type Job, type JobCondition, type JobStatus, type Pod, timestamp } from '@kubelab/api';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import { isActive } from '../../pods.js';
-import { type Counted, type Ending, totalOf } from './job-accounting.js';
+import { type EndingCondition, type PodAccounting, totalOf } from './job-accounting.js';
 import { parseIndexes } from './job-indexes.js';
 import { isSucceeded, judgeFailure, meetsSuccessPolicy, restartsOf } from './job-policy.js';
 
-export interface Verdict {
-  readonly type: Ending;
+export interface JobOutcome {
+  readonly type: EndingCondition;
   readonly reason: string;
   readonly message: string;
 }
 
-const failure = (reason: string, message: string): Verdict => ({ type: 'FailureTarget', reason, message });
-const success = (reason: string, message: string): Verdict => ({
+const failure = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
+const success = (reason: string, message: string): JobOutcome => ({
   type: 'SuccessCriteriaMet',
   reason,
   message,
@@ -30,12 +30,12 @@ export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: num
 }
 
 /** Returns whether and how the job ends. An earlier outcome stays, and failures come before successes. */
-export function verdictOf(
+export function outcomeOf(
   job: Job,
   pods: readonly Pod[],
-  { status, ended }: Counted,
+  { status, ended }: PodAccounting,
   nowMs: number,
-): Verdict | undefined {
+): JobOutcome | undefined {
   for (const { type, status: value, reason = '', message = '' } of status.conditions ?? [])
     if (value === 'True' && (type === 'FailureTarget' || type === 'SuccessCriteriaMet'))
       return { type, reason, message };
@@ -90,13 +90,18 @@ export function withSuspension({ spec }: Job, status: JobStatus, nowMs: number):
  * Sets the conditions of a job that ends: first FailureTarget or SuccessCriteriaMet; then, after all pods
  * have terminated and been counted, Failed or Complete. The counts of a finished job never change.
  */
-export function withVerdict(before: JobStatus, verdict: Verdict, isFinal: boolean, nowMs: number): JobStatus {
+export function withOutcome(
+  before: JobStatus,
+  outcome: JobOutcome,
+  isFinal: boolean,
+  nowMs: number,
+): JobStatus {
   // A finished job needs a start that is not after its end, even if the former leader's clock was ahead.
   const { startTime = timestamp(nowMs) } = before;
-  const condition = { status: 'True', ...verdict };
+  const condition = { status: 'True', ...outcome };
   const status = withJobCondition({ ...before, startTime }, condition, nowMs);
   if (!isFinal) return status;
-  if (verdict.type === 'FailureTarget')
+  if (outcome.type === 'FailureTarget')
     return withJobCondition(status, { ...condition, type: 'Failed' }, nowMs);
   const completionTime = timestamp(Math.max(nowMs, Date.parse(startTime)));
   return withJobCondition({ ...status, completionTime }, { ...condition, type: 'Complete' }, nowMs);

@@ -2,7 +2,13 @@ import type { Container, Job, Pod } from '@kubelab/api';
 import { deletionOrder } from '../../common/deletion-order.js';
 import { burstMax, podFromTemplate } from '../../common/pod-control.js';
 import { jobKind } from '../../kinds.js';
-import { type Counted, hasValidIndex, isTracked, totalOf, trackingFinalizer } from './job-accounting.js';
+import {
+  hasValidIndex,
+  isTracked,
+  type PodAccounting,
+  totalOf,
+  trackingFinalizer,
+} from './job-accounting.js';
 import { failureAnnotations, indexBackoffEndMs } from './job-backoff.js';
 import { completionIndexKey, parseIndexes } from './job-indexes.js';
 import { indexOf, isIndexed, replacesOnlyFailed } from './job-policy.js';
@@ -26,7 +32,7 @@ export interface LivePods {
 export function planPods(
   job: Job,
   { active, terminating }: LivePods,
-  counted: Counted,
+  counted: PodAccounting,
   { nowMs, backoffEndMs }: { readonly nowMs: number; readonly backoffEndMs: number },
 ): PodPlan {
   const { parallelism = 1, completions, suspend, backoffLimitPerIndex } = job.spec ?? {};
@@ -40,12 +46,12 @@ export function planPods(
   const missing = Math.min(wanted - busy.length, burstMax);
   if (missing <= 0 || remove.length > 0) return { remove };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { againInMs: backoffEndMs - nowMs };
-  if (!isIndexed(job.spec)) return { create: Array.from({ length: missing }, () => podOf(job)) };
-  const indexes = openIndexes(job, counted, busy, missing);
+  if (!isIndexed(job.spec)) return { create: Array.from({ length: missing }, () => newPod(job)) };
+  const indexes = pendingIndexes(job, counted, busy, missing);
   const waitMs = (index: number) => indexBackoffEndMs(counted.retried.get(index)) - nowMs;
   const due = indexes.filter((index) => waitMs(index) <= 0);
   if (due.length === 0 && indexes.length > 0) return { againInMs: Math.min(...indexes.map(waitMs)) };
-  return { create: due.map((index) => podOf(job, index, counted.retried.get(index))) };
+  return { create: due.map((index) => newPod(job, index, counted.retried.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
@@ -53,15 +59,15 @@ function surplus(job: Job, active: readonly Pod[], wanted: number): Pod[] {
   const retained = new Set<Pod | number | undefined>();
   const rest: Pod[] = [];
   for (const pod of deletionOrder(active).reverse()) {
-    const place = isIndexed(job.spec) ? indexOf(pod) : pod;
-    if (retained.size < wanted && !retained.has(place) && hasValidIndex(job, pod)) retained.add(place);
+    const slot = isIndexed(job.spec) ? indexOf(pod) : pod;
+    if (retained.size < wanted && !retained.has(slot) && hasValidIndex(job, pod)) retained.add(slot);
     else rest.push(pod);
   }
   return rest;
 }
 
 /** Returns the first `count` indexes that have neither a result nor a pod. */
-function openIndexes(job: Job, { status }: Counted, busy: readonly Pod[], count: number): number[] {
+function pendingIndexes(job: Job, { status }: PodAccounting, busy: readonly Pod[], count: number): number[] {
   const end = job.spec?.completions ?? 0;
   const taken = new Set([
     ...parseIndexes(status.completedIndexes, end),
@@ -73,7 +79,7 @@ function openIndexes(job: Job, { status }: Counted, busy: readonly Pod[], count:
   return open;
 }
 
-function podOf(job: Job, index?: number, predecessor?: Pod): Pod {
+function newPod(job: Job, index?: number, predecessor?: Pod): Pod {
   const template = job.spec?.template;
   const base = podFromTemplate(job, jobKind, template);
   const finalizers = isTracked(base)

@@ -1,13 +1,13 @@
 import type { Job, Pod } from '@kubelab/api';
 import { keyOf, podSubject } from '@kubelab/client';
 import type { Step } from '@kubelab/telemetry';
-import type { Verdict } from './job-conditions.js';
+import type { JobOutcome } from './job-conditions.js';
 
 /** Limit of the failed pods that a step names. The newest are kept. */
 const causesMax = 3;
 
 /** Returns the incident step for a Job that has just failed after failures of its pods. */
-export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: Verdict): Step | undefined {
+export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
   const isKnown = job.status?.conditions?.some((known) => known.type === 'FailureTarget');
   const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
   const failed = pods.filter(hasFailed).sort((a, b) => createdMs(b) - createdMs(a));

@@ -24,15 +24,21 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { jobKind } from '../../kinds.js';
 import { controllerOf, isOwnedBy } from '../../owners.js';
 import { isActive, isFinished, isReady, isTerminating } from '../../pods.js';
-import { type Counted, countPods, isTracked, releasePods, trackingFinalizer } from './job-accounting.js';
+import {
+  countPods,
+  isTracked,
+  type PodAccounting,
+  releasePods,
+  trackingFinalizer,
+} from './job-accounting.js';
 import { Backoff } from './job-backoff.js';
 import {
   deadlineInMs,
   finishedType,
-  type Verdict,
-  verdictOf,
+  type JobOutcome,
+  outcomeOf,
+  withOutcome,
   withSuspension,
-  withVerdict,
 } from './job-conditions.js';
 import { type LivePods, type PodPlan, planPods } from './job-pods.js';
 import { failureStep } from './job-steps.js';
@@ -52,7 +58,7 @@ export const jobController: Controller = {
 };
 
 /** The input of one reconciliation. */
-interface Seen extends LivePods {
+interface JobSnapshot extends LivePods {
   readonly job: Job;
   readonly pods: readonly Pod[];
   /** The watch has confirmed all earlier creations and deletions. */
@@ -139,29 +145,33 @@ class JobManager {
     const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, call);
     const terminating = pods.filter((pod) => isTerminating(pod) && !isFinished(pod));
     const nowMs = context.world.clock.nowMs();
-    const seen = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
+    const snapshot = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
     const counted = countPods(job, pods);
-    const verdict = verdictOf(job, pods, counted, nowMs);
+    const verdict = outcomeOf(job, pods, counted, nowMs);
     const failure = await (verdict === undefined
-      ? this.#run(seen, counted, call)
-      : this.#end(seen, verdict, call));
+      ? this.#run(snapshot, counted, call)
+      : this.#finish(snapshot, verdict, call));
     if (failure !== undefined) throw failure;
     return undefined;
   }
 
   /** Creates or deletes pods, and writes a status that includes these changes. */
-  async #run(seen: Seen, counted: Counted, call: CallContext): Promise<ApiError | undefined> {
-    const { job, active, terminating, settled, nowMs } = seen;
+  async #run(
+    snapshot: JobSnapshot,
+    counted: PodAccounting,
+    call: CallContext,
+  ): Promise<ApiError | undefined> {
+    const { job, active, terminating, settled, nowMs } = snapshot;
     const key = keyOf(job);
     const backoff = this.#backoffs.get(key) ?? new Backoff();
     this.#backoffs.set(key, backoff);
     backoff.note(counted.ended);
     const mayChange = settled && job.metadata.deletionTimestamp === undefined;
-    const plan = mayChange ? planPods(job, seen, counted, { nowMs, backoffEndMs: backoff.endMs }) : {};
+    const plan = mayChange ? planPods(job, snapshot, counted, { nowMs, backoffEndMs: backoff.endMs }) : {};
     const removed = new Set(plan.remove);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removed].filter(isTracked), call);
-    const { created, failure } = await this.#carryOut(job, plan, call);
+    const { created, failure } = await this.#applyPlan(job, plan, call);
     const staying = active.filter((pod) => !removed.has(pod));
     // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.
     const counts = settled
@@ -175,7 +185,7 @@ class JobManager {
     // A suspended job counts as not started, so that its template may be changed (KEP-5440).
     if (job.spec?.suspend && hasFeature(this.#context.world, 'MutableSchedulingDirectivesForSuspendedJobs'))
       delete status.startTime;
-    await this.#write(job, status, call);
+    await this.#writeStatus(job, status, call);
     await releasePods(this.#context, counted.release, call);
     for (const delayMs of [plan.againInMs, deadlineInMs(job, status, nowMs)])
       if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
@@ -186,24 +196,28 @@ class JobManager {
    * Writes the verdict before it deletes the remaining pods, whose termination could lead to a different
    * verdict.
    */
-  async #end(seen: Seen, verdict: Verdict, call: CallContext): Promise<ApiError | undefined> {
-    const { job, pods, active, settled, nowMs } = seen;
+  async #finish(
+    snapshot: JobSnapshot,
+    verdict: JobOutcome,
+    call: CallContext,
+  ): Promise<ApiError | undefined> {
+    const { job, pods, active, settled, nowMs } = snapshot;
     const { status, release } = countPods(job, pods, verdict.type);
-    const terminating = active.length + seen.terminating.length;
+    const terminating = active.length + snapshot.terminating.length;
     const isFinal = settled && terminating + release.length === 0;
-    await this.#write(
+    await this.#writeStatus(
       job,
-      withVerdict({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
+      withOutcome({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
       call,
     );
     const step = failureStep(job, pods, verdict);
     if (step !== undefined) this.#context.tracer?.step(step);
-    const { failure } = await this.#carryOut(job, settled ? { remove: active } : {}, call);
+    const { failure } = await this.#applyPlan(job, settled ? { remove: active } : {}, call);
     await releasePods(this.#context, release, call);
     return failure;
   }
 
-  async #carryOut(
+  async #applyPlan(
     job: Job,
     { create = [], remove = [] }: PodPlan,
     call: CallContext,
@@ -213,12 +227,12 @@ class JobManager {
     let created = create.length;
     if (created + remove.length === 0) return { created };
     // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
-    const doomed = remove
+    const toDelete = remove
       .flatMap((pod) => this.#pods.get(keyOf(pod)) ?? [])
       .filter((pod) => !isTerminating(pod));
-    const uids = doomed.map(({ metadata }) => metadata.uid ?? '');
+    const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, created, uids, context.world.clock.monotonicMs());
-    const notDeleted = await deletePods(context, job, doomed, call, (uid) =>
+    const notDeleted = await deletePods(context, job, toDelete, call, (uid) =>
       this.#expectations.deleted(key, uid),
     );
     const notCreated = await slowStart(
@@ -237,7 +251,7 @@ class JobManager {
    * Records Events only after the conditions were written, so that a retry after a
    * conflict does not repeat them.
    */
-  async #write(job: Job, status: JobStatus, call: CallContext): Promise<void> {
+  async #writeStatus(job: Job, status: JobStatus, call: CallContext): Promise<void> {
     if (sameStatus(jobKind, status, job.status)) return;
     const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, call);
     if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#outdated.add(job);

@@ -1,6 +1,6 @@
 import type { Job } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
 import { jobKind } from '../../kinds.js';
 
@@ -38,13 +38,13 @@ export const ttlAfterFinishedController: Controller = {
       if (leftMs > 0) return { requeueAfterMs: leftMs };
       const { namespace, name, uid } = job.metadata;
       // Read the current object, because the watch may be behind and the user may have extended the time.
-      const live = await unlessGone(context.client.for<Job>(jobKind).get(namespace, name, call));
+      const live = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, call));
       const liveAtMs = expiresAtMs(live);
       if (live?.metadata.uid !== uid || liveAtMs === undefined) return undefined;
       if (liveAtMs > context.world.clock.nowMs())
         return { requeueAfterMs: liveAtMs - context.world.clock.nowMs() };
       const options = { propagationPolicy: 'Foreground', preconditions: { uid } };
-      await unlessGone(context.client.for<Job>(jobKind).delete({ namespace, name }, options, call));
+      await ignoringNotFound(context.client.for<Job>(jobKind).delete({ namespace, name }, options, call));
       return undefined;
     };
   },

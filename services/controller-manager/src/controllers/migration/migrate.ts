@@ -1,7 +1,7 @@
 import {
   ApiError,
   type CustomResourceDefinition,
-  definitionKind,
+  crdKind,
   type KindInfo,
   type KubeObject,
   kindsOf,
@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, isConflict, isNotFound, keyOf } from '@kubelab/client';
 import { discoverAggregated } from '../../aggregated-kinds.js';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
 import { customKind } from '../../custom-kinds.js';
@@ -39,8 +39,8 @@ export async function migrate(
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const { client, world } = context;
   const name = qualifiedResource({ group: '', resource: '', ...migration.spec?.resource });
-  const definition = await unlessGone(
-    client.for<CustomResourceDefinition>(definitionKind).get(undefined, name, call),
+  const definition = await ignoringNotFound(
+    client.for<CustomResourceDefinition>(crdKind).get(undefined, name, call),
   );
   const others = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, call)).kinds];
   const kind = definition
@@ -49,7 +49,7 @@ export async function migrate(
   if (kind === undefined) {
     const ageMs = world.clock.nowMs() - Date.parse(migration.metadata.creationTimestamp ?? '');
     if (ageMs < missingMsMax) return { requeueAfterMs: retryMs };
-    await report(
+    await updateMigrationStatus(
       context,
       migration,
       { type: 'Failed', message: 'resource does not exist in discovery' },
@@ -58,17 +58,17 @@ export async function migrate(
     return undefined;
   }
   const { items, resourceVersion } = await client.for(kind).list({}, call);
-  const begun = await report(
+  const started = await updateMigrationStatus(
     context,
     { ...migration, status: { resourceVersion, ...migration.status } },
     running,
     call,
   );
-  if (definition) await reportInDefinition(context, definition, running, call);
+  if (definition) await updateCrdStatus(context, definition, running, call);
   const outcome = await rewrite(context, kind, items, call);
   // Update the CRD first, so that a client which waits for the migration may remove old versions.
-  if (definition) await reportInDefinition(context, definition, outcome, call);
-  await report(context, begun, outcome, call);
+  if (definition) await updateCrdStatus(context, definition, outcome, call);
+  await updateMigrationStatus(context, started, outcome, call);
   return undefined;
 }
 
@@ -92,7 +92,7 @@ async function rewrite(
   return { type: 'Succeeded', message: 'The migration has succeeded' };
 }
 
-function report(
+function updateMigrationStatus(
   { client, world }: ControllerContext,
   migration: StorageVersionMigration,
   { type, message }: Stage,
@@ -109,13 +109,13 @@ function report(
 }
 
 /** Old versions leave `storedVersions` only if the CRD has not changed since the migration started. */
-async function reportInDefinition(
+async function updateCrdStatus(
   { client, world }: ControllerContext,
   { metadata: atStart }: CustomResourceDefinition,
   { type, message }: Stage,
   call: CallContext,
 ): Promise<void> {
-  const definitions = client.for<CustomResourceDefinition>(definitionKind);
+  const definitions = client.for<CustomResourceDefinition>(crdKind);
   const definition = await definitions.get(undefined, atStart.name, call);
   const { uid, generation } = definition.metadata;
   const isSame = uid === atStart.uid && generation === atStart.generation;

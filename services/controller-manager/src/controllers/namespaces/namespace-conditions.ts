@@ -22,7 +22,7 @@ export function whilePodsRemain(namespace: string, areOverdue: boolean): Namespa
 }
 
 /** The conditions without problems, with Kubernetes' texts. */
-const whenWell: readonly (readonly [type: string, reason: string, message: string])[] = [
+const okConditions: readonly (readonly [type: string, reason: string, message: string])[] = [
   ['NamespaceDeletionDiscoveryFailure', 'ResourcesDiscovered', 'All resources successfully discovered'],
   [
     'NamespaceDeletionGroupVersionParsingFailure',
@@ -44,12 +44,12 @@ export function namespaceConditions(
   { kinds, finalizers, failures, undiscovered = [] }: NamespaceContent,
   nowMs: number,
 ): Conditions {
-  const troubles = new Map<string, readonly [reason: string, message: string]>();
+  const problems = new Map<string, readonly [reason: string, message: string]>();
   if (undiscovered.length > 0) {
     const all = undiscovered.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
     const why = `unable to retrieve the complete list of server APIs: ${all}`;
     const message = `Discovery failed for some groups, ${undiscovered.length} failing: ${why}`;
-    troubles.set('NamespaceDeletionDiscoveryFailure', ['DiscoveryFailed', message]);
+    problems.set('NamespaceDeletionDiscoveryFailure', ['DiscoveryFailed', message]);
   }
   if (failures.length > 0) {
     const all = failures
@@ -57,26 +57,26 @@ export function namespaceConditions(
       .sort()
       .join(', ');
     const message = `Failed to delete all resource types, ${failures.length} remaining: ${all}`;
-    troubles.set('NamespaceDeletionContentFailure', ['ContentDeletionFailed', message]);
+    problems.set('NamespaceDeletionContentFailure', ['ContentDeletionFailed', message]);
   }
   if (kinds.size > 0) {
-    const message = `Some resources are remaining: ${list(kinds, 'has')}`;
-    troubles.set('NamespaceContentRemaining', ['SomeResourcesRemain', message]);
+    const message = `Some resources are remaining: ${formatCounts(kinds, 'has')}`;
+    problems.set('NamespaceContentRemaining', ['SomeResourcesRemain', message]);
   }
   if (finalizers.size > 0) {
-    const message = `Some content in the namespace has finalizers remaining: ${list(finalizers, 'in')}`;
-    troubles.set('NamespaceFinalizersRemaining', ['SomeFinalizersRemain', message]);
+    const message = `Some content in the namespace has finalizers remaining: ${formatCounts(finalizers, 'in')}`;
+    problems.set('NamespaceFinalizersRemaining', ['SomeFinalizersRemain', message]);
   }
   let conditions = known ?? [];
-  for (const [type, ...well] of whenWell) {
-    const [reason, message] = troubles.get(type) ?? well;
-    const status = troubles.has(type) ? 'True' : 'False';
+  for (const [type, ...ok] of okConditions) {
+    const [reason, message] = problems.get(type) ?? ok;
+    const status = problems.has(type) ? 'True' : 'False';
     conditions = withCondition(conditions, { type, status, reason, message }, nowMs);
   }
   return conditions;
 }
 
-function list(counts: ReadonlyMap<string, number>, verb: string): string {
+function formatCounts(counts: ReadonlyMap<string, number>, verb: string): string {
   const texts = [...counts].map(([what, count]) => `${what} ${verb} ${count} resource instances`);
   return texts.sort().join(', ');
 }

@@ -17,7 +17,7 @@ const rootCaDescription =
   'the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of ' +
   'Kubernetes clusters.';
 
-async function createQuietly(create: Promise<unknown>): Promise<undefined> {
+async function ignoreExpectedErrors(create: Promise<unknown>): Promise<undefined> {
   try {
     await create;
   } catch (error) {
@@ -29,7 +29,7 @@ async function createQuietly(create: Promise<unknown>): Promise<undefined> {
   return undefined;
 }
 
-function eachNamespace(context: ControllerContext, add: (name: string) => void): void {
+function onActiveNamespace(context: ControllerContext, add: (name: string) => void): void {
   context.informer<Namespace>(namespaceKind).handle({
     changed: (namespace) =>
       namespace.metadata.deletionTimestamp === undefined && add(namespace.metadata.name),
@@ -42,7 +42,7 @@ export const serviceAccountController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const accounts = context.informer<ServiceAccount>(serviceAccountKind);
-    eachNamespace(context, (name) => queue.add(name));
+    onActiveNamespace(context, (name) => queue.add(name));
     accounts.handle({
       deleted: (account) =>
         account.metadata.name === 'default' && queue.add(account.metadata.namespace ?? ''),
@@ -58,7 +58,9 @@ export const serviceAccountController: Controller = {
         kind: 'ServiceAccount',
         metadata: { name: 'default', namespace },
       };
-      return createQuietly(context.client.for<ServiceAccount>(serviceAccountKind).create(account, call));
+      return ignoreExpectedErrors(
+        context.client.for<ServiceAccount>(serviceAccountKind).create(account, call),
+      );
     };
   },
 };
@@ -69,10 +71,10 @@ export const rootCaPublisher: Controller = {
   workers: 1,
   start: (context, queue) => {
     const maps = context.informer<ConfigMap>(configMapKind);
-    eachNamespace(context, (name) => queue.add(name));
-    const mine = (map: ConfigMap) =>
+    onActiveNamespace(context, (name) => queue.add(name));
+    const enqueueIfRootCa = (map: ConfigMap) =>
       map.metadata.name === rootCaName && queue.add(map.metadata.namespace ?? '');
-    maps.handle({ changed: mine, deleted: mine });
+    maps.handle({ changed: enqueueIfRootCa, deleted: enqueueIfRootCa });
     return async (namespace, call) => {
       if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
       const data = { 'ca.crt': context.options.caPem };
@@ -81,7 +83,9 @@ export const rootCaPublisher: Controller = {
       const annotations = { ...known?.metadata.annotations, [descriptionAnnotation]: rootCaDescription };
       const metadata = { ...known?.metadata, name: rootCaName, namespace, annotations };
       if (known === undefined)
-        return createQuietly(client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, call));
+        return ignoreExpectedErrors(
+          client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, call),
+        );
       if (!deepEqual(known.data, data) || !known.metadata.annotations?.[descriptionAnnotation])
         await client.update({ ...known, metadata, data }, call);
       return undefined;

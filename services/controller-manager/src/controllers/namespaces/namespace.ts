@@ -1,7 +1,7 @@
 import {
   ApiError,
+  crdKind,
   deepEqual,
-  definitionKind,
   type KindInfo,
   type KubeObject,
   kindsOf,
@@ -13,15 +13,15 @@ import {
 import { type CallContext, isNotFound, type KindClient } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
 import { discoverAggregated } from '../../aggregated-kinds.js';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { customKinds } from '../../custom-kinds.js';
 import { apiServiceKind } from '../../kinds.js';
 import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './namespace-conditions.js';
 
-const againMinMs = 500;
+const requeueMinMs = 500;
 /** The longest delay before the next check while finalizers remain, as in Kubernetes. */
-const againMaxMs = 8_000;
+const requeueMaxMs = 8_000;
 const finalizer = 'kubernetes';
 
 const isEmpty = ({ kinds: left, failures }: NamespaceContent) => left.size + failures.length === 0;
@@ -34,7 +34,7 @@ export const namespaceController: Controller = {
   name: 'namespace',
   workers: 10,
   start: (context, queue) => {
-    context.informer(definitionKind);
+    context.informer(crdKind);
     context.informer(apiServiceKind);
     context.informer<Namespace>(namespaceKind).handle({
       // React only to the beginning of the deletion, because the controller's own status writes must not
@@ -82,11 +82,11 @@ async function reconcile(
   // An unavailable API may have objects in the namespace.
   if (!isEmpty(left) || aggregated.failed.length > 0) {
     // Back off, so that namespaces that are stuck do not starve the others of workers.
-    return { requeueAfterMs: Math.min(againMaxMs, Math.max(againMinMs, waitedMs / 10)) };
+    return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
   const body = { ...current, spec: { ...namespace.spec, finalizers } };
-  await unlessGone(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, call));
+  await ignoringNotFound(context.client.for<Namespace>(namespaceKind).put({ name }, 'finalize', body, call));
   return undefined;
 }
 
@@ -160,7 +160,7 @@ async function deleteAll(
 ): Promise<void> {
   if (client.kind.verbs.includes('deletecollection')) return client.deleteCollection(namespace, call);
   for (const { metadata } of objects)
-    await unlessGone(client.delete(metadata, { propagationPolicy: 'Background' }, call));
+    await ignoringNotFound(client.delete(metadata, { propagationPolicy: 'Background' }, call));
 }
 
 /** Whether a custom kind no longer exists. Its lists may also fail with 404 while its CRD changes. */
@@ -169,8 +169,8 @@ async function isRemoved(
   { resource, group }: KindInfo,
   call: CallContext,
 ): Promise<boolean> {
-  const definition = client.for(definitionKind).get(undefined, `${resource}.${group}`, call);
-  return (await unlessGone(definition)) === undefined;
+  const definition = client.for(crdKind).get(undefined, `${resource}.${group}`, call);
+  return (await ignoringNotFound(definition)) === undefined;
 }
 
 /** Writes the conditions and returns the updated namespace. */
@@ -184,5 +184,7 @@ async function writeConditions(
   const conditions = namespaceConditions(known, content, context.world.clock.nowMs());
   if (deepEqual(conditions, known)) return namespace;
   const next = { ...namespace, status: { ...namespace.status, conditions } };
-  return (await unlessGone(context.client.for<Namespace>(namespaceKind).updateStatus(next, call))) ?? next;
+  return (
+    (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(next, call))) ?? next
+  );
 }

@@ -11,32 +11,32 @@ import {
   sizeOfCidr,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
-import { reportNode } from './node-lifecycle.js';
+import { recordNodeEvent } from './node-lifecycle.js';
 
 const nodePrefix = 24;
 const nodeSize = 2 ** (32 - nodePrefix);
 /** Limit of subnets of a range that are tried. */
-const partsMax = 4_096;
+const subnetsMax = 4_096;
 const configKey = `${joinConfig.namespace}/${joinConfig.name}`;
 
 /**
  * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search wraps around, and begins after
  * `last`, so the addresses of a deleted node are used again as late as possible.
  */
-export function freePodCidr(range: string, taken: readonly string[], last = ''): string | undefined {
+export function findFreePodCidr(range: string, taken: readonly string[], last = ''): string | undefined {
   const whole = parseCidr(range);
   if (whole?.address.version !== 4 || whole.prefix > nodePrefix) return undefined;
   const others = taken.flatMap((text) => parseCidr(text) ?? []);
-  const overlaps = (part: Cidr) =>
-    others.some((other) => containsCidr(other, part) || containsCidr(part, other));
-  const length = Math.min(partsMax, sizeOfCidr(whole) / nodeSize);
-  const parts = Array.from({ length }, (_, at) => `${addressInCidr(whole, at * nodeSize)}/${nodePrefix}`);
-  const first = parts.indexOf(last) + 1;
-  return [...parts.slice(first), ...parts.slice(0, first)].find((text) => {
-    const part = parseCidr(text);
-    return part !== undefined && !overlaps(part);
+  const overlaps = (subnet: Cidr) =>
+    others.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
+  const length = Math.min(subnetsMax, sizeOfCidr(whole) / nodeSize);
+  const subnets = Array.from({ length }, (_, at) => `${addressInCidr(whole, at * nodeSize)}/${nodePrefix}`);
+  const first = subnets.indexOf(last) + 1;
+  return [...subnets.slice(first), ...subnets.slice(0, first)].find((text) => {
+    const subnet = parseCidr(text);
+    return subnet !== undefined && !overlaps(subnet);
   });
 }
 
@@ -75,15 +75,15 @@ export const nodeIpamController: Controller = {
       const range = maps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
       const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...chosen.values()];
-      const podCIDR = chosen.get(name) ?? freePodCidr(range, taken, last);
+      const podCIDR = chosen.get(name) ?? findFreePodCidr(range, taken, last);
       if (podCIDR === undefined) {
-        reportNode(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');
+        recordNodeEvent(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');
         return undefined;
       }
       chosen.set(name, podCIDR);
       last = podCIDR;
       const patch = { spec: { podCIDR, podCIDRs: [podCIDR] } };
-      await unlessGone(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call));
+      await ignoringNotFound(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, call));
       return undefined;
     };
   },

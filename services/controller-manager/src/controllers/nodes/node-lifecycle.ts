@@ -40,7 +40,7 @@ export const nodeLifecycleController: Controller = {
     context.informer<Node>(nodeKind).handle({
       changed: (node, old, trace) => {
         if (old === undefined)
-          reportNode(
+          recordNodeEvent(
             context,
             node,
             'RegisteredNode',
@@ -50,7 +50,7 @@ export const nodeLifecycleController: Controller = {
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {
-        reportNode(
+        recordNodeEvent(
           context,
           node,
           'RemovingNode',
@@ -93,7 +93,12 @@ function heartbeatOf(node: Node | undefined): string | undefined {
   return node?.status?.conditions?.find(({ type }) => type === 'Ready')?.lastHeartbeatTime;
 }
 
-export function reportNode({ events }: ControllerContext, node: Node, reason: string, text: string): void {
+export function recordNodeEvent(
+  { events }: ControllerContext,
+  node: Node,
+  reason: string,
+  text: string,
+): void {
   const { resourceVersion, ...metadata } = node.metadata;
   events.record({ ...node, metadata }, { type: 'Normal', reason, message: `Node ${metadata.name} ${text}` });
 }
@@ -112,7 +117,7 @@ async function markUnknown(
     reason: 'NodeStatusUnknown',
     message: 'Kubelet stopped posting node status.',
   };
-  const never = {
+  const neverUpdated = {
     ...unknown,
     reason: 'NodeStatusNeverUpdated',
     message: 'Kubelet never posted node status.',
@@ -124,10 +129,10 @@ async function markUnknown(
     ),
     ...conditionTypes
       .filter((type) => statusOf(node, type) === undefined)
-      .map((type) => ({ type, lastHeartbeatTime, ...never })),
+      .map((type) => ({ type, lastHeartbeatTime, ...neverUpdated })),
   ];
   if (statusOf(node, 'Ready') === 'True')
-    reportNode(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
+    recordNodeEvent(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
   await markPodsNotReady(context, pods, call);
   const timeMs = context.steps.nowMs();
   const updated = await context.client
@@ -181,12 +186,12 @@ async function syncNode(
   call: CallContext,
 ): Promise<void> {
   const before = node.spec?.taints ?? [];
-  const isBad = (statusOf(node, 'Ready') ?? 'True') !== 'True';
-  const nodes = isBad ? context.informer<Node>(nodeKind).list() : [];
+  const isNotReady = (statusOf(node, 'Ready') ?? 'True') !== 'True';
+  const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
   const mayEvict = hasReadyNode && (before.some(evictsForReadiness) || rates.take(node, nodes));
-  if (isBad && !mayEvict) context.steps.spared(node.metadata.name, { hasReadyNode });
+  if (isNotReady && !mayEvict) context.steps.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = outdatedLabels(node);
   if (deepEqual(taints, before) && labels.length === 0) return;
@@ -197,5 +202,5 @@ async function syncNode(
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
   if (taints.some(evicts) && !before.some(evicts))
     context.steps.tainted(name, context.informer<Pod>(podKind).list(), timeMs, call);
-  if (!isBad && before.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
+  if (!isNotReady && before.some(({ key }) => key === unreachable)) context.steps.ready(name, timeMs);
 }

@@ -45,15 +45,15 @@ export class NodeSteps {
     span?.set('k8s.object', node);
     span?.end();
     this.#losses.set(node, { trace });
-    const guess = { ...failureOf(node), inferred: true, otherwise: true } as const;
+    const inferredCause = { ...failureOf(node), inferred: true, otherwise: true } as const;
     tracer.step({
       kind: 'node.lost',
       subject,
       text: `declares ${node} lost: ${hasExited ? 'its kubelet has not come back' : 'it sends no heartbeats'}`,
       causes: hasExited
-        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#limits.restartMs + 5_000 }, guess]
-        : [guess],
-      wait: this.#waitFor(reason),
+        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#limits.restartMs + 5_000 }, inferredCause]
+        : [inferredCause],
+      wait: this.#describeWait(reason),
       trace,
     });
     return { ...call, trace };
@@ -124,7 +124,7 @@ export class NodeSteps {
   }
 
   ready(node: string, timeMs: number | undefined): void {
-    const guess = {
+    const inferredCause = {
       subject: `component/${node}`,
       withinMs: 60_000,
       inferred: true,
@@ -135,8 +135,8 @@ export class NodeSteps {
       subject: `node/${node}`,
       text: `sees that ${node} is Ready again, and removes its taints`,
       causes: [
-        { kind: 'component.started', ...guess },
-        { kind: 'component.answering', ...guess },
+        { kind: 'component.started', ...inferredCause },
+        { kind: 'component.answering', ...inferredCause },
       ],
       timeMs,
     });
@@ -156,7 +156,7 @@ export class NodeSteps {
     });
   }
 
-  #waitFor(reason: 'ended' | 'silent'): StepWait {
+  #describeWait(reason: 'ended' | 'silent'): StepWait {
     const { restartMs, silenceMs } = this.#limits;
     if (reason === 'silent')
       return {

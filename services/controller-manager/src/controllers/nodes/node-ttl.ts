@@ -1,5 +1,5 @@
 import { type Node, nodeKind } from '@kubelab/api';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller } from '../../controller.js';
 
 const ttlAnnotation = 'node.alpha.kubernetes.io/ttl';
@@ -25,7 +25,7 @@ export const nodeTtlController: Controller = {
       const seconds = node && newTtlOf(node);
       if (seconds === undefined) return undefined;
       const patch = { metadata: { annotations: { [ttlAnnotation]: seconds } } };
-      await unlessGone(context.client.for(nodeKind).patch({ name }, 'merge', patch, call));
+      await ignoringNotFound(context.client.for(nodeKind).patch({ name }, 'merge', patch, call));
       return undefined;
     };
 

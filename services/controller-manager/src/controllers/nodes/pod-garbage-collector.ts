@@ -1,7 +1,7 @@
 import { conditionPatch, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
 import { timingsOf } from '@kubelab/world';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { sweepTerminated } from './terminated-pods.js';
@@ -48,12 +48,13 @@ export const podGarbageCollector: Controller = {
     queue.add(sweepKey);
     return async (key, call) => {
       if (key === sweepKey) {
-        for (const pod of byNode.get('').filter(isStranded)) await end(context, pod, false, call);
+        for (const pod of byNode.get('').filter(isStranded)) await failAndDelete(context, pod, false, call);
         return sweepTerminated(context, call);
       }
       const pod = pods.get(key);
       const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;
-      if (pod !== undefined && (isOrphan || isAbandoned(pod))) await end(context, pod, isOrphan, call);
+      if (pod !== undefined && (isOrphan || isAbandoned(pod)))
+        await failAndDelete(context, pod, isOrphan, call);
       return undefined;
     };
   },
@@ -73,7 +74,7 @@ function isOutOfService(node: Node | undefined): boolean {
 }
 
 /** Marks the pod as failed before deleting it, so that jobs know that it did not complete. */
-async function end(
+async function failAndDelete(
   context: ControllerContext,
   { metadata: { namespace, name, uid, generation: observedGeneration = 0 }, status }: Pod,
   isOrphan: boolean,
@@ -95,8 +96,8 @@ async function end(
       status: { phase: 'Failed', observedGeneration, ...(isOrphan ? conditions : {}) },
     };
     const target = { namespace, name, subresource: 'status' };
-    if ((await unlessGone(client.patch(target, 'strategic', patch, call))) === undefined) return;
+    if ((await ignoringNotFound(client.patch(target, 'strategic', patch, call))) === undefined) return;
   }
   const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-  await unlessGone(client.delete({ namespace, name }, options, call));
+  await ignoringNotFound(client.delete({ namespace, name }, options, call));
 }

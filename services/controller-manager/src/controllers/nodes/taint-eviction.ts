@@ -51,7 +51,8 @@ export const taintEvictionController: Controller = {
     const firstSeen = new Map<string, Map<string, number>>();
     /** The keys of pods whose eviction is planned. */
     const planned = new Set<string>();
-    const cancel = (pod: Pod) => planned.delete(keyOf(pod)) && report(context, pod, 'Cancelling deletion of');
+    const cancel = (pod: Pod) =>
+      planned.delete(keyOf(pod)) && recordEvent(context, pod, 'Cancelling deletion of');
     nodes.handle({
       changed: (node, old, trace) => {
         const known = firstSeen.get(node.metadata.name);
@@ -105,7 +106,12 @@ function arrivalMs({ metadata, status }: Pod): number {
   return Date.parse(scheduled?.lastTransitionTime ?? metadata.creationTimestamp ?? '');
 }
 
-function report({ events }: ControllerContext, pod: Pod, action: string, trace?: CallContext['trace']): void {
+function recordEvent(
+  { events }: ControllerContext,
+  pod: Pod,
+  action: string,
+  trace?: CallContext['trace'],
+): void {
   const { resourceVersion, uid, ...metadata } = pod.metadata;
   events.record(
     { ...pod, metadata },
@@ -120,14 +126,14 @@ async function evict(
   call: CallContext,
 ): Promise<void> {
   const timeMs = context.tracer?.nowMs();
-  report(context, pod, 'Marking for deletion', call.trace);
+  recordEvent(context, pod, 'Marking for deletion', call.trace);
   const why = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
   if (!(await disrupt(context, pod, why, call))) return;
   context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: call.trace });
 }
 
 /** The end of the step's text, by the kind of the pod's controller. */
-const outlooks: Readonly<Record<string, string>> = {
+const consequences: Readonly<Record<string, string>> = {
   none: '. It has no controller, so nothing replaces it',
   StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',
 };
@@ -143,7 +149,7 @@ function evictionStep(pod: Pod, taints: readonly Taint[]): Step {
   return {
     kind: 'pod.evicted',
     subject: podSubject(pod),
-    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(outlooks, owner ?? 'none') ?? ''}`,
+    text: `evicts pod ${keyOf(pod)} from ${node}: ${reason}${getField(consequences, owner ?? 'none') ?? ''}`,
     causes: isLost ? [{ kind: 'node.tainted', subject: `node/${node}` }] : [],
     wait: toleratedMs === 0 ? undefined : { setting, value: secondsText(toleratedMs), kubernetes: '300 s' },
     remedy:

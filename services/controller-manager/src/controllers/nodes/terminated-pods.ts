@@ -1,6 +1,6 @@
 import { type Pod, podKind } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 
 /** Kubernetes' default of --terminated-pod-gc-threshold. */
@@ -14,9 +14,9 @@ export function surplusPods(pods: readonly Pod[], retained: number): Pod[] {
   if (retained <= 0) return [];
   const finished = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
   const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
-  const made = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
+  const creationKey = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
   return finished
-    .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (made(a) < made(b) ? -1 : 1))
+    .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (creationKey(a) < creationKey(b) ? -1 : 1))
     .slice(0, Math.max(0, finished.length - retained));
 }
 
@@ -30,7 +30,7 @@ export async function sweepTerminated(
   const removeAll = async () => {
     for (let pod = surplus.shift(); pod !== undefined; pod = surplus.shift()) {
       const { namespace, name, uid } = pod.metadata;
-      await unlessGone(
+      await ignoringNotFound(
         client.delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }, call),
       );
     }

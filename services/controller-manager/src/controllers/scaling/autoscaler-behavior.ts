@@ -1,17 +1,17 @@
 import type { HorizontalPodAutoscalerSpec, HPAScalingPolicy, HPAScalingRules } from '@kubelab/api';
 
 /** A recommendation or a change of size, with its time. */
-export interface Mark {
+export interface TimedReplicas {
   readonly atMs: number;
   readonly replicas: number;
 }
 
 export interface History {
   /** The sizes that the metrics recommended. */
-  recommendations: Mark[];
+  recommendations: TimedReplicas[];
   /** The numbers of added replicas. `downs` contains the removed ones. */
-  ups: Mark[];
-  downs: Mark[];
+  ups: TimedReplicas[];
+  downs: TimedReplicas[];
 }
 
 export const newHistory = (): History => ({ recommendations: [], ups: [], downs: [] });
@@ -59,8 +59,8 @@ export function decideReplicas(
   const lowest = Math.min(desired, ...within(upWindowMs));
   const highest = Math.max(desired, ...within(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desired });
-  const isPlain = spec.behavior === undefined;
-  const stable = isPlain ? highest : Math.min(Math.max(current, lowest), highest);
+  const hasNoBehavior = spec.behavior === undefined;
+  const stable = hasNoBehavior ? highest : Math.min(Math.max(current, lowest), highest);
   const stabilized =
     stable === desired
       ? undefined
@@ -75,7 +75,7 @@ export function decideReplicas(
           ] as const);
   const min = spec.minReplicas ?? 1;
   if (stable > current) {
-    const most = isPlain ? Math.max(2 * current, 4) : upLimit(up, history, current, nowMs);
+    const most = hasNoBehavior ? Math.max(2 * current, 4) : upLimit(up, history, current, nowMs);
     const limit = Math.min(most, spec.maxReplicas);
     if (stable <= limit) return { replicas: Math.max(stable, min), stabilized, limited: undefined };
     const limited =
@@ -104,8 +104,8 @@ export function decideReplicas(
   return { replicas: stable, stabilized, limited: undefined };
 }
 
-function changeIn(marks: readonly Mark[], periodSeconds: number, nowMs: number): number {
-  return marks
+function changeIn(changes: readonly TimedReplicas[], periodSeconds: number, nowMs: number): number {
+  return changes
     .filter(({ atMs }) => nowMs - atMs < periodSeconds * 1000)
     .reduce((sum, change) => sum + change.replicas, 0);
 }
@@ -143,8 +143,8 @@ function downLimit(
 }
 
 /** Records a change of size. Policies consider at most the last half hour. */
-export function noteScaling(history: History, from: number, to: number, nowMs: number): void {
-  const recent = (marks: Mark[]) => marks.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
+export function recordScaleEvent(history: History, from: number, to: number, nowMs: number): void {
+  const recent = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
   history.ups = recent(history.ups);
   history.downs = recent(history.downs);
   if (to > from) history.ups.push({ atMs: nowMs, replicas: to - from });

@@ -80,7 +80,7 @@ interface Tolerance {
   readonly down: number;
 }
 
-export const isWithin = (ratio: number, { up, down }: Tolerance): boolean =>
+export const isWithinTolerance = (ratio: number, { up, down }: Tolerance): boolean =>
   ratio <= 1 + up && ratio >= 1 - down;
 
 /**
@@ -104,7 +104,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     return 'did not receive metrics for targeted pods (pods might be unready)';
   const { averageUtilization, averageValue } = source.target;
   const used = sum(groups.measured.map(({ metadata }) => usageOf(metadata.name) ?? 0));
-  const wrap = (current: object): MetricStatus => {
+  const toMetricStatus = (current: object): MetricStatus => {
     if (spec.pods !== undefined) return { type: 'Pods', pods: { metric: spec.pods.metric, current } };
     return spec.type === 'Resource'
       ? { type: 'Resource', resource: { name: source.name, current } }
@@ -120,7 +120,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
     const replicas = replicasFor(input, groups, { used, ratioOf, busy: () => target });
     const what = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
-    return { replicas, status: wrap({ averageValue: text }), what };
+    return { replicas, status: toMetricStatus({ averageValue: text }), what };
   }
   const missing = missingRequest(input.pods, source.name, container);
   if (missing !== undefined) return missing;
@@ -134,7 +134,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
     busy: (pod) => (request(pod) * Math.max(100, averageUtilization)) / 100,
   });
-  const status = wrap({ averageUtilization: utilization, averageValue: text });
+  const status = toMetricStatus({ averageUtilization: utilization, averageValue: text });
   const scope = container === undefined ? 'resource' : 'container resource';
   return { replicas, status, what: `${source.name} ${scope} utilization (percentage of request)` };
 }
@@ -167,13 +167,13 @@ function groupPods(
     if (deletionTimestamp !== undefined || pod.status?.phase === 'Failed') continue;
     if (pod.status?.phase === 'Pending') unready.push(pod);
     else if (usageOf(name) === undefined) missing.push(pod);
-    else if (resource === 'cpu' && isUnsettled(pod, usage.get(name), nowMs)) unready.push(pod);
+    else if (resource === 'cpu' && isWarmingUp(pod, usage.get(name), nowMs)) unready.push(pod);
     else measured.push(pod);
   }
   return { measured, unready, missing };
 }
 
-function isUnsettled(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
+function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
   const condition = readyCondition(pod);
   const startMs = Date.parse(pod.status?.startTime ?? '');
   if (condition === undefined || Number.isNaN(startMs)) return true;
@@ -245,13 +245,18 @@ function replicasFor(
   const ratio = ratioOf(used, measured);
   const all = [...measured, ...(ratio === 1 ? [] : missing), ...(ratio > 1 ? unready : [])];
   if (all.length === measured.length)
-    return isWithin(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
-  const careful = ratioOf(ratio < 1 ? used + sum(missing.map(busy)) : used, all);
-  if (isWithin(careful, tolerance) || (ratio < 1 && careful > 1) || (ratio > 1 && careful < 1))
+    return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
+  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(missing.map(busy)) : used, all);
+  if (
+    isWithinTolerance(conservativeRatio, tolerance) ||
+    (ratio < 1 && conservativeRatio > 1) ||
+    (ratio > 1 && conservativeRatio < 1)
+  )
     return currentReplicas;
-  const replicas = Math.ceil(careful * all.length);
+  const replicas = Math.ceil(conservativeRatio * all.length);
   const reversesDirection =
-    (careful < 1 && replicas > currentReplicas) || (careful > 1 && replicas < currentReplicas);
+    (conservativeRatio < 1 && replicas > currentReplicas) ||
+    (conservativeRatio > 1 && replicas < currentReplicas);
   return reversesDirection ? currentReplicas : replicas;
 }
 

@@ -14,7 +14,7 @@ import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { isReady } from '../../pods.js';
 import {
-  isWithin,
+  isWithinTolerance,
   milliText,
   type PodUsage,
   type Proposal,
@@ -75,18 +75,18 @@ async function byResource(
   input: Omit<ScalingInput, 'usage'>,
   resource: string,
 ): Promise<Proposal | string> {
-  const unable = `unable to get metrics for resource ${resource}`;
+  const errorPrefix = `unable to get metrics for resource ${resource}`;
   try {
     const usage = readPodMetrics(
       await context.client.podMetrics(namespace, input.podSelector, call),
       resource,
     );
     return usage.size === 0
-      ? `${unable}: no metrics returned from resource metrics API`
+      ? `${errorPrefix}: no metrics returned from resource metrics API`
       : proposeReplicas({ usage, ...input });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return `${unable}: unable to fetch metrics from resource metrics API: ${error.message}`;
+    return `${errorPrefix}: unable to fetch metrics from resource metrics API: ${error.message}`;
   }
 }
 
@@ -105,7 +105,7 @@ async function byCustomMetric(
     if (object !== undefined) {
       const { metric, describedObject, target } = object;
       const path = `${objectPath(reader, describedObject)}/${encodeURIComponent(metric.name)}`;
-      const [found] = await read(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
+      const [found] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
       const { replicas, current } = byTotal(input, target, found?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
       const what =
@@ -117,7 +117,7 @@ async function byCustomMetric(
     if (external !== undefined) {
       const { metric, target } = external;
       const path = `namespaces/${namespace}/${encodeURIComponent(metric.name)}`;
-      const found = await read(reader, 'external', path, { labelSelector: selectorOf(metric) });
+      const found = await readMetric(reader, 'external', path, { labelSelector: selectorOf(metric) });
       const total = found.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = byTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };
@@ -149,7 +149,7 @@ async function byPods(
   metric: MetricIdentifier,
 ): Promise<Proposal | string> {
   const path = `namespaces/${reader.namespace}/pods/*/${encodeURIComponent(metric.name)}`;
-  const found = await read(reader, 'custom', path, {
+  const found = await readMetric(reader, 'custom', path, {
     labelSelector: input.podSelector,
     metricLabelSelector: selectorOf(metric),
   });
@@ -170,16 +170,16 @@ function byTotal(
 ): { readonly replicas: number; readonly current: MetricValueStatus } {
   if (target.averageValue !== undefined) {
     const wanted = quantityValue(target.averageValue);
-    const isFine = isWithin(total / (wanted * currentReplicas), tolerance);
+    const isOnTarget = isWithinTolerance(total / (wanted * currentReplicas), tolerance);
     return {
-      replicas: isFine ? currentReplicas : Math.ceil(total / wanted),
+      replicas: isOnTarget ? currentReplicas : Math.ceil(total / wanted),
       current: { averageValue: milliText(total / Math.max(1, currentReplicas)) },
     };
   }
   const ratio = total / quantityValue(target.value);
   const current = { value: milliText(total) };
   if (currentReplicas === 0) return { replicas: Math.ceil(ratio), current };
-  if (isWithin(ratio, tolerance)) return { replicas: currentReplicas, current };
+  if (isWithinTolerance(ratio, tolerance)) return { replicas: currentReplicas, current };
   const ready = pods.filter((pod: Pod) => pod.status?.phase === 'Running' && isReady(pod));
   return { replicas: Math.ceil(ratio * ready.length), current };
 }
@@ -200,25 +200,25 @@ const selectorOf = ({ selector }: MetricIdentifier): string =>
   selector === undefined ? '' : labelSelectorText(selector);
 
 /** Reads the values of a metric in the preferred version of the API. Throws ApiError if there are none. */
-async function read(
+async function readMetric(
   { context, call }: MetricsReader,
   api: keyof typeof groups,
   path: string,
   query: Readonly<Record<string, string>>,
 ): Promise<MetricValue[]> {
-  const unable = `unable to fetch metrics from ${api} metrics API: `;
+  const errorPrefix = `unable to fetch metrics from ${api} metrics API: `;
   const group = groups[api];
   const version = await preferredVersion(context, group, call);
   const absent = {
     custom: `no custom metrics API (${group}) registered`,
     external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
   };
-  if (version === undefined) throw notFound(unable + absent[api]);
+  if (version === undefined) throw notFound(errorPrefix + absent[api]);
   const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
   const list = await context.client
     .read(`/apis/${group}/${version}/${path}`, given, call)
     .catch((error: unknown) => {
-      throw error instanceof ApiError ? notFound(`${unable}${error.message}`) : error;
+      throw error instanceof ApiError ? notFound(`${errorPrefix}${error.message}`) : error;
     });
   const items: unknown[] = isObject(list) && Array.isArray(list.items) ? list.items : [];
   if (items.length === 0) throw notFound(`no metrics returned from ${api} metrics API`);

@@ -1,7 +1,7 @@
 import {
   ApiError,
+  crdKind,
   deepEqual,
-  definitionKind,
   type HorizontalPodAutoscaler,
   type HorizontalPodAutoscalerStatus,
   hasFeature,
@@ -18,7 +18,7 @@ import { type CallContext, isConflict, keyOf } from '@kubelab/client';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { autoscalerKind } from '../../kinds.js';
-import { decideReplicas, type History, newHistory, noteScaling } from './autoscaler-behavior.js';
+import { decideReplicas, type History, newHistory, recordScaleEvent } from './autoscaler-behavior.js';
 import { type Proposal, toleranceDefault } from './autoscaler-metrics.js';
 import { failurePrefix, proposeByMetric } from './autoscaler-sources.js';
 import { getScale, type ScaleTarget } from './scale-target.js';
@@ -45,7 +45,7 @@ export const autoscalerController: Controller = {
     const histories = new Map<string, History>();
     const selectors: Selectors = new Map();
     context.informer<Pod>(podKind);
-    context.informer(definitionKind);
+    context.informer(crdKind);
     context.informer<Autoscaler>(autoscalerKind).handle({
       // The controller writes the status every time, so only a new or changed spec triggers an immediate
       // reconciliation.
@@ -122,7 +122,7 @@ class Reconciliation {
       return target;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      this.#record('Warning', 'FailedGetScale', error.message);
+      this.#recordEvent('Warning', 'FailedGetScale', error.message);
       this.#setCondition(
         'AbleToScale',
         'False',
@@ -135,10 +135,10 @@ class Reconciliation {
 
   #sizeByBounds({ minReplicas = 1, maxReplicas }: Spec, { replicas }: ScaleTarget): Size | undefined {
     // A workload that another client has scaled to zero is paused (KEP-2021).
-    const wakes = hasFeature(this.#context.world, 'HPAScaleToZero')
+    const mayScaleFromZero = hasFeature(this.#context.world, 'HPAScaleToZero')
       ? this.#isScaledToZero
       : minReplicas === 0;
-    if (replicas === 0 && !wakes) {
+    if (replicas === 0 && !mayScaleFromZero) {
       const reason = 'scaling is disabled since the replica count of the target is zero';
       this.#setCondition('ScalingActive', 'False', 'ScalingDisabled', reason);
       return { replicas, reason };
@@ -154,7 +154,7 @@ class Reconciliation {
     const pods = this.#podsOf(target, selectors);
     const best = typeof pods === 'string' ? pods : await this.#highestProposal(spec, target, pods);
     if (typeof best === 'string') {
-      this.#record('Warning', 'FailedComputeMetricsReplicas', best);
+      this.#recordEvent('Warning', 'FailedComputeMetricsReplicas', best);
       return undefined;
     }
     this.#setCondition(
@@ -184,7 +184,7 @@ class Reconciliation {
   /** Returns an error message if the target has no selector, or selects pods of another autoscaler. */
   #podsOf({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
     if (selector === undefined) {
-      this.#record('Warning', 'SelectorRequired', 'selector is required');
+      this.#recordEvent('Warning', 'SelectorRequired', 'selector is required');
       this.#setCondition(
         'ScalingActive',
         'False',
@@ -199,17 +199,17 @@ class Reconciliation {
       .informer<Pod>(podKind)
       .inNamespace(namespace)
       .filter(({ metadata }) => matchesAll(selector, metadata.labels));
-    const rivals = this.#context
+    const matchingAutoscalers = this.#context
       .informer(autoscalerKind)
       .inNamespace(namespace)
       .filter((autoscaler) => {
         const other = selectors.get(keyOf(autoscaler));
         return other !== undefined && pods.some(({ metadata }) => matchesAll(other, metadata.labels));
       });
-    if (rivals.length < 2) return pods;
-    const names = rivals.map(keyOf).join(' ');
+    if (matchingAutoscalers.length < 2) return pods;
+    const names = matchingAutoscalers.map(keyOf).join(' ');
     const message = `pods by selector ${scale.status?.selector} are controlled by multiple HPAs: [${names}]`;
-    this.#record('Warning', 'AmbiguousSelector', message);
+    this.#recordEvent('Warning', 'AmbiguousSelector', message);
     this.#setCondition('ScalingActive', 'False', 'AmbiguousSelector', message);
     return message;
   }
@@ -247,7 +247,7 @@ class Reconciliation {
         failures.push({ spec, reason: `FailedGet${spec.type}Metric`, message: proposal });
       else if (best === undefined || proposal.replicas > best.replicas) best = proposal;
     }
-    for (const { reason, message } of failures) this.#record('Warning', reason, message);
+    for (const { reason, message } of failures) this.#recordEvent('Warning', reason, message);
     const [first] = failures;
     if (first === undefined) return best ?? 'the autoscaler has no metrics';
     if (best !== undefined && best.replicas >= target.replicas) return best;
@@ -279,7 +279,7 @@ class Reconciliation {
       } catch (error) {
         if (!(error instanceof ApiError) || isConflict(error)) throw error;
         if (replicas === 0) this.#setScaledToZero(false);
-        this.#record('Warning', 'FailedRescale', `${change}; error: ${error.message}`);
+        this.#recordEvent('Warning', 'FailedRescale', `${change}; error: ${error.message}`);
         this.#setCondition(
           'AbleToScale',
           'False',
@@ -289,14 +289,14 @@ class Reconciliation {
         return;
       }
       this.#setScaledToZero(replicas === 0);
-      noteScaling(this.#history, target.replicas, replicas, this.#nowMs);
+      recordScaleEvent(this.#history, target.replicas, replicas, this.#nowMs);
       this.#setCondition(
         'AbleToScale',
         'True',
         'SucceededRescale',
         `the HPA controller was able ${task} to ${replicas}`,
       );
-      this.#record('Normal', 'SuccessfulRescale', change);
+      this.#recordEvent('Normal', 'SuccessfulRescale', change);
       this.#status.lastScaleTime = timestamp(this.#nowMs);
     }
     this.#status.desiredReplicas = replicas;
@@ -321,7 +321,7 @@ class Reconciliation {
     );
   }
 
-  #record(type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent(type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#context.events.record(this.#autoscaler, { type, reason, message, trace: this.#call.trace });
   }
 }

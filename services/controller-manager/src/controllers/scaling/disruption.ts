@@ -1,6 +1,6 @@
 import {
+  crdKind,
   deepEqual,
-  definitionKind,
   getField,
   matchesSelector,
   type Pod,
@@ -11,7 +11,7 @@ import {
   sameStatus,
 } from '@kubelab/api';
 import { type CallContext, keyOf, type WorkQueue } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
 import { resolvePercent } from '../../common/percent.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -38,20 +38,21 @@ export const disruptionController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const budgets = context.informer<Budget>(disruptionBudgetKind);
-    context.informer(definitionKind);
+    context.informer(crdKind);
     context.informer(replicaSetKind);
     budgets.handle({ changed: (budget, _old, trace) => queue.add(keyOf(budget), trace) });
-    const concerned = (pod: Pod, trace: CallContext['trace']) => {
+    const enqueueBudgets = (pod: Pod, trace: CallContext['trace']) => {
       for (const budget of budgets.inNamespace(pod.metadata.namespace))
         if (selects(budget, pod)) queue.add(keyOf(budget), trace);
     };
     context.informer<Pod>(podKind).handle({
       changed: (pod, old, trace) => {
-        concerned(pod, trace);
+        enqueueBudgets(pod, trace);
         if (staleAtMs(pod) !== undefined) queue.add(podPrefix + keyOf(pod));
-        if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) concerned(old, trace);
+        if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels))
+          enqueueBudgets(old, trace);
       },
-      deleted: concerned,
+      deleted: enqueueBudgets,
     });
     return (key, call) =>
       key.startsWith(podPrefix)
@@ -187,10 +188,10 @@ async function scaleOfOwners(
     if (!hasScale(kind)) return `${resourceOf(kind)} does not implement the scale subresource`;
     const set =
       kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
-    const above = set && controllerOf(set);
+    const setOwner = set && controllerOf(set);
     // Use the Deployment instead of its ReplicaSet, because there are two of those during a rollout.
-    const top = above?.kind === 'Deployment' ? above : owner;
-    const found = await unlessGone(getScale(context, { namespace, ...top }, call));
+    const top = setOwner?.kind === 'Deployment' ? setOwner : owner;
+    const found = await ignoringNotFound(getScale(context, { namespace, ...top }, call));
     if (found?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
     counts.set(owner.uid, 0);
     counts.set(top.uid, found.replicas);

@@ -15,11 +15,11 @@ import {
   type ServicePort,
   serviceKind,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceEnding, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { type CallContext, isNamespaceTerminating, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
-import { definedMarks, headlessLabel, leaderAnnotation } from './marks.js';
+import { definedEntries, headlessLabel, leaderAnnotation } from './marks.js';
 import { inHashOrder } from './port-order.js';
 import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
 
@@ -28,7 +28,7 @@ const addressesMax = 1_000;
 const overCapacity = 'endpoints.kubernetes.io/over-capacity';
 /** The label with the name of the controller that wrote the Endpoints. */
 const managedBy = 'endpoints.kubernetes.io/managed-by';
-const ownName = 'endpoint-controller';
+const controllerName = 'endpoint-controller';
 
 /** Reconciles a Service when it changes, or when one of its pods does. */
 export function watchServices(context: ControllerContext, queue: WorkQueue): void {
@@ -43,7 +43,7 @@ export function watchServices(context: ControllerContext, queue: WorkQueue): voi
   };
   context.informer<Pod>(podKind).handle({
     changed: (pod, old, trace) => {
-      if (old !== undefined && !mattersTo(pod, old)) return;
+      if (old !== undefined && !affectsEndpoints(pod, old)) return;
       enqueueFor(pod, trace);
       if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels)) enqueueFor(old, trace);
     },
@@ -51,7 +51,7 @@ export function watchServices(context: ControllerContext, queue: WorkQueue): voi
   });
 }
 
-function mattersTo(pod: Pod, old: Pod): boolean {
+function affectsEndpoints(pod: Pod, old: Pod): boolean {
   const view = (version: Pod) => [
     version.metadata.labels,
     version.metadata.deletionTimestamp,
@@ -135,7 +135,10 @@ const appProtocolOf = ({ appProtocol }: { readonly appProtocol?: string }) =>
   appProtocol === undefined ? {} : { appProtocol };
 
 /** Groups pods for which the Service's ports resolve to the same numbers. */
-export function byPorts(service: Service, pods: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
+export function groupByPorts(
+  service: Service,
+  pods: readonly Pod[],
+): { ports: ResolvedPort[]; pods: Pod[] }[] {
   const groups = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
   for (const pod of pods) {
     const ports = (service.spec?.ports ?? []).flatMap((port): ResolvedPort[] => {
@@ -165,7 +168,7 @@ export function targetRef(pod: Pod) {
 
 export const endpointsController: Controller = {
   name: 'endpoints',
-  eventSource: ownName,
+  eventSource: controllerName,
   workers: 2,
   start: (context, queue) => {
     watchServices(context, queue);
@@ -182,7 +185,8 @@ export const endpointsController: Controller = {
         // because others may be waiting for their Service.
         const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
         const mayBeLeftover =
-          (endpoints.metadata.labels?.[managedBy] === ownName && !hasService) || (!all.synced && !isLock);
+          (endpoints.metadata.labels?.[managedBy] === controllerName && !hasService) ||
+          (!all.synced && !isLock);
         if (hasNewSubsets || mayBeLeftover) queue.add(keyOf(endpoints));
       },
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
@@ -204,7 +208,9 @@ async function reconcileEndpoints(
   const client = context.client.for<Endpoints>(endpointsKind);
   if (service === undefined) {
     if (known !== undefined)
-      await unlessGone(client.delete(splitKey(key), { preconditions: { uid: known.metadata.uid } }, call));
+      await ignoringNotFound(
+        client.delete(splitKey(key), { preconditions: { uid: known.metadata.uid } }, call),
+      );
     return undefined;
   }
   if (!followsPods(service)) return undefined;
@@ -212,17 +218,17 @@ async function reconcileEndpoints(
   const triggerTime = times.next(service, selected);
   const { subsets, isTruncated } = subsetsOf(service, selected);
   const headless = service.spec?.clusterIP === 'None' ? '' : undefined;
-  const labels = definedMarks({
+  const labels = definedEntries({
     ...service.metadata.labels,
-    [managedBy]: ownName,
+    [managedBy]: controllerName,
     [headlessLabel]: headless,
   });
   const capacity = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
-  const storedLabels = definedMarks({ ...known?.metadata.labels, [headlessLabel]: headless });
+  const storedLabels = definedEntries({ ...known?.metadata.labels, [headlessLabel]: headless });
   const stored = [known?.subsets ?? [], storedLabels, known?.metadata.annotations?.[overCapacity]];
   if (deepEqual(stored, [subsets, labels, capacity])) return undefined;
-  const annotations = definedMarks({
+  const annotations = definedEntries({
     ...known?.metadata.annotations,
     [overCapacity]: capacity,
     [triggerTimeAnnotation]: triggerTime,
@@ -250,16 +256,18 @@ async function reconcileEndpoints(
 
 /** Whether a user has to act on a failed write, as with a quota or a policy. */
 export function isRefusal(error: unknown): error is ApiError {
-  return error instanceof ApiError && [400, 403, 422].includes(error.code) && !isNamespaceEnding(error);
+  return error instanceof ApiError && [400, 403, 422].includes(error.code) && !isNamespaceTerminating(error);
 }
 
 function subsetsOf(service: Service, selected: readonly Pod[]) {
   // Endpoints have only the first family of a Service. Its EndpointSlices have both.
   const [family = 'IPv4'] = serviceFamilies(service);
-  const takesAll = service.spec?.publishNotReadyAddresses === true;
-  const serves = (pod: Pod) => takesAll || isReady(pod);
+  const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
+  const serves = (pod: Pod) => publishesNotReady || isReady(pod);
   const all = selected
-    .filter((pod) => isBackend(pod, family) && (takesAll || pod.metadata.deletionTimestamp === undefined))
+    .filter(
+      (pod) => isBackend(pod, family) && (publishesNotReady || pod.metadata.deletionTimestamp === undefined),
+    )
     .sort((a, b) => Number(serves(b)) - Number(serves(a)));
   const addressOf = (pod: Pod): EndpointAddress => ({
     ip: podAddress(pod, family) ?? '',
@@ -268,7 +276,7 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
     targetRef: targetRef(pod),
   });
   const addressesOf = (pods: readonly Pod[]) => pods.map(addressOf).sort((a, b) => (a.ip < b.ip ? -1 : 1));
-  const subsets = byPods(service, all.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
+  const subsets = groupByPods(service, all.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
     const addresses = addressesOf(pods.filter(serves));
     const notReadyAddresses = addressesOf(pods.filter((pod) => !serves(pod)));
     return {
@@ -286,8 +294,8 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
  * Groups ports by the set of pods that serve them. So each port is in one subset, and a pod may be in
  * several.
  */
-function byPods(service: Service, all: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
-  const groups = byPorts(service, all);
+function groupByPods(service: Service, all: readonly Pod[]): { ports: ResolvedPort[]; pods: Pod[] }[] {
+  const groups = groupByPorts(service, all);
   // A headless Service needs no ports.
   if ((service.spec?.ports ?? []).length === 0) return groups;
   const distinct = new Map(groups.flatMap(({ ports }) => ports).map((port) => [JSON.stringify(port), port]));

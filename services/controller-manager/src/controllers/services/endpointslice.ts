@@ -12,8 +12,8 @@ import { keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddress } from '../../pods.js';
 import {
-  byPorts,
   followsPods,
+  groupByPorts,
   hostnameIn,
   isBackend,
   isRefusal,
@@ -62,7 +62,7 @@ export const endpointSliceController: Controller = {
       }
       if (!followsPods(service)) return undefined;
       const selected = selectedPods(context, service);
-      const pods = withoutStrays(context, service, selected);
+      const pods = withoutOrphanedPods(context, service, selected);
       const groups = groupsOf(context, service, pods, reports);
       const labels = {
         ...service.metadata.labels,
@@ -88,14 +88,14 @@ export const endpointSliceController: Controller = {
 /** For Services that distribute endpoints by zones, a node's zone, size and readiness matter too. */
 function watchTopology(context: ControllerContext, add: (key: string) => void): void {
   const services = context.informer<Service>(serviceKind);
-  const all = () => {
+  const enqueueTopologyAware = () => {
     for (const service of services.list()) if (isTopologyAware(service)) add(keyOf(service));
   };
   context.informer<Node>(nodeKind).handle({
     changed: (node, old) => {
-      if (old === undefined || topologyOf(old) !== topologyOf(node)) all();
+      if (old === undefined || topologyOf(old) !== topologyOf(node)) enqueueTopologyAware();
     },
-    deleted: all,
+    deleted: enqueueTopologyAware,
   });
 }
 
@@ -106,22 +106,26 @@ function warn({ events }: ControllerContext, service: Service, errors: readonly 
 }
 
 /** Leaves out the pods whose Node is gone, and reports them. */
-function withoutStrays(context: ControllerContext, service: Service, pods: readonly Pod[]): readonly Pod[] {
+function withoutOrphanedPods(
+  context: ControllerContext,
+  service: Service,
+  pods: readonly Pod[],
+): readonly Pod[] {
   if (service.spec?.publishNotReadyAddresses === true) return pods;
   const nodes = context.informer<Node>(nodeKind);
-  const isStray = (pod: Pod) =>
+  const isOrphaned = (pod: Pod) =>
     pod.spec?.nodeName !== undefined &&
     nodes.get(pod.spec.nodeName) === undefined &&
     serviceFamilies(service).some((family) => isBackend(pod, family));
   const title = `Service ${keyOf(service)}`;
   const errors = pods
-    .filter(isStray)
+    .filter(isOrphaned)
     .map(
       ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${title}: Node ${spec?.nodeName} Not Found`,
     );
   if (errors.length === 0) return pods;
   warn(context, service, errors);
-  return pods.filter((pod) => !isStray(pod));
+  return pods.filter((pod) => !isOrphaned(pod));
 }
 
 /** Each family of a Service has slices of its own, with the pods that have such an address. */
@@ -133,7 +137,7 @@ function groupsOf(
 ): EndpointGroup[] {
   const nodes = isTopologyAware(service) ? context.informer<Node>(nodeKind).list() : [];
   return serviceFamilies(service).flatMap((addressType) => {
-    const groups = byPorts(
+    const groups = groupByPorts(
       service,
       all.filter((pod) => isBackend(pod, addressType)),
     );
@@ -151,13 +155,13 @@ function groupsOf(
 /** `serving` means that the pod is ready; `ready` also requires that it is not terminating (KEP-1672). */
 function endpointOf(context: ControllerContext, service: Service, pod: Pod, addressType: IpFamily): Endpoint {
   const terminating = pod.metadata.deletionTimestamp !== undefined;
-  const all = service.spec?.publishNotReadyAddresses === true;
+  const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
   const serving = isReady(pod);
   const { nodeName } = pod.spec ?? {};
   const zone = context.informer<Node>(nodeKind).get(nodeName ?? '')?.metadata.labels?.[zoneLabel];
   return {
     addresses: [standardIp(podAddress(pod, addressType) ?? '')],
-    conditions: { ready: all || (serving && !terminating), serving, terminating },
+    conditions: { ready: publishesNotReady || (serving && !terminating), serving, terminating },
     ...hostnameIn(service, pod),
     ...(nodeName === undefined ? {} : { nodeName }),
     ...(zone === undefined ? {} : { zone }),

@@ -3,9 +3,9 @@ export const headlessLabel = 'service.kubernetes.io/headless';
 export const leaderAnnotation = 'control-plane.alpha.kubernetes.io/leader';
 
 /** Labels or annotations. Undefined removes one. */
-export type Marks = Readonly<Record<string, string | undefined>>;
+export type MetadataMap = Readonly<Record<string, string | undefined>>;
 
-export function definedMarks(marks: Marks): Record<string, string> {
+export function definedEntries(marks: MetadataMap): Record<string, string> {
   return Object.fromEntries(
     Object.entries(marks).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
   );

@@ -1,6 +1,6 @@
 import { containsIp, knownKind, parseCidr, parseIp, type ServiceCIDR } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
 import { protect } from '../../common/protection.js';
 import type { Controller, ControllerContext } from '../../controller.js';
@@ -88,5 +88,5 @@ async function report(
     status: { conditions },
   };
   const options = { fieldManager: 'service-cidr-controller', force: true, ...call };
-  await unlessGone(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applied, options));
+  await ignoringNotFound(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applied, options));
 }

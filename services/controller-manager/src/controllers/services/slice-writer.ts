@@ -14,10 +14,10 @@ import {
   splitKey,
   type WorkQueue,
 } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
-import { definedMarks, headlessLabel, type Marks } from './marks.js';
+import { definedEntries, headlessLabel, type MetadataMap } from './marks.js';
 import { inHashOrder } from './port-order.js';
 import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';
@@ -25,7 +25,7 @@ import { triggerTimeAnnotation } from './trigger-times.js';
 /** A change of a pod that is older than this is not taken as the reason for a change of endpoints. */
 const podChangeAgeMaxMs = 30_000;
 /** A write that the watch has not reported after this time is no longer waited for. */
-const unseenMs = 2_000;
+const watchTimeoutMs = 2_000;
 const serviceLabel = 'kubernetes.io/service-name';
 const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 
@@ -37,13 +37,13 @@ interface WriterOptions {
   readonly endpointsMax: number;
 }
 
-interface Wanted {
+interface DesiredSlices {
   /** The Service or the Endpoints. */
   readonly owner: KubeObject;
   readonly groups: readonly EndpointGroup[];
-  readonly labels: Marks;
+  readonly labels: MetadataMap;
   /** Absent: slices keep their annotations. */
-  readonly annotations?: Marks;
+  readonly annotations?: MetadataMap;
   readonly triggerTime?: string | undefined;
 }
 
@@ -66,7 +66,7 @@ export class SliceWriter {
     this.#options = options;
     const keysOf = ({ metadata: { namespace, labels } }: EndpointSlice) =>
       labels?.[managedByLabel] === options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
-    const notice = (slice: EndpointSlice) => {
+    const onSliceEvent = (slice: EndpointSlice) => {
       this.#seenVersion = Math.max(this.#seenVersion, Number(slice.metadata.resourceVersion));
       for (const key of keysOf(slice)) queue.add(key, this.#written.get(key)?.trace);
     };
@@ -74,10 +74,10 @@ export class SliceWriter {
     this.#slices = informer.index(keysOf);
     informer.handle({
       changed: (slice, old) => {
-        notice(slice);
-        if (old !== undefined && !deepEqual(keysOf(old), keysOf(slice))) notice(old);
+        onSliceEvent(slice);
+        if (old !== undefined && !deepEqual(keysOf(old), keysOf(slice))) onSliceEvent(old);
       },
-      deleted: notice,
+      deleted: onSliceEvent,
     });
   }
 
@@ -102,28 +102,30 @@ export class SliceWriter {
     return true;
   }
 
-  async write({ owner, groups, triggerTime, ...marks }: Wanted, call: CallContext): Promise<void> {
+  async write({ owner, groups, triggerTime, ...marks }: DesiredSlices, call: CallContext): Promise<void> {
     const { manager, ownerKind, endpointsMax } = this.#options;
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
-    const labels = definedMarks({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
-    const annotationsOf = (known: Marks | undefined, time?: string) =>
-      definedMarks({ ...known, [triggerTimeAnnotation]: time });
+    const labels = definedEntries({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
+    const annotationsOf = (known: MetadataMap | undefined, time?: string) =>
+      definedEntries({ ...known, [triggerTimeAnnotation]: time });
     const isIdle = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
     // As in Kubernetes, the headless label alone causes no write of an empty slice.
     const labelsOf = (slice: EndpointSlice) =>
       isIdle(slice)
-        ? definedMarks({ ...slice.metadata.labels, [headlessLabel]: labels?.[headlessLabel] })
+        ? definedEntries({ ...slice.metadata.labels, [headlessLabel]: labels?.[headlessLabel] })
         : slice.metadata.labels;
-    const isMarked = (slice: EndpointSlice) =>
+    const hasDesiredMetadata = (slice: EndpointSlice) =>
       deepEqual(labelsOf(slice), labels) &&
       (marks.annotations === undefined ||
         deepEqual(annotationsOf(slice.metadata.annotations), annotationsOf(marks.annotations)));
     const existing = this.slicesOf(key);
     // The empty slice of an earlier Service with this name serves until there are endpoints.
-    const owned = existing.filter((slice) => isOwnedBy(slice, owner) || (isIdle(slice) && isMarked(slice)));
-    const { create, update, remove } = planSlices(owned, groups, endpointsMax, isMarked);
-    const fresh = {
+    const owned = existing.filter(
+      (slice) => isOwnedBy(slice, owner) || (isIdle(slice) && hasDesiredMetadata(slice)),
+    );
+    const { create, update, remove } = planSlices(owned, groups, endpointsMax, hasDesiredMetadata);
+    const newMetadata = {
       namespace,
       name: '',
       generateName: `${name}-`,
@@ -134,7 +136,7 @@ export class SliceWriter {
       { addressType, ports, endpoints }: EndpointGroup,
     ) => {
       const annotations = annotationsOf(marks.annotations ?? slice?.metadata.annotations, triggerTime);
-      const metadata = { ...(slice?.metadata ?? fresh), labels, annotations };
+      const metadata = { ...(slice?.metadata ?? newMetadata), labels, annotations };
       const content = { addressType, ports: inHashOrder('EndpointSlice', ports), endpoints: [...endpoints] };
       await this.#save(
         key,
@@ -157,7 +159,7 @@ export class SliceWriter {
       const record = prepareSteps(this.#context, key, call, metadata);
       // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
-      await unlessGone(client.delete(metadata, { preconditions: { uid, resourceVersion } }, call));
+      await ignoringNotFound(client.delete(metadata, { preconditions: { uid, resourceVersion } }, call));
       record(endpoints ?? [], []);
     }
   }
@@ -166,7 +168,7 @@ export class SliceWriter {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
     const record = prepareSteps(this.#context, key, call, slice.metadata);
     const { metadata } = await (old === undefined ? client.create(slice, call) : client.update(slice, call));
-    const untilMs = this.#context.world.clock.monotonicMs() + unseenMs;
+    const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
     record(old?.endpoints ?? [], slice.endpoints ?? []);
   }

@@ -62,30 +62,30 @@ export function planSlices(
     const rest = [...missing.values()];
     for (const state of states.filter(({ changed }) => changed))
       state.endpoints.push(...rest.splice(0, Math.max(0, endpointsMax - state.endpoints.length)));
-    const roomy = states
+    const sliceWithRoom = states
       .filter(({ endpoints, changed }) => !changed && endpoints.length + rest.length <= endpointsMax)
       .sort((a, b) => b.endpoints.length - a.endpoints.length)[0];
-    if (rest.length > 0 && roomy !== undefined) {
-      roomy.endpoints.push(...rest.splice(0));
-      roomy.changed = true;
+    if (rest.length > 0 && sliceWithRoom !== undefined) {
+      sliceWithRoom.endpoints.push(...rest.splice(0));
+      sliceWithRoom.changed = true;
     }
     while (rest.length > 0) create.push({ ...group, endpoints: rest.splice(0, endpointsMax) });
-    const full = states.filter(({ endpoints }) => endpoints.length > 0);
+    const nonEmpty = states.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that there are none.
-    const keeps = group.endpoints.length === 0 ? states.slice(0, 1) : full;
-    remove.push(...states.filter((state) => !keeps.includes(state)).map(({ slice }) => slice));
+    const retained = group.endpoints.length === 0 ? states.slice(0, 1) : nonEmpty;
+    remove.push(...states.filter((state) => !retained.includes(state)).map(({ slice }) => slice));
     update.push(
-      ...keeps
+      ...retained
         .filter(({ changed }) => changed)
         .map(({ slice, endpoints }) => ({ slice, group: { ...group, endpoints } })),
     );
-    if (keeps.length === 0 && group.endpoints.length === 0) create.push(group);
+    if (retained.length === 0 && group.endpoints.length === 0) create.push(group);
   }
-  return recycled({ create, update, remove });
+  return recycleSlices({ create, update, remove });
 }
 
 /** Replaces a deletion and a creation by one update. So a Service's only slice keeps its name. */
-function recycled(plan: SlicesPlan): SlicesPlan {
+function recycleSlices(plan: SlicesPlan): SlicesPlan {
   const create: EndpointGroup[] = [];
   const update = [...plan.update];
   const remove = [...plan.remove];

@@ -6,7 +6,7 @@ const modeAnnotations = ['service.kubernetes.io/topology-mode', 'service.kuberne
 const zoneLabel = 'topology.kubernetes.io/zone';
 const controlPlaneLabels = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
 /** A zone's endpoints may get this much more traffic than their share (KEP-2433). */
-const overload = 0.2;
+const overloadThreshold = 0.2;
 
 /**
  * Returns whether the hints depend on all nodes. The mode Auto distributes endpoints in
@@ -21,10 +21,10 @@ export function isTopologyAware({ metadata }: Service): boolean {
  * require a reconciliation of Services.
  */
 export function topologyOf(node: Node): string {
-  return JSON.stringify(partOf(node) ?? null);
+  return JSON.stringify(zoneAndCpuOf(node) ?? null);
 }
 
-function partOf({ metadata, status }: Node): { zone: string; cpu: number } | undefined {
+function zoneAndCpuOf({ metadata, status }: Node): { zone: string; cpu: number } | undefined {
   const labels = metadata.labels ?? {};
   const counts = isTrue(status?.conditions, 'Ready') && !controlPlaneLabels.some((name) => name in labels);
   return counts
@@ -45,7 +45,7 @@ interface Hinted {
  * without a zone, or if a zone would get more than 20 % above its share.
  */
 export function withHints(service: Service, endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
-  if (isTopologyAware(service)) return sharedOut(endpoints, nodes);
+  if (isTopologyAware(service)) return distributeByZone(endpoints, nodes);
   const { trafficDistribution } = service.spec ?? {};
   if (trafficDistribution === undefined) return { endpoints };
   return { endpoints: endpoints.map((endpoint) => withLocalityHints(endpoint, trafficDistribution)) };
@@ -60,7 +60,7 @@ function withLocalityHints(endpoint: Endpoint, distribution: string): Endpoint {
   return conditions?.ready === false || Object.keys(hints).length === 0 ? endpoint : { ...endpoint, hints };
 }
 
-function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
+function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
   const ready = endpoints.filter(({ conditions }) => conditions?.ready !== false);
   const shares = sharesOf(nodes, ready.length);
   if (typeof shares === 'string') return { endpoints, obstacle: shares };
@@ -75,13 +75,13 @@ function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hint
   const reassigned = new Map<Endpoint, string>();
   for (;;) {
     zones.sort((a, b) => surplus(a) - surplus(b));
-    const [poorest, richest] = [zones.at(0), zones.at(-1)];
-    const gaps = [surplus(richest), -surplus(poorest)];
+    const [receiver, donor] = [zones.at(0), zones.at(-1)];
+    const gaps = [surplus(donor), -surplus(receiver)];
     // A move must bring both zones nearer to their shares, and one of them by a whole endpoint.
-    const moved = Math.min(...gaps) >= 0.5 && Math.max(...gaps) >= 1 ? richest?.members.pop() : undefined;
-    if (moved === undefined || poorest === undefined) break;
-    poorest.members.push(moved);
-    reassigned.set(moved, poorest.name);
+    const moved = Math.min(...gaps) >= 0.5 && Math.max(...gaps) >= 1 ? donor?.members.pop() : undefined;
+    if (moved === undefined || receiver === undefined) break;
+    receiver.members.push(moved);
+    reassigned.set(moved, receiver.name);
   }
   const hinted = (endpoint: Endpoint) => ({
     ...endpoint,
@@ -96,7 +96,7 @@ function sharedOut(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hint
 
 /** Returns how many of `count` endpoints each zone deserves, or the reason why they cannot be shared out. */
 function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | string {
-  const parts = nodes.flatMap((node) => partOf(node) ?? []);
+  const parts = nodes.flatMap((node) => zoneAndCpuOf(node) ?? []);
   const cpus = new Map<string, number>();
   for (const { zone, cpu } of parts) cpus.set(zone, (cpus.get(zone) ?? 0) + cpu);
   if (cpus.size < 2 || parts.some(({ zone, cpu }) => zone === '' || cpu === 0))
@@ -108,7 +108,7 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
   let needed = 0;
   for (const [zone, cpu] of [...cpus].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const exact = (cpu / total) * count;
-    const minimum = Math.ceil(exact * (1 / (1 + overload)));
+    const minimum = Math.ceil(exact * (1 / (1 + overloadThreshold)));
     needed += minimum;
     shares.set(zone, Math.max(exact, minimum));
   }

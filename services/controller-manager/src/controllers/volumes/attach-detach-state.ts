@@ -59,11 +59,13 @@ export function mayDetach(attachment: string, node: Node | undefined, unwantedMs
 
 /** Kubernetes' text for a pod whose volume is on another node. It names no pods of other namespaces. */
 export function multiAttachText(volume: string, pod: Pod, users: readonly Pod[]): string {
-  const near = users.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
-  const far = users.length - near.length;
+  const sameNamespace = users.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
+  const otherCount = users.length - sameNamespace.length;
   const parts = [
-    ...(near.length === 0 ? [] : [`pod(s) ${near.map(({ metadata }) => metadata.name).join(', ')}`]),
-    ...(far === 0 ? [] : [`${far} pod(s) in different namespaces`]),
+    ...(sameNamespace.length === 0
+      ? []
+      : [`pod(s) ${sameNamespace.map(({ metadata }) => metadata.name).join(', ')}`]),
+    ...(otherCount === 0 ? [] : [`${otherCount} pod(s) in different namespaces`]),
   ];
   const why =
     parts.length === 0

@@ -18,7 +18,7 @@ import {
 } from '@kubelab/api/csi-volumes';
 import { claimNamesOf } from '@kubelab/api/pod-claims';
 import { type CallContext, type Index, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import {
@@ -58,7 +58,7 @@ export const attachDetachController: Controller = {
  * State per node. It is lost on failover, so the next leader repeats Events and restarts the wait for
  * unmounts.
  */
-interface NodeMemory {
+interface NodeState {
   /** By the name of the attachment. */
   readonly unwantedSinceMs: Map<string, number>;
   /** `UID MESSAGE` of the warnings that pods have got and that still hold. */
@@ -66,7 +66,7 @@ interface NodeMemory {
 }
 
 const claimKeysOf = (pod: Pod) => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`);
-const isServed = (node: Node | undefined) =>
+const usesControllerAttach = (node: Node | undefined) =>
   node?.metadata.annotations?.[controllerAttachesAnnotation] !== undefined;
 
 class AttachDetach {
@@ -75,7 +75,7 @@ class AttachDetach {
   readonly #podsByClaim: Index<Pod>;
   readonly #attachmentsByNode: Index<VolumeAttachment>;
   readonly #attachmentsByVolume: Index<VolumeAttachment>;
-  readonly #memory = new Map<string, NodeMemory>();
+  readonly #nodeStates = new Map<string, NodeState>();
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -90,37 +90,37 @@ class AttachDetach {
   watch(queue: WorkQueue): void {
     const context = this.#context;
     type Trace = CallContext['trace'];
-    const ofPod = (pod: Pod, trace: Trace) => {
+    const enqueueForPod = (pod: Pod, trace: Trace) => {
       if (pod.spec?.nodeName && claimNamesOf(pod).length > 0) queue.add(pod.spec.nodeName, trace);
     };
-    const ofVolume = (volume: PersistentVolume | undefined, trace: Trace) => {
-      for (const pod of volume === undefined ? [] : this.#usersOf(volume)) ofPod(pod, trace);
+    const enqueueForVolume = (volume: PersistentVolume | undefined, trace: Trace) => {
+      for (const pod of volume === undefined ? [] : this.#usersOf(volume)) enqueueForPod(pod, trace);
     };
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
-    const ofAttachment = ({ spec }: VolumeAttachment, trace: Trace) => {
+    const enqueueForAttachment = ({ spec }: VolumeAttachment, trace: Trace) => {
       queue.add(spec.nodeName, trace);
-      ofVolume(volumes.get(spec.source.persistentVolumeName ?? ''), trace);
+      enqueueForVolume(volumes.get(spec.source.persistentVolumeName ?? ''), trace);
     };
-    const ofNode = ({ metadata: { name }, status }: Node, trace: Trace) => {
+    const enqueueForNode = ({ metadata: { name }, status }: Node, trace: Trace) => {
       const count = this.#podsByNode.get(name).length + this.#attachmentsByNode.get(name).length;
       if (count > 0 || status?.volumesAttached !== undefined) queue.add(name, trace);
     };
-    const ofDriver = ({ metadata }: CSIDriver, trace: Trace) => {
+    const enqueueForDriver = ({ metadata }: CSIDriver, trace: Trace) => {
       for (const volume of volumes.list())
-        if (volume.spec?.csi?.driver === metadata.name) ofVolume(volume, trace);
+        if (volume.spec?.csi?.driver === metadata.name) enqueueForVolume(volume, trace);
     };
     const onAnyEvent = <T>(handle: (object: T, trace: Trace) => void) => ({
       changed: (object: T, _old: T | undefined, trace: Trace) => handle(object, trace),
       deleted: handle,
     });
-    volumes.handle(onAnyEvent(ofVolume));
-    context.informer<Pod>(podKind).handle(onAnyEvent(ofPod));
-    context.informer<Node>(nodeKind).handle(onAnyEvent(ofNode));
-    context.informer<CSIDriver>(csiDriverKind).handle(onAnyEvent(ofDriver));
-    context.informer<VolumeAttachment>(volumeAttachmentKind).handle(onAnyEvent(ofAttachment));
+    volumes.handle(onAnyEvent(enqueueForVolume));
+    context.informer<Pod>(podKind).handle(onAnyEvent(enqueueForPod));
+    context.informer<Node>(nodeKind).handle(onAnyEvent(enqueueForNode));
+    context.informer<CSIDriver>(csiDriverKind).handle(onAnyEvent(enqueueForDriver));
+    context.informer<VolumeAttachment>(volumeAttachmentKind).handle(onAnyEvent(enqueueForAttachment));
     context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).handle({
       changed: (claim, _old, trace) => {
-        for (const pod of this.#podsByClaim.get(keyOf(claim))) ofPod(pod, trace);
+        for (const pod of this.#podsByClaim.get(keyOf(claim))) enqueueForPod(pod, trace);
       },
     });
   }
@@ -131,31 +131,31 @@ class AttachDetach {
     const wanted = this.#wantedOn(nodeName);
     const attachments = this.#attachmentsByNode.get(nodeName);
     const live = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    const before = this.#memory.get(nodeName);
+    const before = this.#nodeStates.get(nodeName);
     const unwanted = live.map(({ metadata }) => metadata.name).filter((name) => !wanted.has(name));
     const unwantedSinceMs = new Map(
       unwanted.map((name) => [name, before?.unwantedSinceMs.get(name) ?? nowMs]),
     );
-    const memory = { unwantedSinceMs, warnings: before?.warnings ?? new Set<string>() };
-    if (wanted.size + attachments.length === 0) this.#memory.delete(nodeName);
-    else this.#memory.set(nodeName, memory);
+    const state = { unwantedSinceMs, warnings: before?.warnings ?? new Set<string>() };
+    if (wanted.size + attachments.length === 0) this.#nodeStates.delete(nodeName);
+    else this.#nodeStates.set(nodeName, state);
     // Before a detach, ask the apiserver: the informer may not yet know that the kubelet uses the volume.
     const node =
       unwanted.length === 0
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
-        : await unlessGone(client.for<Node>(nodeKind).get(undefined, nodeName, call));
-    const leaving = live.filter(({ metadata: { name } }) => {
+        : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, call));
+    const toDetach = live.filter(({ metadata: { name } }) => {
       const sinceMs = unwantedSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
-    const attached = live.filter((item) => item.status?.attached === true && !leaving.includes(item));
+    const attached = live.filter((item) => item.status?.attached === true && !toDetach.includes(item));
     if (node !== undefined) await this.#reportAttached(node, attached, wanted, call);
-    for (const { metadata } of leaving) {
+    for (const { metadata } of toDetach) {
       const options = { preconditions: { uid: metadata.uid } };
-      await unlessGone(client.for(volumeAttachmentKind).delete(metadata, options, call));
+      await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, call));
     }
     const waitsMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
-    if (isServed(node)) waitsMs.push(...(await this.#attachAll(nodeName, wanted, memory, call)));
+    if (usesControllerAttach(node)) waitsMs.push(...(await this.#attachAll(nodeName, wanted, state, call)));
     const requeueAfterMs = Math.min(...waitsMs.filter((ms) => ms > 0));
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
@@ -222,7 +222,7 @@ class AttachDetach {
   async #attachAll(
     nodeName: string,
     wanted: ReadonlyMap<string, WantedVolume>,
-    { warnings }: NodeMemory,
+    { warnings }: NodeState,
     call: CallContext,
   ): Promise<number[]> {
     const { events, world } = this.#context;
@@ -251,8 +251,8 @@ class AttachDetach {
       const leftMs =
         Date.parse(attachment.metadata.creationTimestamp ?? '') + attachTimeoutMs - world.clock.nowMs();
       timeoutsMs.push(leftMs);
-      const late = `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volume.spec?.csi?.volumeHandle}`;
-      const why = attachment.status?.attachError?.message ?? (leftMs > 0 ? undefined : late);
+      const timeoutMessage = `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volume.spec?.csi?.volumeHandle}`;
+      const why = attachment.status?.attachError?.message ?? (leftMs > 0 ? undefined : timeoutMessage);
       if (why !== undefined)
         for (const pod of pods)
           warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${why}`);

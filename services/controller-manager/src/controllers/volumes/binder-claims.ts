@@ -18,7 +18,7 @@ import {
   classOf,
   findVolume,
   isDefaultClass,
-  isFor,
+  isReservedFor,
   mismatchOf,
   provisionerAnnotation,
   selectedNodeAnnotation,
@@ -65,7 +65,7 @@ class ClaimBinder {
     const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
     // For a delayed claim, the scheduler chooses among the free volumes.
     const volume = findVolume(
-      this.#volumes.list().filter((other) => !isDelayed || isFor(other, claim)),
+      this.#volumes.list().filter((other) => !isDelayed || isReservedFor(other, claim)),
       claim,
     );
     if (volume !== undefined) return this.#bind(volume);
@@ -88,7 +88,7 @@ class ClaimBinder {
     const name = this.#claim.spec?.volumeName ?? '';
     const volume = this.#volumes.get(name);
     if (volume === undefined) return;
-    if (isFor(volume, this.#claim)) return this.#bind(volume);
+    if (isReservedFor(volume, this.#claim)) return this.#bind(volume);
     if (volume.spec?.claimRef !== undefined)
       return this.#warn('FailedBinding', `volume "${name}" already bound to a different claim.`);
     const mismatch = mismatchOf(volume, this.#claim);
@@ -101,17 +101,17 @@ class ClaimBinder {
     const volume = this.#volumes.get(spec?.volumeName ?? '');
     if (volume === undefined) {
       const lost = spec?.volumeName ? 'its PersistentVolume' : 'reference to PersistentVolume';
-      return this.#lose('ClaimLost', `Bound claim has lost ${lost}. Data on the volume is lost!`);
+      return this.#markLost('ClaimLost', `Bound claim has lost ${lost}. Data on the volume is lost!`);
     }
     // isReservedFor() also accepts a claimRef without a uid: the informer may have the volume from before the
     // binding.
     if (
       volume.spec?.claimRef === undefined ||
       volume.spec.claimRef.uid === metadata.uid ||
-      isFor(volume, this.#claim)
+      isReservedFor(volume, this.#claim)
     )
       return this.#bind(volume);
-    return this.#lose(
+    return this.#markLost(
       'ClaimMisbound',
       'Two claims are bound to the same volume, this one is bound incorrectly',
     );
@@ -215,7 +215,7 @@ class ClaimBinder {
     return defaults[0]?.name;
   }
 
-  async #lose(reason: string, message: string): Promise<void> {
+  async #markLost(reason: string, message: string): Promise<void> {
     const { phase, accessModes, capacity, currentVolumeAttributesClassName, ...retained } =
       this.#claim.status ?? {};
     if (phase === 'Lost') return;

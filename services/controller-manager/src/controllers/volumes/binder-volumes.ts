@@ -5,7 +5,7 @@ import {
   provisionedByAnnotation,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import { claimKeyOf } from './volume-match.js';
@@ -72,7 +72,7 @@ async function claimOf(context: ControllerContext, volume: PersistentVolume, cal
   const known = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
   if (known?.metadata.uid === uid) return known;
   // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
-  const live = await unlessGone(
+  const live = await ignoringNotFound(
     context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, call),
   );
   return live?.metadata.uid === uid ? live : undefined;
@@ -104,7 +104,7 @@ async function reclaim(context: ControllerContext, seen: PersistentVolume, call:
   const obstacle = isLocal ? await removeData(context, volume) : deletionObstacle(volume);
   if (obstacle !== undefined) return fail('VolumeFailedDelete', obstacle);
   const { name, uid } = volume.metadata;
-  await unlessGone(
+  await ignoringNotFound(
     context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, call),
   );
 }

@@ -8,7 +8,7 @@ import {
   type StorageClass,
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { classOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
@@ -69,7 +69,7 @@ async function deleteIfReleased(context: ControllerContext, name: string, call: 
   if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || deletionTimestamp !== undefined) return;
   const failure = await removeData(context, volume);
   if (failure === undefined)
-    await unlessGone(
+    await ignoringNotFound(
       context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, call),
     );
   else context.events.record(volume, { type: 'Warning', reason: 'VolumeFailedDelete', message: failure });

@@ -8,7 +8,7 @@ import { isOwnedBy } from '../../owners.js';
 const isShutDown = ({ metadata }: Pod) => metadata.deletionGracePeriodSeconds === 0;
 
 /** A pod with a node holds its PVCs until it is gone, also after it has terminated. */
-function holds(pod: Pod, claim: PersistentVolumeClaim): boolean {
+function usesClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
   const { name } = claim.metadata;
   if (!pod.spec?.nodeName || !claimNamesOf(pod).includes(name)) return false;
   if (pod.spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name))
@@ -22,12 +22,12 @@ export const claimProtection: Controller = {
   name: 'persistentvolumeclaim-protection',
   workers: 1,
   start: (context, queue) => {
-    const released = (pod: Pod) => {
+    const enqueueReferenced = (pod: Pod) => {
       for (const name of claimNamesOf(pod)) queue.add(`${pod.metadata.namespace}/${name}`);
     };
     context
       .informer<Pod>(podKind)
-      .handle({ changed: (pod) => isShutDown(pod) && released(pod), deleted: released });
+      .handle({ changed: (pod) => isShutDown(pod) && enqueueReferenced(pod), deleted: enqueueReferenced });
     return protect<PersistentVolumeClaim>(context, queue, {
       kind: persistentVolumeClaimKind,
       finalizer: 'kubernetes.io/pvc-protection',
@@ -36,7 +36,7 @@ export const claimProtection: Controller = {
         const { items } = await context.client
           .for<Pod>(podKind)
           .list({ namespace: claim.metadata.namespace }, call);
-        return items.some((pod) => holds(pod, claim));
+        return items.some((pod) => usesClaim(pod, claim));
       },
     });
   },
@@ -61,11 +61,11 @@ export const attributesClassProtection: Controller = {
   start: (context, queue) => {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
-    const released = (user: PersistentVolumeClaim | PersistentVolume) => {
+    const enqueueReferenced = (user: PersistentVolumeClaim | PersistentVolume) => {
       for (const name of attributesClassesOf(user)) queue.add(name);
     };
-    claims.handle({ changed: (_claim, old) => old && released(old), deleted: released });
-    volumes.handle({ changed: (_volume, old) => old && released(old), deleted: released });
+    claims.handle({ changed: (_claim, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
+    volumes.handle({ changed: (_volume, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
     return protect(context, queue, {
       kind: attributesClassKind,
       finalizer: 'kubernetes.io/vac-protection',

@@ -1,7 +1,7 @@
 import { type PersistentVolumeClaim, type Pod, podKind } from '@kubelab/api';
 import { claimNamesOf } from '@kubelab/api/pod-claims';
 import { keyOf } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
 import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind } from '../../kinds.js';
@@ -50,7 +50,7 @@ export const unusedClaimController: Controller = {
         ...claim.status,
         conditions: withCondition(known, wanted, context.world.clock.nowMs()),
       };
-      await unlessGone(
+      await ignoringNotFound(
         context.client.for(persistentVolumeClaimKind).updateStatus({ ...claim, status }, call),
       );
       return undefined;

@@ -25,20 +25,20 @@ export const volumeBinderController: Controller = {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
     const volumesByClaim = volumes.index((volume) => [claimKeyOf(volume)]);
-    const addWaiting = (isHelped: (claim: PersistentVolumeClaim) => boolean) => {
+    const enqueueUnbound = (isAffected: (claim: PersistentVolumeClaim) => boolean) => {
       if (!timingsOf(context.world).bindsClaimsAtOnce) return;
       for (const claim of claims.list())
-        if (claim.status?.phase !== 'Bound' && isHelped(claim)) queue.add(`claim ${keyOf(claim)}`);
+        if (claim.status?.phase !== 'Bound' && isAffected(claim)) queue.add(`claim ${keyOf(claim)}`);
     };
-    const addVolumesOf = (claim: PersistentVolumeClaim) => {
+    const enqueueVolumesOf = (claim: PersistentVolumeClaim) => {
       for (const { metadata } of volumesByClaim.get(keyOf(claim))) queue.add(`volume ${metadata.name}`);
     };
     claims.handle({
       changed: (claim, _old, trace) => {
         queue.add(`claim ${keyOf(claim)}`, trace);
-        addVolumesOf(claim);
+        enqueueVolumesOf(claim);
       },
-      deleted: addVolumesOf,
+      deleted: enqueueVolumesOf,
     });
     volumes.handle({
       changed: (volume, _old, trace) => {
@@ -46,13 +46,15 @@ export const volumeBinderController: Controller = {
         queue.add(`volume ${name}`, trace);
         if (volume.spec?.claimRef !== undefined) queue.add(`claim ${claimKeyOf(volume)}`, trace);
         else
-          addWaiting((claim) => claim.spec?.volumeName === name || findVolume([volume], claim) !== undefined);
+          enqueueUnbound(
+            (claim) => claim.spec?.volumeName === name || findVolume([volume], claim) !== undefined,
+          );
       },
       deleted: (volume) => queue.add(`claim ${claimKeyOf(volume)}`),
     });
     context.informer<StorageClass>(storageClassKind).handle({
       changed: (storageClass) =>
-        addWaiting((claim) =>
+        enqueueUnbound((claim) =>
           classOf(claim) === undefined
             ? isDefaultClass(storageClass)
             : classOf(claim) === storageClass.metadata.name,

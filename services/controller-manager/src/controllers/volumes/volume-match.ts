@@ -27,7 +27,7 @@ export function claimKeyOf({ spec }: PersistentVolume): string {
   return spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace}/${spec.claimRef.name}`;
 }
 
-export function isFor(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
+export function isReservedFor(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
   const reference = volume.spec?.claimRef;
   const { namespace, name, uid } = claim.metadata;
   if (reference === undefined || reference.name !== name || reference.namespace !== namespace) return false;
@@ -66,7 +66,7 @@ export function findVolume(
   claim: PersistentVolumeClaim,
 ): PersistentVolume | undefined {
   const reserved = volumes.find(
-    (volume) => isFor(volume, claim) && mismatchOf(volume, claim, { anyClass: true }) === undefined,
+    (volume) => isReservedFor(volume, claim) && mismatchOf(volume, claim, { anyClass: true }) === undefined,
   );
   if (reserved !== undefined) return reserved;
   const free = volumes.filter(

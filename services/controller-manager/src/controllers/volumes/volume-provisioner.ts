@@ -37,7 +37,7 @@ function nodeFor(context: ControllerContext, selected: string | undefined): Node
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
 
-function refusalOf({ spec }: PersistentVolumeClaim): string | undefined {
+function unsupportedReason({ spec }: PersistentVolumeClaim): string | undefined {
   if ((spec?.dataSource ?? spec?.dataSourceRef) !== undefined)
     return `${localProvisioner} does not support a dataSource; the class "disk" can clone its own claims`;
   if (spec?.selector !== undefined) return 'claim Selector is not supported';
@@ -59,7 +59,7 @@ export async function provision(
     context.events.record(claim, { type, reason, message, trace: call.trace });
   const node = nodeFor(context, selected);
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
-  const refusal = refusalOf(claim);
+  const refusal = unsupportedReason(claim);
   if (node === undefined || refusal !== undefined) {
     const why = refusal ?? 'no node is ready to hold it';
     recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
@@ -68,13 +68,14 @@ export async function provision(
   const name = `pvc-${claim.metadata.uid}`;
   const { path, shared } = storageClass.parameters ?? {};
   const root = path ?? context.options.localVolumeDir;
-  const place: Record<string, string> = path === undefined ? { [inOwnFolderAnnotation]: 'true' } : {};
+  const folderAnnotations: Record<string, string> =
+    path === undefined ? { [inOwnFolderAnnotation]: 'true' } : {};
   const { namespace, uid } = claim.metadata;
   const onNode = { matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }] };
   const volume: PersistentVolume = {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name, annotations: { [provisionedByAnnotation]: localProvisioner, ...place } },
+    metadata: { name, annotations: { [provisionedByAnnotation]: localProvisioner, ...folderAnnotations } },
     spec: {
       capacity: { storage: claim.spec?.resources?.requests?.storage ?? '0' },
       accessModes: [...(claim.spec?.accessModes ?? [])],

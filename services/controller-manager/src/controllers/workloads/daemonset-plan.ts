@@ -34,7 +34,7 @@ function withDaemonTolerations(pod: Pod): Toleration[] {
  * Binds the pod to one node with node affinity. This replaces the pod's own required node affinity, which has
  * already been checked for this node.
  */
-export function pinned(pod: Pod, nodeName: string): Pod {
+export function pinToNode(pod: Pod, nodeName: string): Pod {
   const matchFields = [{ key: 'metadata.name', operator: 'In', values: [nodeName] }];
   if (pod.spec === undefined) return pod;
   const nodeAffinity = {
@@ -49,18 +49,18 @@ export function pinned(pod: Pod, nodeName: string): Pod {
  * Returns whether a node should run a pod of the DaemonSet, and whether an existing one may stay.
  * `pod` is created from the template.
  */
-function judgeNode(pod: Pod, node: Node): { shouldRun: boolean; mayStay: boolean } {
+function nodeEligibility(pod: Pod, node: Node): { shouldRun: boolean; mayStay: boolean } {
   if (!fitsNode(pod, node)) return { shouldRun: false, mayStay: false };
   const tolerations = withDaemonTolerations(pod);
-  const refusals = untolerated(node.spec?.taints, tolerations, ['NoExecute', 'NoSchedule']);
+  const untoleratedTaints = untolerated(node.spec?.taints, tolerations, ['NoExecute', 'NoSchedule']);
   return {
-    shouldRun: refusals.length === 0,
-    mayStay: refusals.every((taint) => taint.effect !== 'NoExecute'),
+    shouldRun: untoleratedTaints.length === 0,
+    mayStay: untoleratedTaints.every((taint) => taint.effect !== 'NoExecute'),
   };
 }
 
 /** A DaemonSet and its pods. */
-export interface Daemons {
+export interface DaemonSetState {
   readonly set: DaemonSet;
   /** The nodes that have a pod or should have one. Pods are sorted from old to young. */
   readonly nodes: readonly DaemonNode[];
@@ -84,12 +84,12 @@ export interface DaemonPlan {
 }
 
 /** `template` is a pod of the current revision, with its labels. */
-export function surveyDaemons(
+export function daemonSetState(
   set: DaemonSet,
   template: Pod,
   all: { readonly nodes: readonly Node[]; readonly pods: readonly Pod[] },
   nowMs: number,
-): Daemons {
+): DaemonSetState {
   const { labels = {} } = template.metadata;
   const isUpdated = ({ metadata }: Pod) =>
     [revisionHashLabel, generationLabel].some(
@@ -112,7 +112,7 @@ export function surveyDaemons(
     const { name } = node.metadata;
     const pods = byNode.get(name)?.sort(order) ?? [];
     byNode.delete(name);
-    const { shouldRun, mayStay } = judgeNode(template, node);
+    const { shouldRun, mayStay } = nodeEligibility(template, node);
     if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
   }
   const stranded = [...byNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
@@ -134,7 +134,7 @@ function surgeMaxOf(set: DaemonSet, desired: number): number {
 }
 
 /** Plans one pod per eligible node. `ended` are pods that must be deleted before they can be replaced. */
-export function planDaemons(daemons: Daemons): DaemonPlan & { readonly ended: readonly Pod[] } {
+export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly ended: readonly Pod[] } {
   const surges = surgeMaxOf(daemons.set, 1) > 0;
   const create: string[] = [];
   const remove = [...daemons.stranded];
@@ -155,7 +155,7 @@ export function planDaemons(daemons: Daemons): DaemonPlan & { readonly ended: re
 }
 
 /** A node keeps its oldest updated pod, and until that is available also its oldest outdated one. */
-function surplusOfSurge({ isUpdated, isAvailable }: Daemons, running: readonly Pod[]): Pod[] {
+function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, running: readonly Pod[]): Pod[] {
   const fresh = running.find(isUpdated);
   const old = running.find((pod) => !isUpdated(pod));
   const isNeeded = (pod: Pod) => fresh === undefined || (isReady(pod) && !isAvailable(fresh));
@@ -163,23 +163,23 @@ function surplusOfSurge({ isUpdated, isAvailable }: Daemons, running: readonly P
 }
 
 /** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */
-export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: Daemons): DaemonPlan {
+export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonSetState): DaemonPlan {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return { create: [], remove: [] };
   const desired = nodes.filter(({ shouldRun }) => shouldRun).length;
   const states = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
-  const isServed = ({ pods }: DaemonNode) => pods.some(isAvailable);
-  const served = states.filter(isServed).length;
+  const hasAvailablePod = ({ pods }: DaemonNode) => pods.some(isAvailable);
+  const availableCount = states.filter(hasAvailablePod).length;
   const outdated = states.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
   // Replacing a pod that is not available costs no availability.
   const choose = (candidates: readonly DaemonNode[], room: number) => [
-    ...candidates.filter((node) => !isServed(node)),
-    ...candidates.filter(isServed).slice(0, Math.max(0, room)),
+    ...candidates.filter((node) => !hasAvailablePod(node)),
+    ...candidates.filter(hasAvailablePod).slice(0, Math.max(0, room)),
   ];
   const surgeMax = surgeMaxOf(set, desired);
   if (surgeMax === 0) {
     const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
-    const room = Math.max(limit, Math.min(1, desired)) - (states.length - served);
+    const room = Math.max(limit, Math.min(1, desired)) - (states.length - availableCount);
     return { create: [], remove: choose(outdated, room).flatMap(({ pods }) => pods) };
   }
   const surging = states.filter(({ pods }) => pods.length > 1).length;
@@ -187,7 +187,7 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: Daemons
   const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
   return {
     create: choose(eligible, surgeMax - surging).map(({ name }) => name),
-    remove: choose(misplaced, served - desired).flatMap(({ pods }) => pods),
+    remove: choose(misplaced, availableCount - desired).flatMap(({ pods }) => pods),
   };
 }
 
@@ -195,7 +195,7 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: Daemons
  * Counts each node by its oldest bound pod. As in Kubernetes, the name decides between pods of the same
  * second, so a surge right after the start may count the new pod.
  */
-export function countDaemons({ nodes, isUpdated, isAvailable }: Daemons): DaemonSetStatus {
+export function countDaemons({ nodes, isUpdated, isAvailable }: DaemonSetState): DaemonSetStatus {
   const desired = nodes.filter(({ shouldRun }) => shouldRun);
   const order = (a: Pod, b: Pod) => Number(!a.spec?.nodeName) - Number(!b.spec?.nodeName) || byAge(a, b);
   const oldest = desired.flatMap(({ pods }) => pods.toSorted(order)[0] ?? []);

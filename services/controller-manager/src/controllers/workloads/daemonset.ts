@@ -11,7 +11,7 @@ import {
 import { type CallContext, type EventInput, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { followOwned, type Owners } from '../../common/follow-owned.js';
+import { followOwned, type OwnerType } from '../../common/follow-owned.js';
 import { followPods } from '../../common/follow-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import { hashOf, revisionHashLabel, syncRevisions, truncateHistory } from '../../common/revisions.js';
@@ -21,12 +21,12 @@ import { availability } from '../../pods.js';
 import {
   countDaemons,
   type DaemonPlan,
-  type Daemons,
+  type DaemonSetState,
+  daemonSetState,
   generationLabel,
-  pinned,
+  pinToNode,
   planDaemons,
   planDaemonUpdate,
-  surveyDaemons,
 } from './daemonset-plan.js';
 
 /**
@@ -47,14 +47,14 @@ export const daemonSetController: Controller = {
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
       deleted: (set) => queue.add(keyOf(set)),
     });
-    const everySet = () => {
+    const enqueueAll = () => {
       for (const set of sets.list()) queue.add(keyOf(set));
     };
     context.informer<Node>(nodeKind).handle({
-      changed: (node, old) => (old === undefined || mattersTo(node, old)) && everySet(),
-      deleted: everySet,
+      changed: (node, old) => (old === undefined || affectsDaemonSets(node, old)) && enqueueAll(),
+      deleted: enqueueAll,
     });
-    const owners: Owners<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
+    const owners: OwnerType<DaemonSet> = { kind: daemonSetKind, selectorOf: ({ spec }) => spec?.selector };
     followPods(context, owners, queue, expectations);
     followOwned(context, owners, controllerRevisionKind, queue);
     const controller = new DaemonManager(context, queue, expectations);
@@ -63,7 +63,7 @@ export const daemonSetController: Controller = {
 };
 
 /** Nodes change every few seconds, but only labels, taints and the rest of the spec matter for DaemonSets. */
-function mattersTo(node: Node, old: Node): boolean {
+function affectsDaemonSets(node: Node, old: Node): boolean {
   return !deepEqual([node.metadata.labels, node.spec], [old.metadata.labels, old.spec]);
 }
 
@@ -106,7 +106,7 @@ class DaemonManager {
     const template = templatePod(set, hashOf(update));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
-    const daemons = surveyDaemons(set, template, { nodes, pods }, nowMs);
+    const daemons = daemonSetState(set, template, { nodes, pods }, nowMs);
     const failure = settled ? await this.#manage(key, daemons, template, call) : undefined;
     const status = {
       ...set.status,
@@ -120,13 +120,13 @@ class DaemonManager {
     const unused = all.filter((revision) => revision !== update && !live.has(hashOf(revision)));
     await truncateHistory(context, set, { unused, counted: all.length - 1 }, call);
     const minReady = set.spec.minReadySeconds ?? 0;
-    const soon = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
-    if (soon.length > 0) this.#queue.addAfter(key, Math.min(...soon) + 50);
+    const availableInMs = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
+    if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;
   }
 
-  #plan(key: string, daemons: Daemons, call: CallContext): DaemonPlan {
+  #plan(key: string, daemons: DaemonSetState, call: CallContext): DaemonPlan {
     const { create, remove, ended } = planDaemons(daemons);
     const due = ended.filter(
       (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, daemons.set, pod),
@@ -137,22 +137,27 @@ class DaemonManager {
     return { create, remove: [...remove, ...due] };
   }
 
-  async #manage(key: string, daemons: Daemons, template: Pod, call: CallContext): Promise<Error | undefined> {
+  async #manage(
+    key: string,
+    daemons: DaemonSetState,
+    template: Pod,
+    call: CallContext,
+  ): Promise<Error | undefined> {
     const context = this.#context;
     const { set } = daemons;
     const plan = this.#plan(key, daemons, call);
-    const doomed = plan.remove.slice(0, burstMax);
+    const toDelete = plan.remove.slice(0, burstMax);
     const create = plan.create.slice(0, burstMax);
-    if (doomed.length + create.length === 0) return undefined;
-    const uids = doomed.map(({ metadata }) => metadata.uid ?? '');
+    if (toDelete.length + create.length === 0) return undefined;
+    const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, create.length, uids, context.world.clock.monotonicMs());
     const failure = await slowStart(
       create,
       call,
-      (node, podCall) => createPod(context, set, pinned(template, node), podCall),
+      (node, podCall) => createPod(context, set, pinToNode(template, node), podCall),
       () => this.#expectations.created(key),
     );
-    const notDeleted = await deletePods(context, set, doomed, call, (uid) =>
+    const notDeleted = await deletePods(context, set, toDelete, call, (uid) =>
       this.#expectations.deleted(key, uid),
     );
     return failure ?? notDeleted;

@@ -6,8 +6,8 @@ import {
   replicaSetKind,
   statusErrors,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceEnding } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { type CallContext, isNamespaceTerminating } from '@kubelab/client';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { isOwnedBy } from '../../owners.js';
 import { sizeAnnotations } from './deployment-limits.js';
@@ -34,7 +34,7 @@ export async function createSet(
     if (replicas > 0) recordScaling(context, deployment, { name, before: 0, replicas }, call);
     return created;
   } catch (error) {
-    if (!(error instanceof ApiError) || isNamespaceEnding(error)) throw error;
+    if (!(error instanceof ApiError) || isNamespaceTerminating(error)) throw error;
     if (error.reason === 'AlreadyExists') {
       const taken = await client.get(namespace, name, call);
       // Either the watch has not reported this set yet, or the name is taken and needs another hash.
@@ -138,6 +138,6 @@ export async function cleanUp(
   for (const { metadata } of excess) {
     const target = { namespace: metadata.namespace, name: metadata.name };
     const options = { preconditions: { uid: metadata.uid } };
-    await unlessGone(context.client.for(replicaSetKind).delete(target, options, call));
+    await ignoringNotFound(context.client.for(replicaSetKind).delete(target, options, call));
   }
 }

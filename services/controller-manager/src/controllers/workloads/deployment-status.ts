@@ -12,7 +12,7 @@ export interface Sets {
   readonly old: readonly ReplicaSet[];
 }
 
-type Finding = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>;
+type ConditionState = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>;
 
 const progressing = 'Progressing';
 const completed = 'NewReplicaSetAvailable';
@@ -37,20 +37,24 @@ const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSec
 const allOf = ({ current, old }: Sets): readonly ReplicaSet[] =>
   current === undefined ? old : [current, ...old];
 
-function find(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
+function findCondition(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type);
 }
 
-function without(status: DeploymentStatus, type: string): DeploymentStatus {
+function withoutCondition(status: DeploymentStatus, type: string): DeploymentStatus {
   return { ...status, conditions: (status.conditions ?? []).filter((condition) => condition.type !== type) };
 }
 
 /** Updates a condition and moves it to the end, so conditions are in the order of their last updates. */
-function renew(status: DeploymentStatus, wanted: DeploymentCondition, nowMs: number): DeploymentStatus {
-  const known = find(status, wanted.type);
+function renewCondition(
+  status: DeploymentStatus,
+  wanted: DeploymentCondition,
+  nowMs: number,
+): DeploymentStatus {
+  const known = findCondition(status, wanted.type);
   const lastUpdateTime = timestamp(nowMs);
   const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
-  const { conditions = [] } = without(status, wanted.type);
+  const { conditions = [] } = withoutCondition(status, wanted.type);
   return {
     ...status,
     conditions: [...conditions, { lastUpdateTime, lastTransitionTime: since ?? lastUpdateTime, ...wanted }],
@@ -58,17 +62,24 @@ function renew(status: DeploymentStatus, wanted: DeploymentCondition, nowMs: num
 }
 
 /** A condition with the same status and reason keeps its message, its times and its place. */
-function ensure(status: DeploymentStatus, wanted: DeploymentCondition, nowMs: number): DeploymentStatus {
-  const known = find(status, wanted.type);
+function ensureCondition(
+  status: DeploymentStatus,
+  wanted: DeploymentCondition,
+  nowMs: number,
+): DeploymentStatus {
+  const known = findCondition(status, wanted.type);
   return known?.status === wanted.status && known.reason === wanted.reason
     ? status
-    : renew(status, wanted, nowMs);
+    : renewCondition(status, wanted, nowMs);
 }
 
 /** Sets the condition Progressing. */
-export function withProgress(deployment: Deployment, finding: Finding, nowMs: number): Deployment {
+export function withProgress(deployment: Deployment, finding: ConditionState, nowMs: number): Deployment {
   if (!hasDeadline(deployment)) return deployment;
-  return { ...deployment, status: ensure(deployment.status ?? {}, { type: progressing, ...finding }, nowMs) };
+  return {
+    ...deployment,
+    status: ensureCondition(deployment.status ?? {}, { type: progressing, ...finding }, nowMs),
+  };
 }
 
 /**
@@ -80,7 +91,7 @@ export function withPauseAndStart(
   current: ReplicaSet | undefined,
   nowMs: number,
 ): Deployment {
-  const known = find(deployment.status, progressing);
+  const known = findCondition(deployment.status, progressing);
   if (known?.reason === timedOut) return deployment;
   if (deployment.spec?.paused === true) return withProgress(deployment, paused, nowMs);
   if (known?.reason === paused.reason) return withProgress(deployment, resumed, nowMs);
@@ -107,7 +118,7 @@ export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number)
     unavailableReplicas: Math.max(0, sum(({ spec }) => spec?.replicas) - availableReplicas),
   };
   const isEnough = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
-  return ensure(counts, isEnough ? available : unavailable, nowMs);
+  return ensureCondition(counts, isEnough ? available : unavailable, nowMs);
 }
 
 /**
@@ -115,22 +126,27 @@ export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number)
  * reads.
  */
 export function rolloutStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
-  const status = judgeProgress(deployment, sets.current, countedStatus(deployment, sets, nowMs), nowMs);
+  const status = updateProgressing(deployment, sets.current, countedStatus(deployment, sets, nowMs), nowMs);
   const failure = allOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])
     .find(({ type }) => type === 'ReplicaFailure');
-  return failure === undefined ? without(status, 'ReplicaFailure') : ensure(status, failure, nowMs);
+  return failure === undefined
+    ? withoutCondition(status, 'ReplicaFailure')
+    : ensureCondition(status, failure, nowMs);
 }
 
 /** After a complete rollout, Progressing stays the same until the next one, even if pods come and go. */
-function judgeProgress(
+function updateProgressing(
   deployment: Deployment,
   current: ReplicaSet | undefined,
   counted: DeploymentStatus,
   nowMs: number,
 ): DeploymentStatus {
-  if (!hasDeadline(deployment)) return without(counted, progressing);
-  if (counted.replicas === counted.updatedReplicas && find(counted, progressing)?.reason === completed)
+  if (!hasDeadline(deployment)) return withoutCondition(counted, progressing);
+  if (
+    counted.replicas === counted.updatedReplicas &&
+    findCondition(counted, progressing)?.reason === completed
+  )
     return counted;
   const { kind, metadata } = current ?? deployment;
   const finding = (status: string, reason: string, text: string) => ({
@@ -140,11 +156,11 @@ function judgeProgress(
     message: `${kind} "${metadata.name}" ${text}.`,
   });
   if (isComplete(deployment, counted))
-    return ensure(counted, finding('True', completed, 'has successfully progressed'), nowMs);
+    return ensureCondition(counted, finding('True', completed, 'has successfully progressed'), nowMs);
   if (hasProgressed(deployment.status ?? {}, counted))
-    return renew(counted, finding('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
+    return renewCondition(counted, finding('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
   if ((deadlineInMs(deployment, nowMs) ?? 0) < 0)
-    return ensure(counted, finding('False', timedOut, 'has timed out progressing'), nowMs);
+    return ensureCondition(counted, finding('False', timedOut, 'has timed out progressing'), nowMs);
   return counted;
 }
 
@@ -158,7 +174,7 @@ function hasProgressed(before: DeploymentStatus, after: DeploymentStatus): boole
 
 /** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
 export function deadlineInMs({ spec, status }: Deployment, nowMs: number): number | undefined {
-  const { reason, lastUpdateTime } = find(status, progressing) ?? {};
+  const { reason, lastUpdateTime } = findCondition(status, progressing) ?? {};
   if (lastUpdateTime === undefined || reason === completed || reason === timedOut) return undefined;
   return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;
 }

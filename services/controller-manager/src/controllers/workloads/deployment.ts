@@ -66,8 +66,7 @@ async function reconcile(
   const nowMs = context.world.clock.nowMs();
   const deployment = withPauseAndStart(stored, sets.current, nowMs);
   const mayRoll =
-    stored.metadata.deletionTimestamp === undefined &&
-    (await followReplicas(context, deployment, sets, call));
+    stored.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, call));
   const rollback = mayRoll ? planRollback(stored, sets) : undefined;
   if (rollback !== undefined) {
     await context.client.for<Deployment>(deploymentKind).update(rollback.next, call);
@@ -75,7 +74,7 @@ async function reconcile(
     return undefined;
   }
   const next = mayRoll
-    ? await roll(context, deployment, sets, call)
+    ? await advanceRollout(context, deployment, sets, call)
     : {
         ...deployment,
         metadata: revisedMetadata(deployment, sets.current),
@@ -111,7 +110,7 @@ async function claimSets(
  * Distributes a changed number of replicas over the sets. Returns whether the rollout may continue: it must
  * wait until the informer has the new sizes, because a plan based on the old ones would create too many pods.
  */
-async function followReplicas(
+async function syncReplicas(
   context: ControllerContext,
   deployment: Deployment,
   { current, old }: Sets,
@@ -126,7 +125,7 @@ async function followReplicas(
 }
 
 /** Performs the next steps of the rollout. Returns the Deployment with its new revision and status. */
-async function roll(
+async function advanceRollout(
   context: ControllerContext,
   before: Deployment,
   sets: Sets,

@@ -12,7 +12,7 @@ import {
   sameStatus,
   timestamp,
 } from '@kubelab/api';
-import { type CallContext, isNamespaceEnding, keyOf, type WorkQueue } from '@kubelab/client';
+import { type CallContext, isNamespaceTerminating, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import { deletionOrder } from '../../common/deletion-order.js';
@@ -38,11 +38,11 @@ interface ReplicaKind<T extends Replicated> {
 
 /** A pod is cheap to delete if its annotation says so, or if its node has many related pods. */
 function deletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
-  const crowd = new Map<string | undefined, number>();
-  for (const { spec } of related) crowd.set(spec?.nodeName, (crowd.get(spec?.nodeName) ?? 0) + 1);
+  const podsPerNode = new Map<string | undefined, number>();
+  for (const { spec } of related) podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
   return ({ metadata, spec }) => [
     Number(metadata.annotations?.['controller.kubernetes.io/pod-deletion-cost'] ?? 0),
-    -(crowd.get(spec?.nodeName) ?? 0),
+    -(podsPerNode.get(spec?.nodeName) ?? 0),
   ];
 }
 
@@ -109,20 +109,20 @@ class ReplicaManager<T extends Replicated> {
       call,
     );
     const adjusts = settled && set.metadata.deletionTimestamp === undefined;
-    const failure = adjusts ? await this.#adjust(key, set, active, call) : undefined;
+    const failure = adjusts ? await this.#manageReplicas(key, set, active, call) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
     const states = active.map((pod) => availability(pod, minReadySeconds, nowMs));
     const available = states.filter((state) => state.available).length;
     await this.#writeStatus(set, { active, available, failure, adjusts }, call);
-    const soon = states.flatMap((state) => state.inMs ?? []);
-    if (soon.length > 0) this.#queue.addAfter(key, Math.min(...soon) + 50);
+    const availableInMs = states.flatMap((state) => state.inMs ?? []);
+    if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;
   }
 
   /** Creates missing pods, or deletes surplus ones. Returns the first API error. */
-  async #adjust(
+  async #manageReplicas(
     key: string,
     set: T,
     active: readonly Pod[],
@@ -141,13 +141,13 @@ class ReplicaManager<T extends Replicated> {
       const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
       return slowStart(pods, call, create, () => expectations.created(key));
     }
-    const doomed = deletionOrder(active, deletionCosts(this.#related(set))).slice(
+    const toDelete = deletionOrder(active, deletionCosts(this.#related(set))).slice(
       0,
       Math.min(diff, burstMax),
     );
-    const uids = doomed.map((pod) => pod.metadata.uid ?? '');
+    const uids = toDelete.map((pod) => pod.metadata.uid ?? '');
     expectations.expect(key, 0, uids, nowMs);
-    return await deletePods(context, set, doomed, call, (uid) => expectations.deleted(key, uid));
+    return await deletePods(context, set, toDelete, call, (uid) => expectations.deleted(key, uid));
   }
 
   /**
@@ -174,11 +174,11 @@ class ReplicaManager<T extends Replicated> {
   ): Promise<void> {
     const { active, available, failure, adjusts } = seen;
     const labels = Object.entries(set.spec?.template?.metadata?.labels ?? {});
-    const hasAll = (pod: Pod) => labels.every(([key, value]) => pod.metadata.labels?.[key] === value);
+    const isFullyLabeled = (pod: Pod) => labels.every(([key, value]) => pod.metadata.labels?.[key] === value);
     const conditions = this.#conditions(set, active.length, failure, adjusts);
     const status: ReplicaSetStatus = {
       replicas: active.length,
-      fullyLabeledReplicas: active.filter(hasAll).length,
+      fullyLabeledReplicas: active.filter(isFullyLabeled).length,
       readyReplicas: active.filter(isReady).length,
       availableReplicas: available,
       ...this.#terminating(set),
@@ -193,10 +193,10 @@ class ReplicaManager<T extends Replicated> {
     const isCounted = hasFeature(this.#context.world, 'DeploymentReplicaSetTerminatingReplicas');
     if (!isCounted || this.#replicated.kind !== replicaSetKind) return {};
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
-    const ending = pods.filter(
+    const terminating = pods.filter(
       (pod) => isTerminating(pod) && !isFinished(pod) && controllerOf(pod)?.uid === uid,
     );
-    return { terminatingReplicas: ending.length };
+    return { terminatingReplicas: terminating.length };
   }
 
   /**
@@ -206,7 +206,7 @@ class ReplicaManager<T extends Replicated> {
    */
   #conditions(set: T, count: number, failure: ApiError | undefined, adjusts: boolean) {
     const known = set.status?.conditions ?? [];
-    if (failure === undefined || isNamespaceEnding(failure))
+    if (failure === undefined || isNamespaceTerminating(failure))
       return adjusts ? known.filter((condition) => condition.type !== 'ReplicaFailure') : known;
     if (isTrue(known, 'ReplicaFailure')) return known;
     const reason = count < (set.spec?.replicas ?? 1) ? 'FailedCreate' : 'FailedDelete';

@@ -9,7 +9,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
-import { unlessGone } from '../../common/claim.js';
+import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
 import { controllerReference } from '../../owners.js';
@@ -118,20 +118,20 @@ export async function syncClaimOwners(
   let isChanged = false;
   for (const claim of existingClaims(context, set, ordinal)) {
     const known = claim.metadata.ownerReferences ?? [];
-    const mine = known.filter(
+    const managed = known.filter(
       (reference) =>
         reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
     );
-    const others = known.filter((reference) => !mine.includes(reference));
+    const others = known.filter((reference) => !managed.includes(reference));
     // An object has at most one controller, so the policy does not apply to another controller's claim.
     const wanted = others.some(({ controller }) => controller === true)
       ? []
       : retentionOwners(set, pod, condemned);
-    if (deepEqual(mine, wanted)) continue;
+    if (deepEqual(managed, wanted)) continue;
     const { name, uid, resourceVersion } = claim.metadata;
     const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...wanted] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
-    await unlessGone(client.patch({ namespace, name }, 'merge', patch, call));
+    await ignoringNotFound(client.patch({ namespace, name }, 'merge', patch, call));
     isChanged = true;
   }
   return isChanged;

@@ -97,16 +97,16 @@ function planUpdate(set: StatefulSet, layout: Layout, update: string, nowMs: num
   const start = set.spec?.ordinals?.start ?? 0;
   const partition = start + (rollingUpdate?.partition ?? 0);
   const total = set.spec?.replicas ?? 1;
-  const most = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, total, Math.ceil));
-  let away = 0;
+  const maxUnavailable = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, total, Math.ceil));
+  let unavailable = 0;
   const steps: Step[] = [];
   for (const { ordinal, pod } of [...layout.slots].reverse()) {
-    if (ordinal < partition || pod === undefined || away >= most) break;
+    if (ordinal < partition || pod === undefined || unavailable >= maxUnavailable) break;
     const current = pod.metadata.labels?.[revisionHashLabel] === update;
     if (!current && isActive(pod)) {
       steps.push({ do: 'delete', pod });
-      away += 1;
-    } else if (!isAvailable(set, pod, nowMs)) away += 1;
+      unavailable += 1;
+    } else if (!isAvailable(set, pod, nowMs)) unavailable += 1;
   }
   return steps;
 }

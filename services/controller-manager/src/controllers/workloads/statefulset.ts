@@ -104,7 +104,7 @@ async function reconcile(
   try {
     await repair(context, set, layout, nowMs, call);
     const steps = planStatefulSet(set, layout, { update: names.updateRevision }, nowMs);
-    await carryOut(dependencies, { key, set, pods, current, update }, steps, call);
+    await applySteps(dependencies, { key, set, pods, current, update }, steps, call);
   } catch (error) {
     expectations.forget(key);
     failure = error;
@@ -117,8 +117,8 @@ async function reconcile(
   const unused = all.filter(({ metadata }) => !live.has(metadata.name));
   await truncateHistory(context, set, { unused, counted: unused.length }, call);
   const minReady = set.spec.minReadySeconds ?? 0;
-  const soon = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
-  if (soon.length > 0) queue.addAfter(key, Math.min(...soon) + 50);
+  const availableInMs = pods.flatMap((pod) => availability(pod, minReady, nowMs).inMs ?? []);
+  if (availableInMs.length > 0) queue.addAfter(key, Math.min(...availableInMs) + 50);
   if (failure !== undefined) throw failure;
   return undefined;
 }
@@ -140,9 +140,9 @@ async function repair(
   for (const slot of layout.condemned) await syncClaimOwners(context, set, slot, true, call);
 }
 
-async function carryOut(
+async function applySteps(
   { context, expectations }: Dependencies,
-  about: {
+  state: {
     readonly key: string;
     readonly set: StatefulSet;
     readonly pods: readonly Pod[];
@@ -152,7 +152,7 @@ async function carryOut(
   planned: readonly Step[],
   call: CallContext,
 ): Promise<void> {
-  const { key, set, pods, current, update } = about;
+  const { key, set, pods, current, update } = state;
   const informer = context.informer<Pod>(podKind);
   // Skip pods that have changed since they were read. If one is already deleted, no event would confirm its
   // deletion.

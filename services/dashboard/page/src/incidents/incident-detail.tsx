@@ -3,7 +3,7 @@ import type { Markup } from '@kubelab/history/incident-markup';
 import { incidentStyles } from '@kubelab/history/incident-styles';
 import { headingMarkup, incidentMarkup } from '@kubelab/history/incident-view';
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
-import { around, componentOf, podLogMs, podOf, timelineRows } from '@kubelab/history/timeline';
+import { componentOf, paddedPeriod, podLogMs, podOf, timelineRows } from '@kubelab/history/timeline';
 import { type ComponentChild, h } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api.js';
@@ -77,10 +77,10 @@ function IncidentReport(props: {
               {all ? 'Collapse repeated steps' : `Show all ${incident.steps.length} steps`}
             </button>
           )}
-          <a class="button" href={viewLink('/logs', around(incident))}>
+          <a class="button" href={viewLink('/logs', paddedPeriod(incident))}>
             Logs
           </a>
-          <a class="button" href={viewLink('/usage', around(incident))}>
+          <a class="button" href={viewLink('/usage', paddedPeriod(incident))}>
             Usage
           </a>
           <button type="button" class="button button-primary" onClick={() => download(incident, all)}>
@@ -108,15 +108,15 @@ function linksOf({
   timeMs,
   traceId,
 }: IncidentStep): { text: string; href: string }[] {
-  const period = around({ startMs: timeMs, lastMs: timeMs });
+  const period = paddedPeriod({ startMs: timeMs, lastMs: timeMs });
   const pod = podOf(subject);
   // The supervisor and history-0 only observe a component's exit. The cause is in that component's own log.
   const component = (kind.startsWith('component.') ? componentOf(subject) : undefined) ?? instance;
-  const ofPod =
+  const podLogLink =
     pod && viewLink('/logs', { ...pod, sinceMs: period.sinceMs - podLogMs, untilMs: period.untilMs });
   return [
     { text: 'log', href: viewLink('/logs', { component, ...period }) },
-    ...(ofPod === undefined ? [] : [{ text: 'pod’s log', href: ofPod }]),
+    ...(podLogLink === undefined ? [] : [{ text: 'pod’s log', href: podLogLink }]),
     ...(traceId === undefined ? [] : [{ text: 'trace', href: link('/traces', traceId) }]),
   ];
 }

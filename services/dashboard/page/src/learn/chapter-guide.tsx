@@ -4,8 +4,8 @@ import { Notice } from '../ui/notice.js';
 import { chapters, courseTexts } from './chapters.js';
 import { LinkedChapters, Markdown } from './markdown.js';
 import { guideParts, turnTo } from './open-guide.js';
-import { achieve } from './progress.js';
-import { Pager, Place, Slide } from './slide.js';
+import { markCompleted } from './progress.js';
+import { PageIndicator, Pager, Slide } from './slide.js';
 import { useStage } from './stage.js';
 
 /** `/course/NAME/2` shows the second section of a chapter. */
@@ -17,7 +17,7 @@ export default function ChapterGuide() {
   const isLast = page === chapter?.sections.length;
   useStage(section?.stage ?? {}, `${name}/${page}`);
   useEffect(() => {
-    if (isLast) achieve('chapter', name);
+    if (isLast) markCompleted('chapter', name);
   }, [name, isLast]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
   const at = chapters.indexOf(chapter);
@@ -32,7 +32,7 @@ export default function ChapterGuide() {
       next={isLast ? show(following?.name) : show(name, page + 1)}
       nextLabel={!isLast ? 'Next' : following === undefined ? 'All chapters' : 'Next chapter'}
     >
-      <Place page={page} pages={chapter.sections.length} />
+      <PageIndicator page={page} pages={chapter.sections.length} />
     </Pager>
   );
   return (

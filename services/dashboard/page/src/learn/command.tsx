@@ -29,11 +29,11 @@ export function Command(props: {
   readonly lesson?: number;
 }) {
   const { text, copyOnly = false, lesson = 0 } = props;
-  if (copyOnly || tab.value === undefined) return <Copy text={text} />;
-  return <Run text={text} page={`${guidePath.value} ${lesson}`} />;
+  if (copyOnly || tab.value === undefined) return <CopyButton text={text} />;
+  return <RunButton text={text} page={`${guidePath.value} ${lesson}`} />;
 }
 
-function Copy({ text }: { readonly text: string }) {
+function CopyButton({ text }: { readonly text: string }) {
   const [action, setAction] = useState('Copy');
   const copy = async (button: HTMLElement) => {
     if (await copyText(splitComment(text).line)) return setAction('Copied');
@@ -48,7 +48,7 @@ function Copy({ text }: { readonly text: string }) {
 }
 
 /** A phone has no room for the terminal, and shows the output below the command. */
-function Run({ page, text }: Step) {
+function RunButton({ page, text }: Step) {
   const step = useMemo(() => ({ page, text }), [page, text]);
   useLayoutEffect(() => {
     shownSteps.value = [...shownSteps.value, step];

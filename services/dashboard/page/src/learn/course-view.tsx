@@ -2,7 +2,7 @@ import { link } from '../router.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
 import { chapters } from './chapters.js';
 import { type Chapter, plainText } from './model/chapter.js';
-import { forgetProgress, hasAchieved } from './progress.js';
+import { isCompleted, resetProgress } from './progress.js';
 
 export default function CourseView() {
   return (
@@ -14,12 +14,12 @@ export default function CourseView() {
         <a href="#/course/README">How the course works</a> · <a href="#/course/glossary">Glossary</a> ·{' '}
         <a href="#/course/teachers">For teachers</a>
       </p>
-      <Entries entries={chapters.map(entryOf)} doneWord="read" forget={() => forgetProgress('chapter')} />
+      <Entries entries={chapters.map(entryOf)} doneWord="read" forget={() => resetProgress('chapter')} />
     </Catalog>
   );
 }
 
 function entryOf({ name, title, sections }: Chapter): Entry {
   const text = plainText(sections[0]?.blocks.filter(({ type }) => type === 'paragraph').slice(0, 1) ?? []);
-  return { target: link('/course', name), title, text, isDone: hasAchieved('chapter', name) };
+  return { target: link('/course', name), title, text, isDone: isCompleted('chapter', name) };
 }

@@ -21,11 +21,11 @@ import {
   easiestFirst,
   failure,
   followExercises,
-  obstacleOf,
   openExercise,
   perform,
+  whyUnavailable,
 } from './exercises.js';
-import { Material } from './material.js';
+import { MaterialLoader } from './material.js';
 import { guideParts } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
 import { useStage } from './stage.js';
@@ -35,24 +35,25 @@ export default function ExerciseGuide() {
   useEffect(followExercises, []);
   const [, name = ''] = guideParts.value;
   return (
-    <Material method={exerciseMethods.list}>
+    <MaterialLoader method={exerciseMethods.list}>
       {(list: ExerciseList) => {
         const exercises = easiestFirst(list.exercises);
         const at = exercises.findIndex((exercise) => exercise.name === name);
-        const next = exercises.slice(at + 1).find((exercise) => obstacleOf(exercise) === undefined);
-        if (openExercise.value?.name === name) return <Started exercise={openExercise.value} next={next} />;
+        const next = exercises.slice(at + 1).find((exercise) => whyUnavailable(exercise) === undefined);
+        if (openExercise.value?.name === name)
+          return <StartedExercise exercise={openExercise.value} next={next} />;
         const exercise = exercises[at];
         return exercise === undefined ? (
           <Notice title={`There is no exercise '${name}'`} />
         ) : (
-          <Offered exercise={exercise} />
+          <ExerciseIntro exercise={exercise} />
         );
       }}
-    </Material>
+    </MaterialLoader>
   );
 }
 
-function Sheet(props: {
+function ExerciseSlide(props: {
   readonly exercise: ExerciseSummary;
   readonly foot: ComponentChildren;
   readonly children: ComponentChildren;
@@ -80,7 +81,7 @@ function Sheet(props: {
   );
 }
 
-function Action(props: {
+function ActionButton(props: {
   readonly action: ExerciseAction;
   readonly class?: string;
   readonly disabled?: boolean;
@@ -104,16 +105,16 @@ function Action(props: {
   );
 }
 
-function Offered({ exercise }: { readonly exercise: ExerciseSummary }) {
-  const obstacle = obstacleOf(exercise);
+function ExerciseIntro({ exercise }: { readonly exercise: ExerciseSummary }) {
+  const obstacle = whyUnavailable(exercise);
   const other = openExercise.value;
   const foot = (
-    <Action action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
+    <ActionButton action="start" class="button-primary slide-place" disabled={obstacle !== undefined}>
       Start the exercise
-    </Action>
+    </ActionButton>
   );
   return (
-    <Sheet exercise={exercise} foot={foot}>
+    <ExerciseSlide exercise={exercise} foot={foot}>
       {obstacle === undefined ? (
         <p>
           Starting the exercise creates this problem in your cluster. Find the cause, fix it, and check your
@@ -128,19 +129,22 @@ function Offered({ exercise }: { readonly exercise: ExerciseSummary }) {
           <Command text={`kubelab exercise start ${exercise.name}`} copyOnly />
         </>
       )}
-    </Sheet>
+    </ExerciseSlide>
   );
 }
 
-function Started(props: { readonly exercise: OpenExercise; readonly next: ExerciseSummary | undefined }) {
+function StartedExercise(props: {
+  readonly exercise: OpenExercise;
+  readonly next: ExerciseSummary | undefined;
+}) {
   const { exercise, next } = props;
   const { hints, hintsLeft, check, solution, explanation = '' } = exercise;
   const isRepaired = check?.passed === true;
   const foot = (
     <>
-      <Action action="end" class="button-quiet">
+      <ActionButton action="end" class="button-quiet">
         {isRepaired ? 'Clean up' : 'End'}
-      </Action>
+      </ActionButton>
       <span class="slide-place" />
       {isRepaired ? (
         <a
@@ -151,15 +155,15 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
         </a>
       ) : (
         <>
-          <Action action="solve" disabled={solution !== undefined}>
+          <ActionButton action="solve" disabled={solution !== undefined}>
             Solution
-          </Action>
-          <Action action="hint" disabled={hintsLeft === 0}>
+          </ActionButton>
+          <ActionButton action="hint" disabled={hintsLeft === 0}>
             Hint ({hintsLeft})
-          </Action>
-          <Action action="check" class="button-primary">
+          </ActionButton>
+          <ActionButton action="check" class="button-primary">
             Check
-          </Action>
+          </ActionButton>
         </>
       )}
     </>
@@ -167,16 +171,16 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
   const commands = solution?.map((command, at) => <Command key={at} text={command} />);
   if (isRepaired)
     return (
-      <Sheet key="repaired" exercise={exercise} foot={foot}>
-        <Checked check={check} />
+      <ExerciseSlide key="repaired" exercise={exercise} foot={foot}>
+        <CheckResult check={check} />
         <h3>Explanation</h3>
         <Paragraphs text={explanation} />
         <h3>One solution</h3>
         {commands}
-      </Sheet>
+      </ExerciseSlide>
     );
   return (
-    <Sheet exercise={exercise} foot={foot}>
+    <ExerciseSlide exercise={exercise} foot={foot}>
       <p>
         The exercise is set up in the <code>{exerciseNamespace}</code> namespace. Find the cause, fix it, and
         press <strong>Check</strong>.
@@ -194,12 +198,12 @@ function Started(props: { readonly exercise: OpenExercise; readonly next: Exerci
           <Paragraphs text={explanation} />
         </Callout>
       )}
-      {check === undefined || activity.value === checking ? null : <Checked check={check} />}
-    </Sheet>
+      {check === undefined || activity.value === checking ? null : <CheckResult check={check} />}
+    </ExerciseSlide>
   );
 }
 
-function Checked({ check: { passed, goals } }: { readonly check: ExerciseCheck }) {
+function CheckResult({ check: { passed, goals } }: { readonly check: ExerciseCheck }) {
   return (
     <Callout class={`exercise-check callout-${passed ? 'good' : 'warn'}`}>
       <strong>{passed ? 'Solved.' : 'Not solved yet.'}</strong>

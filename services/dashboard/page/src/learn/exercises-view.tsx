@@ -4,9 +4,9 @@ import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
 import { topicText, WithCode } from './exercise-text.js';
-import { easiestFirst, followExercises, obstacleOf, openExercise } from './exercises.js';
-import { Material } from './material.js';
-import { forgetProgress, hasAchieved } from './progress.js';
+import { easiestFirst, followExercises, openExercise, whyUnavailable } from './exercises.js';
+import { MaterialLoader } from './material.js';
+import { isCompleted, resetProgress } from './progress.js';
 
 export default function ExercisesView() {
   useEffect(followExercises, []);
@@ -15,13 +15,13 @@ export default function ExercisesView() {
       title="Exercises"
       lead="A user reports a problem. Find the cause and fix it. If you get stuck, ask for a hint."
     >
-      <Material method={exerciseMethods.list}>
+      <MaterialLoader method={exerciseMethods.list}>
         {({ exercises, invalid }: ExerciseList) => (
           <>
             <Entries
               entries={easiestFirst(exercises).map(entryOf)}
               doneWord="solved"
-              forget={() => forgetProgress('exercise')}
+              forget={() => resetProgress('exercise')}
             />
             {invalid.map((message) => (
               <Notice key={message} tone="warn" title="Invalid exercise file">
@@ -30,19 +30,19 @@ export default function ExercisesView() {
             ))}
           </>
         )}
-      </Material>
+      </MaterialLoader>
     </Catalog>
   );
 }
 
 function entryOf(exercise: ExerciseSummary): Entry {
   const { name, title, symptom } = exercise;
-  const obstacle = obstacleOf(exercise);
+  const obstacle = whyUnavailable(exercise);
   return {
     target: link('/exercises', name),
     title,
     text: <WithCode text={symptom} />,
-    isDone: hasAchieved('exercise', name),
+    isDone: isCompleted('exercise', name),
     badges: (
       <>
         <span class="badge">{topicText(exercise)}</span>

@@ -9,7 +9,7 @@ import {
 import { signal } from '@preact/signals';
 import { call, follow, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
-import { achieve } from './progress.js';
+import { markCompleted } from './progress.js';
 
 const engine = 'chaos-0';
 const retryMs = 2_000;
@@ -34,7 +34,7 @@ export function followExercises(): void {
     {
       message: ({ open, solved }) => {
         openExercise.value = open;
-        for (const name of solved) achieve('exercise', name);
+        for (const name of solved) markCompleted('exercise', name);
       },
       closed: () => {
         isFollowing = false;
@@ -51,14 +51,14 @@ export function easiestFirst(exercises: readonly ExerciseSummary[]): ExerciseSum
 }
 
 /** Returns why this page cannot start the exercise, or undefined. */
-export function obstacleOf({ runsInTab, needsCommandLine }: ExerciseSummary): string | undefined {
+export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary): string | undefined {
   if (tab.value !== undefined && !runsInTab) return 'needs a real cluster';
   return needsCommandLine ? 'must be started from the command line' : undefined;
 }
 
 const caller: ExerciseCaller = {
   call: (method, head) => call(engine, method, head),
-  stream: headsOf,
+  stream: latestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, steps) => {
     activity.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${steps}`;
@@ -71,7 +71,7 @@ const actions = {
   hint: { text: 'Fetching a hint', run: () => call(engine, exerciseMethods.hint) },
   solve: { text: 'Fetching the solution', run: () => call(engine, exerciseMethods.solve) },
   // This stream has no messages, so its first result is its end.
-  end: { text: 'Cleaning up', run: () => headsOf(exerciseMethods.end, {}).next() },
+  end: { text: 'Cleaning up', run: () => latestMessages(exerciseMethods.end, {}).next() },
 };
 
 export type ExerciseAction = keyof typeof actions;
@@ -94,7 +94,7 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
  * Yields the latest message of a stream, and skips those that it has superseded. After a reload, a tab
  * replays all events of a set-up, and only the last one can be a task that is still to do.
  */
-async function* headsOf<Head>(method: string, head: object): AsyncGenerator<Head> {
+async function* latestMessages<Head>(method: string, head: object): AsyncGenerator<Head> {
   const inbox: { latest?: Head | undefined; end?: { error: string | undefined } } = {};
   let wake = () => {};
   const receive = (update: typeof inbox) => {

@@ -3,7 +3,7 @@ import { go, link } from '../router.js';
 import { Markdown } from './markdown.js';
 import { parseChapter } from './model/chapter.js';
 import { guideParts, turnTo } from './open-guide.js';
-import { Pager, Place, Slide } from './slide.js';
+import { PageIndicator, Pager, Slide } from './slide.js';
 import { useStage } from './stage.js';
 
 const { sections } = parseChapter('first-steps', markdown);
@@ -24,7 +24,7 @@ export default function FirstSteps() {
       next={isLast ? () => go('#/course') : turnPageBy(1)}
       nextLabel={isLast ? 'The course' : 'Next'}
     >
-      <Place page={page + 1} pages={sections.length} />
+      <PageIndicator page={page + 1} pages={sections.length} />
     </Pager>
   );
   return (

@@ -8,26 +8,26 @@ import { Command } from './command.js';
 import { WithCode } from './exercise-text.js';
 import { labPage, labRun, proceed, runningLab, startLab, stopLab } from './lab-run.js';
 import { LabSteps } from './lab-steps.js';
-import { Material } from './material.js';
+import { MaterialLoader } from './material.js';
 import { type LabRun, type LabSlide, slidesOf } from './model/lab-slides.js';
 import { guideParts } from './open-guide.js';
 import { Callout, Pager, Slide } from './slide.js';
-import { NamingText, useStage } from './stage.js';
+import { TextWithPartNames, useStage } from './stage.js';
 
 export default function LabGuide() {
   const [, name = ''] = guideParts.value;
-  if (labRun.value?.lab.name === name) return <Running run={labRun.value} />;
+  if (labRun.value?.lab.name === name) return <RunningLab run={labRun.value} />;
   return (
-    <Material method="lab.list">
+    <MaterialLoader method="lab.list">
       {({ labs }: { labs: readonly LabSummary[] }) => {
         const lab = labs.find((candidate) => candidate.name === name);
-        return lab === undefined ? <Missing name={name} /> : <Goal lab={lab} />;
+        return lab === undefined ? <LabNotFound name={name} /> : <LabIntro lab={lab} />;
       }}
-    </Material>
+    </MaterialLoader>
   );
 }
 
-function Missing({ name }: { readonly name: string }) {
+function LabNotFound({ name }: { readonly name: string }) {
   if (tab.value === undefined) return <Notice title={`There is no lab '${name}'`} />;
   return (
     <Notice title={`The lab '${name}' is not available in a browser tab`}>
@@ -36,7 +36,7 @@ function Missing({ name }: { readonly name: string }) {
   );
 }
 
-function Goal({ lab }: { readonly lab: LabSummary }) {
+function LabIntro({ lab }: { readonly lab: LabSummary }) {
   useStage(lab, lab.name);
   const other = runningLab.value;
   const start = (stepwise: boolean) => (other === undefined ? () => startLab(lab, { stepwise }) : undefined);
@@ -61,7 +61,7 @@ function Goal({ lab }: { readonly lab: LabSummary }) {
   );
 }
 
-function Running({ run }: { readonly run: LabRun }) {
+function RunningLab({ run }: { readonly run: LabRun }) {
   const [expected, setExpected] = useState('');
   const slides = slidesOf(run);
   const page = labPage.value;
@@ -89,7 +89,7 @@ function Running({ run }: { readonly run: LabRun }) {
       {clockSpeed.value === 0 && run.result === undefined ? (
         <p class="callout callout-warn">The cluster is paused, so the lab is waiting.</p>
       ) : null}
-      <Text slide={slide} run={run} />
+      <SlideBody slide={slide} run={run} />
       {isAsking && slide.lesson.ask !== undefined ? (
         <input
           class="input"
@@ -101,7 +101,7 @@ function Running({ run }: { readonly run: LabRun }) {
         />
       ) : null}
       {run.result === undefined && page === Math.min(1, run.lessons.length) ? (
-        <Watching lab={run.lab} />
+        <WatchCommands lab={run.lab} />
       ) : null}
       {isLast && run.result !== undefined ? <Result run={run} /> : null}
     </Slide>
@@ -109,7 +109,7 @@ function Running({ run }: { readonly run: LabRun }) {
 }
 
 /** These commands are about the lab's objects, which do not exist before its start. */
-function Watching({ lab }: { readonly lab: LabSummary }) {
+function WatchCommands({ lab }: { readonly lab: LabSummary }) {
   return (
     <>
       {lab.look.length === 0 ? null : <h3>Follow along in a terminal</h3>}
@@ -120,7 +120,7 @@ function Watching({ lab }: { readonly lab: LabSummary }) {
   );
 }
 
-function Text({ slide, run }: { readonly slide: LabSlide; readonly run: LabRun }) {
+function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: LabRun }) {
   if (slide.kind === 'goal')
     return (
       <>
@@ -173,5 +173,5 @@ function Result({ run: { result, error } }: { readonly run: LabRun }) {
 
 /** A text from lab.yaml. Backticks mark code, and the names of parts highlight their boxes in the diagram. */
 function LabText({ text }: { readonly text: string }) {
-  return <WithCode text={text} prose={(words) => <NamingText text={words} />} />;
+  return <WithCode text={text} prose={(words) => <TextWithPartNames text={words} />} />;
 }

@@ -4,9 +4,9 @@ import { call, follow, request } from '../api.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 import { announcedLab } from './lab-notice.js';
-import { problemOf } from './material.js';
+import { requestErrorMessage } from './material.js';
 import { type LabRun, slidesOf, withEvent } from './model/lab-slides.js';
-import { achieve } from './progress.js';
+import { markCompleted } from './progress.js';
 
 /**
  * The lab that runs, or has run. Kept while the dashboard is open, because a lab continues in other views.
@@ -35,16 +35,16 @@ const grantor: Grantor = {
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
 };
 
-function change(next: (run: LabRun) => LabRun): void {
+function updateRun(next: (run: LabRun) => LabRun): void {
   if (labRun.value !== undefined) labRun.value = next(labRun.value);
 }
 
 function fail(error: string): void {
-  change((run) => (run.result === undefined ? { ...run, result: 'failed', error } : run));
+  updateRun((run) => (run.result === undefined ? { ...run, result: 'failed', error } : run));
 }
 
 function abandon(error: unknown): void {
-  fail(problemOf(error));
+  fail(requestErrorMessage(error));
   endStream();
 }
 
@@ -59,12 +59,12 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
     {
       message: (event) => {
         if (isStopped) return;
-        change((run) => withEvent(run, event));
+        updateRun((run) => withEvent(run, event));
         if ('loan' in event && event.loan !== undefined)
           grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abandon(error));
         if ('lesson' in event && labRun.value?.lessons.length === 1) labPage.value = 1;
-        if (resumedPage > 0) resume();
-        if (labRun.value?.result === 'passed') achieve('lab', lab.name);
+        if (resumedPage > 0) restorePage();
+        if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);
       },
       closed: (error) => {
         const isRewound = tab.value?.phase.value.type === 'replaying';
@@ -88,9 +88,11 @@ export function stopLab(): void {
 
 /** Continues after the question at which the lab waits. */
 export async function proceed(expected: string): Promise<void> {
-  change((run) => ({
+  updateRun((run) => ({
     ...run,
-    lessons: run.lessons.map((taught) => (taught === run.lessons.at(-1) ? { expected, ...taught } : taught)),
+    lessons: run.lessons.map((reached) =>
+      reached === run.lessons.at(-1) ? { expected, ...reached } : reached,
+    ),
   }));
   labPage.value += 1;
   resumedPage = 0;
@@ -111,7 +113,7 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
   resumedPage = page;
 }
 
-function resume(): void {
+function restorePage(): void {
   if (labRun.value !== undefined) labPage.value = Math.min(resumedPage, slidesOf(labRun.value).length - 1);
   if (labPage.value === resumedPage) resumedPage = 0;
 }

@@ -3,8 +3,8 @@ import { link } from '../router.js';
 import { Catalog, Entries, type Entry } from './catalog.js';
 import { WithCode } from './exercise-text.js';
 import { runningLab } from './lab-run.js';
-import { Material } from './material.js';
-import { forgetProgress, hasAchieved } from './progress.js';
+import { MaterialLoader } from './material.js';
+import { isCompleted, resetProgress } from './progress.js';
 
 export default function LabsView() {
   return (
@@ -12,11 +12,11 @@ export default function LabsView() {
       title="Labs"
       lead="A lab breaks one part of the cluster. Predict what will happen, then watch the cluster recover."
     >
-      <Material method="lab.list">
+      <MaterialLoader method="lab.list">
         {({ labs }: { labs: readonly LabSummary[] }) => (
-          <Entries entries={labs.map(entryOf)} doneWord="passed" forget={() => forgetProgress('lab')} />
+          <Entries entries={labs.map(entryOf)} doneWord="passed" forget={() => resetProgress('lab')} />
         )}
-      </Material>
+      </MaterialLoader>
     </Catalog>
   );
 }
@@ -26,7 +26,7 @@ function entryOf({ name, title, goal }: LabSummary): Entry {
     target: link('/labs', name),
     title,
     text: <WithCode text={goal} />,
-    isDone: hasAchieved('lab', name),
+    isDone: isCompleted('lab', name),
     badges: runningLab.value?.name === name ? <span class="badge badge-accent">running</span> : null,
   };
 }

@@ -6,9 +6,9 @@ import { scene } from '../live/topology/scene.js';
 import { link } from '../router.js';
 import { tab } from '../tab/tab.js';
 import { Command } from './command.js';
-import { type Chapter, definitionAt, directionsOf, isToken, plainText, sectionAt } from './model/chapter.js';
+import { type Chapter, definitionAt, directivesOf, isToken, plainText, sectionAt } from './model/chapter.js';
 import { partNamed } from './model/part-names.js';
-import { NamingText, PartName, pointingAt } from './stage.js';
+import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
 import { tools } from './steps.js';
 
 /** Returns the chapter to which a link leads. The name is empty for the current one. */
@@ -29,10 +29,10 @@ function elementOf(token: Token): ComponentChildren {
         <code>{token.text}</code>
       </PartName>
     );
-  if (isToken(token, 'text') && token.tokens === undefined) return <NamingText text={token.raw} />;
-  const directions = directionsOf(token);
-  if (directions.size > 0)
-    return directions.get('button')?.map((name) => <ToolButton key={name} name={name} />);
+  if (isToken(token, 'text') && token.tokens === undefined) return <TextWithPartNames text={token.raw} />;
+  const directives = directivesOf(token);
+  if (directives.size > 0)
+    return directives.get('button')?.map((name) => <ToolButton key={name} name={name} />);
   if (isToken(token, 'escape')) return token.text;
   if (isToken(token, 'list')) {
     const items = token.items.map(elementOf);
@@ -137,7 +137,7 @@ function Term({ definition, children }: { readonly definition: string; readonly 
       <button
         type="button"
         class="term"
-        {...pointingAt(partNamed(children, scene.value))}
+        {...highlightHandlers(partNamed(children, scene.value))}
         title={definition}
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}

@@ -9,7 +9,7 @@ const retryMs = 2_000;
  * Polls chaos-0 for labs or exercises until it responds, and shows the response with `children`. Give it a
  * `key` if the request can change.
  */
-export function Material<Result>(props: {
+export function MaterialLoader<Result>(props: {
   readonly method: string;
   readonly head?: object;
   readonly children: (response: Result) => ComponentChildren;
@@ -17,19 +17,19 @@ export function Material<Result>(props: {
   const [response, setResponse] = useState<Result | undefined>(undefined);
   const [problem, setProblem] = useState('');
   useEffect(() => {
-    let isGone = false;
+    let isUnmounted = false;
     const load = async () => {
-      if (isGone) return;
+      if (isUnmounted) return;
       try {
         setResponse(await call<Result>('chaos-0', props.method, props.head));
       } catch (error) {
-        setProblem(problemOf(error));
+        setProblem(requestErrorMessage(error));
         setTimeout(load, retryMs);
       }
     };
     void load();
     return () => {
-      isGone = true;
+      isUnmounted = true;
     };
   }, []);
   if (response !== undefined) return <>{props.children(response)}</>;
@@ -42,7 +42,7 @@ export function Material<Result>(props: {
 }
 
 /** Returns the message of a failed request. Other errors are rethrown. */
-export function problemOf(error: unknown): string {
+export function requestErrorMessage(error: unknown): string {
   if (error instanceof ApiError || error instanceof TypeError) return error.message;
   throw error;
 }

@@ -1,20 +1,20 @@
 import { storedList } from '../ui/stored.js';
 
 /** The learner's progress, kept in this browser. */
-type Achievement = 'lab' | 'chapter' | 'exercise';
+type ProgressKind = 'lab' | 'chapter' | 'exercise';
 
 const achievementsMax = 2_000;
-const achieved = storedList(localStorage, 'kubelab-progress');
+const completed = storedList(localStorage, 'kubelab-progress');
 
-export function hasAchieved(kind: Achievement, name: string): boolean {
-  return achieved.value.includes(`${kind}/${name}`);
+export function isCompleted(kind: ProgressKind, name: string): boolean {
+  return completed.value.includes(`${kind}/${name}`);
 }
 
-export function achieve(kind: Achievement, name: string): void {
-  if (!hasAchieved(kind, name))
-    achieved.value = [...achieved.value, `${kind}/${name}`].slice(-achievementsMax);
+export function markCompleted(kind: ProgressKind, name: string): void {
+  if (!isCompleted(kind, name))
+    completed.value = [...completed.value, `${kind}/${name}`].slice(-achievementsMax);
 }
 
-export function forgetProgress(kind: Achievement): void {
-  achieved.value = achieved.value.filter((entry) => !entry.startsWith(`${kind}/`));
+export function resetProgress(kind: ProgressKind): void {
+  completed.value = completed.value.filter((entry) => !entry.startsWith(`${kind}/`));
 }

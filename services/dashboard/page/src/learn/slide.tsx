@@ -29,7 +29,7 @@ export function Slide(props: {
 }
 
 /** Shows the page number, and how many of the page's commands are not done yet. */
-export function Place({ page, pages }: { readonly page: number; readonly pages: number }) {
+export function PageIndicator({ page, pages }: { readonly page: number; readonly pages: number }) {
   const { length } = openSteps.value;
   return (
     <>

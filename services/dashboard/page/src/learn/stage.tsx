@@ -1,4 +1,4 @@
-import type { Stage } from '@kubelab/chaos';
+import type { Illustration } from '@kubelab/chaos';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { pointedPart, scene } from '../live/topology/scene.js';
@@ -10,26 +10,26 @@ import { guidePath, isAtGuide } from './open-guide.js';
  * Lets a guide page control the diagram and open a view. The diagram opened from the menu still shows
  * everything.
  */
-export function useStage({ show, highlight, view }: Stage, page: string): void {
-  const isLeading = isAtGuide.value;
+export function useStage({ show, highlight, view }: Illustration, page: string): void {
+  const controlsDiagram = isAtGuide.value;
   useLayoutEffect(() => {
-    if (isLeading) scene.value = { show, highlight };
+    if (controlsDiagram) scene.value = { show, highlight };
     return () => {
       scene.value = {};
       pointedPart.value = '';
     };
-  }, [page, isLeading]);
+  }, [page, controlsDiagram]);
   const hasTurned = useRef(false);
   useLayoutEffect(() => {
     // After a reload, the view that the reader has chosen stays open.
-    const target = view ?? (isLeading ? undefined : guidePath.peek());
-    if (target !== undefined && (isLeading || hasTurned.current)) go(`#${target}`, { replace: true });
+    const target = view ?? (controlsDiagram ? undefined : guidePath.peek());
+    if (target !== undefined && (controlsDiagram || hasTurned.current)) go(`#${target}`, { replace: true });
     hasTurned.current = true;
   }, [page]);
 }
 
 /** Returns the handlers with which an element highlights a part of the diagram. */
-export function pointingAt(part: string | undefined) {
+export function highlightHandlers(part: string | undefined) {
   const point = () => (pointedPart.value = part ?? '');
   const leave = () => (pointedPart.value = '');
   // A name that was tapped or clicked keeps its part lit until it loses the focus.
@@ -41,14 +41,14 @@ export function PartName(props: { readonly part: string | undefined; readonly ch
   if (props.part === undefined || !isAtGuide.value) return <>{props.children}</>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a button would let the line break before a full stop.
-    <span tabIndex={0} class="part-name" {...pointingAt(props.part)}>
+    <span tabIndex={0} class="part-name" {...highlightHandlers(props.part)}>
       {props.children}
     </span>
   );
 }
 
 /** Plain text in which the names of parts light up their boxes. */
-export function NamingText({ text }: { readonly text: string }) {
+export function TextWithPartNames({ text }: { readonly text: string }) {
   return (
     <>
       {withPartNames(text, scene.value).map((piece, at) => (

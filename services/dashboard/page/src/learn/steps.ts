@@ -1,4 +1,4 @@
-import { hasPromisedResult, splitComment } from '@kubelab/chaos';
+import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
 import { type CommandRun, commandsMax, isEndless } from '../workbench/model/transcript.js';
@@ -28,12 +28,12 @@ export const clickedSteps = new Set<Step>();
 /** Each entry ties a command of the transcript to its step, because the same line may occur in many. */
 const attempts = storedList(sessionStorage, 'kubelab-steps');
 
-function attemptOf({ page, text }: Step, { id, line }: CommandRun): string {
+function attemptKey({ page, text }: Step, { id, line }: CommandRun): string {
   return [id, line, page, text].join('\n');
 }
 
 export function runsOf(step: Step): CommandRun[] {
-  return tools.value?.transcript.value.filter((run) => attempts.value.includes(attemptOf(step, run))) ?? [];
+  return tools.value?.transcript.value.filter((run) => attempts.value.includes(attemptKey(step, run))) ?? [];
 }
 
 export function outputOf({ output }: CommandRun): string {
@@ -52,7 +52,7 @@ function stateAfter(step: Step, run: CommandRun): StepState {
   // A watch never succeeds, so its output decides.
   const isWatching = isEndless(run.line) && run.output.some(({ stream }) => stream === 'stdout');
   const result = { code: isWatching ? 0 : run.code, output: outputOf(run) };
-  if (hasPromisedResult(splitComment(step.text).comment, result)) return 'done';
+  if (hasExpectedResult(splitComment(step.text).comment, result)) return 'done';
   return run.code === undefined ? 'running' : 'missed';
 }
 
@@ -60,7 +60,7 @@ function stateAfter(step: Step, run: CommandRun): StepState {
  * Makes the tools available to guides until the returned function is called. A typed command counts like a
  * clicked one.
  */
-export function offerTools(offered: Tools): () => void {
+export function registerTools(offered: Tools): () => void {
   tools.value = offered;
   let lastId = offered.transcript.peek().at(-1)?.id ?? -1;
   // A rewind gives the numbers of undone commands to new ones.
@@ -73,7 +73,7 @@ export function offerTools(offered: Tools): () => void {
     const step = candidates.find(({ text }) => splitComment(text).line === run.line);
     if (step === undefined) return;
     clickedSteps.delete(step);
-    attempts.value = [...attempts.value, attemptOf(step, run)].slice(-commandsMax);
+    attempts.value = [...attempts.value, attemptKey(step, run)].slice(-commandsMax);
   });
   return () => {
     unsubscribe();

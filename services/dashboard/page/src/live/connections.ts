@@ -2,7 +2,7 @@ import { type Connection, lastHop } from '@kubelab/telemetry/connections';
 import { computed, signal } from '@preact/signals';
 import { clockSpeed, clusterNowMs } from '../cluster-clock.js';
 import { Rates } from '../model/rates.js';
-import { lastSeenMs, RecentConnections, unrepaired } from '../model/recent-connections.js';
+import { lastSeenMs, RecentConnections, unresolvedFailures } from '../model/recent-connections.js';
 import { onRewind } from '../tab/tab.js';
 
 /** Older connections come from the components' memory, and do not count as current traffic. */
@@ -11,7 +11,7 @@ const publishMs = 300;
 
 /** The latest connections to Services, oldest first. It changes a few times a second at most. */
 export const connections = signal<readonly Connection[]>([]);
-export const failures = computed(() => unrepaired(connections.value));
+export const failures = computed(() => unresolvedFailures(connections.value));
 /** The connections that have just been reported. */
 export const newConnections = signal<readonly Connection[]>([]);
 
@@ -24,7 +24,7 @@ onRewind(() => {
   newConnections.value = [];
 });
 
-export function takeConnections(reported: readonly Connection[]): void {
+export function addConnections(reported: readonly Connection[]): void {
   const nowMs = clusterNowMs();
   for (const connection of reported) recent.add(connection);
   const live = reported.filter(

@@ -1,24 +1,24 @@
 import { signal } from '@preact/signals';
 import { clusterNowMs } from '../cluster-clock.js';
-import type { Happening } from '../model/happening.js';
-import { Happenings } from '../model/happenings.js';
+import type { ActivityEntry } from '../model/happening.js';
+import { ActivityLog } from '../model/happenings.js';
 import { onRewind } from '../tab/tab.js';
 import { components, onRaft } from './live.js';
 
 /** Events since the dashboard was opened, recorded in every view. Latest first. */
-export const happenings = signal<readonly Happening[]>([]);
+export const activityEntries = signal<readonly ActivityEntry[]>([]);
 
-let seen = new Happenings();
+let activity = new ActivityLog();
 
-export function updateHappenings(change: (seen: Happenings) => void): void {
-  change(seen);
-  happenings.value = seen.list;
+export function updateActivity(change: (activity: ActivityLog) => void): void {
+  change(activity);
+  activityEntries.value = activity.list;
 }
 
-components.subscribe((states) => updateHappenings((seen) => seen.look(states, clusterNowMs())));
-onRaft(({ members, atMs }) => updateHappenings((seen) => seen.raft(members, atMs)));
+components.subscribe((states) => updateActivity((activity) => activity.look(states, clusterNowMs())));
+onRaft(({ members, atMs }) => updateActivity((activity) => activity.raft(members, atMs)));
 
 onRewind(() => {
-  seen = new Happenings();
-  happenings.value = [];
+  activity = new ActivityLog();
+  activityEntries.value = [];
 });

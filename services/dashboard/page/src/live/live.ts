@@ -6,7 +6,7 @@ import { clusterNowMs, setClusterClock } from '../cluster-clock.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
 import { onRewind, tab } from '../tab/tab.js';
 import { type Socket, transport } from '../transport.js';
-import { takeConnections } from './connections.js';
+import { addConnections } from './connections.js';
 
 /**
  * The dashboard's connection for live data. It reconnects after an interruption and keeps the previous data.
@@ -63,7 +63,7 @@ let socket: Socket | undefined;
 let watched: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
 
 /** Whether the cluster is known to have no component of this kind. */
-export function lacks(kind: string): boolean {
+export function lacksComponent(kind: string): boolean {
   return components.value.length > 0 && !components.value.some(({ component }) => component === kind);
 }
 
@@ -81,11 +81,11 @@ export function onRaft(listener: RaftListener): () => void {
 export function watchEdge(edge: readonly [string, string], listener: MessagesListener): () => void {
   const subscription = { edge, listener };
   watched = subscription;
-  request();
+  sendSubscription();
   return () => {
     if (watched !== subscription) return;
     watched = undefined;
-    request();
+    sendSubscription();
   };
 }
 
@@ -93,32 +93,32 @@ export function watchEdge(edge: readonly [string, string], listener: MessagesLis
 export function requestContents(isWanted: boolean): void {
   if (isWanted === wantsContents) return;
   wantsContents = isWanted;
-  request();
+  sendSubscription();
 }
 
-function request(): void {
+function sendSubscription(): void {
   if (socket?.readyState === WebSocket.OPEN)
     socket.send(JSON.stringify({ edge: watched?.edge ?? null, contents: wantsContents }));
 }
 
 export function startLive(): void {
   if (socket !== undefined) return;
-  const open = transport.openSocket('/dashboard/live');
-  socket = open;
+  const newSocket = transport.openSocket('/dashboard/live');
+  socket = newSocket;
   reader = new FlowReader();
-  open.addEventListener('open', () => {
+  newSocket.addEventListener('open', () => {
     connection.value = 'open';
-    if (watched !== undefined || wantsContents) request();
+    if (watched !== undefined || wantsContents) sendSubscription();
   });
-  open.addEventListener('message', ({ data }: MessageEvent<string>) => take(JSON.parse(data)));
-  open.addEventListener('close', () => {
+  newSocket.addEventListener('message', ({ data }: MessageEvent<string>) => handleFrame(JSON.parse(data)));
+  newSocket.addEventListener('close', () => {
     socket = undefined;
     connection.value = 'closed';
     setTimeout(startLive, reconnectMs);
   });
 }
 
-function take(frame: Frame): void {
+function handleFrame(frame: Frame): void {
   // The worker of a tab sets the clock itself.
   if (frame.hello !== undefined && tab.peek() === undefined)
     setClusterClock({ nowMs: frame.hello.nowMs, speed: 1 });
@@ -126,7 +126,7 @@ function take(frame: Frame): void {
     statesAtMs = clusterNowMs();
     components.value = frame.states;
   }
-  if (frame.connections !== undefined) takeConnections(frame.connections);
+  if (frame.connections !== undefined) addConnections(frame.connections);
   if (frame.traffic !== undefined) {
     const flows = reader.read(frame.traffic);
     if (flows.length > 0) for (const listener of flowListeners) listener(flows);

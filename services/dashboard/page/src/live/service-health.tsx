@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../cluster-clock.js';
 import { servingOf } from '../model/empty-services.js';
 import { useSlices } from '../objects/cluster-feeds.js';
-import { updateHappenings } from './happenings.js';
+import { updateActivity } from './happenings.js';
 
 /** `NAMESPACE/NAME` of the Services that select pods, and have no ready endpoint. */
 export const emptyServices = signal<readonly string[]>([]);
@@ -14,7 +14,7 @@ export function ServiceHealth() {
   useEffect(() => {
     const serving = servingOf(feed?.items.items() ?? []);
     emptyServices.value = [...serving.keys()].filter((service) => !serving.get(service));
-    updateHappenings((seen) => seen.services(serving, clusterNowMs()));
+    updateActivity((seen) => seen.services(serving, clusterNowMs()));
   }, [feed?.version.value]);
   const { length } = emptyServices.value;
   return length === 0 ? null : (

@@ -4,12 +4,12 @@ import { components } from '../live/live.js';
 import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
-import { grepOf, kindOfSources, type LogAddress, plainTextOf } from './model/address.js';
+import { grepOf, kindOfSources, type LogViewState, plainTextOf } from './model/address.js';
 import { momentText } from './times.js';
 
 interface Props {
-  readonly address: LogAddress;
-  readonly onChange: (changes: LogAddress) => void;
+  readonly address: LogViewState;
+  readonly onChange: (changes: LogViewState) => void;
 }
 
 const minuteMs = 60_000;

@@ -15,10 +15,10 @@ export function Histogram(props: {
   const { counts, fromMs, bucketMs } = histogram;
   /** The bucket under the pointer, and that at which a drag began. */
   const [{ at, from }, setMarked] = useState<{ at?: number; from?: number | undefined }>({});
-  const within = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
+  const clamp = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
   const bucketOf = (event: { clientX: number; currentTarget: Element }) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
-    return within(Math.floor(((event.clientX - left) / width) * counts.length));
+    return clamp(Math.floor(((event.clientX - left) / width) * counts.length));
   };
   const [first, last] =
     at === undefined ? [0, counts.length - 1] : [Math.min(at, from ?? at), Math.max(at, from ?? at)];
@@ -54,7 +54,7 @@ export function Histogram(props: {
           const step = arrowSteps[key];
           if (key === 'Enter') onSelect(period);
           if (step === undefined) return;
-          setMarked({ at: within((at ?? counts.length) + step), from: shiftKey ? (from ?? at) : undefined });
+          setMarked({ at: clamp((at ?? counts.length) + step), from: shiftKey ? (from ?? at) : undefined });
         }}
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">

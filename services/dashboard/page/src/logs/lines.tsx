@@ -2,27 +2,27 @@ import { gapText } from '@kubelab/history/log-gaps';
 import type { LogLine } from '@kubelab/history/logs';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { clockText } from '../model/format.js';
-import { cutAt } from '../objects/model/log-lines.js';
+import { splitAtMatches } from '../objects/model/log-lines.js';
 import { podLink } from '../objects/places.js';
 import { link } from '../router.js';
 import { session } from '../session.js';
 import { useSize } from '../ui/use-size.js';
-import { changed, type LogAddress, logsLink, plainTextOf } from './model/address.js';
-import { type LogRows, readable } from './model/rows.js';
+import { changed, type LogViewState, logsLink, plainTextOf } from './model/address.js';
+import { formatLogLine, type LogRows } from './model/rows.js';
 
 /** The height of `.o-log-line`. */
 const linePixels = 19;
 const overscan = 20;
 /** A row shows this much of its line, and the details show all. */
 const rowCharactersMax = 1_000;
-const aroundMs = 10_000;
+const contextMs = 10_000;
 
-const sourceOf = ({ component, namespace, pod }: LogLine): LogAddress =>
+const sourceOf = ({ component, namespace, pod }: LogLine): LogViewState =>
   component === undefined ? { namespace, pod } : { component };
 const nameOf = ({ component, namespace, pod }: LogLine) => component ?? `${namespace}/${pod}`;
 
 /** Draws only the visible rows. It stays at the newest line unless the user has scrolled up. */
-export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly address: LogAddress }) {
+export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly address: LogViewState }) {
   const { rows, firstNumber, address } = props;
   const box = useRef<HTMLDivElement>(null);
   const { height } = useSize(box);
@@ -86,12 +86,12 @@ export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly 
 
 function Row(props: {
   readonly line: LogLine;
-  readonly address: LogAddress;
+  readonly address: LogViewState;
   readonly isOpen: boolean;
   readonly onOpen: (line: LogLine | undefined) => void;
 }) {
   const { line, address, isOpen } = props;
-  const { level, text } = readable(line);
+  const { level, text } = formatLogLine(line);
   const start = text.split('\n', 2).join(' ').slice(0, rowCharactersMax);
   return (
     <div class={`o-log-line${isOpen ? ' o-log-current' : ''}`} data-level={level}>
@@ -118,7 +118,7 @@ function Row(props: {
       )}
       <span class="l-text">
         {level === 'warn' || level === 'error' ? `${level}: ` : ''}
-        {cutAt(start, plainTextOf(address.grep) ?? '').map((piece, at) =>
+        {splitAtMatches(start, plainTextOf(address.grep) ?? '').map((piece, at) =>
           at % 2 === 1 ? <mark key={at}>{piece}</mark> : piece,
         )}
         {start.length < text.length ? ' …' : ''}
@@ -134,8 +134,8 @@ function traceLink(traceId: string): string {
 
 function Details({ line, onClose }: { readonly line: LogLine; readonly onClose: () => void }) {
   const { timeMs, namespace, pod, container, node, stream, traceId } = line;
-  const { level, text } = readable(line);
-  const around = { sinceMs: Math.floor(timeMs - aroundMs), untilMs: Math.ceil(timeMs + aroundMs) };
+  const { level, text } = formatLogLine(line);
+  const contextPeriod = { sinceMs: Math.floor(timeMs - contextMs), untilMs: Math.ceil(timeMs + contextMs) };
   const facts = [new Date(timeMs).toISOString(), level, container && `container ${container}`, stream, node];
   return (
     <section class="l-details card" aria-label="Details of the line">
@@ -148,8 +148,8 @@ function Details({ line, onClose }: { readonly line: LogLine; readonly onClose: 
       </header>
       <pre>{text}</pre>
       <footer>
-        <a href={logsLink({ ...sourceOf(line), ...around })}>Surrounding lines from this source</a>
-        <a href={logsLink(around)}>Surrounding lines from all sources</a>
+        <a href={logsLink({ ...sourceOf(line), ...contextPeriod })}>Surrounding lines from this source</a>
+        <a href={logsLink(contextPeriod)}>Surrounding lines from all sources</a>
         {traceId === undefined ? null : <a href={logsLink({ traceId })}>All lines of the trace</a>}
         {namespace === undefined || pod === undefined ? null : (
           <a href={podLink(namespace, pod)}>Open the pod</a>

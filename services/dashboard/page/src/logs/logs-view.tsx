@@ -2,7 +2,7 @@ import '../objects/objects.css';
 import './logs.css';
 import { useState } from 'preact/hooks';
 import { countText } from '../model/format.js';
-import { Spinner, Trouble } from '../objects/parts.js';
+import { ErrorNotice, Spinner } from '../objects/parts.js';
 import { go, route } from '../router.js';
 import { session } from '../session.js';
 import { CollapsibleFilters } from '../ui/collapsible-filters.js';
@@ -10,22 +10,22 @@ import { Notice } from '../ui/notice.js';
 import { Periods, Search, Sources } from './filters.js';
 import { Histogram } from './histogram.js';
 import { Lines } from './lines.js';
-import { addressOf, changed, kindOfSources, type LogAddress, logsLink } from './model/address.js';
+import { changed, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
 import { useLog } from './use-log.js';
 
-const followsLog = ({ paused, untilMs }: LogAddress) => paused === undefined && untilMs === undefined;
+const followsLog = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;
 
 /**
  * Each change is a new URL, so the browser's Back undoes it. Reads location.hash instead of the route,
  * because two changes may happen before the view is redrawn.
  */
-function change(changes: LogAddress): void {
-  go(logsLink(changed(addressOf(new URLSearchParams(location.hash.split('?')[1])), changes)));
+function change(changes: LogViewState): void {
+  go(logsLink(changed(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
 }
 
 /** Serves `#/logs`: the lines of pods and components that history-0 has stored. */
 export default function LogsView() {
-  const address = addressOf(route.value.query);
+  const address = parseLogViewState(route.value.query);
   return (
     <div class="l-view">
       <header class="view-head">
@@ -52,12 +52,12 @@ export default function LogsView() {
   );
 }
 
-function Results({ address }: { readonly address: LogAddress }) {
+function Results({ address }: { readonly address: LogViewState }) {
   const { paused: _, ...filter } = address;
   const { log, histogram, error, readOlder } = useLog(filter, followsLog(address));
   const [isReading, setReading] = useState(false);
   if (log === undefined)
-    return error === undefined ? <Spinner what="the logs" /> : <Trouble error={error} what="The logs" />;
+    return error === undefined ? <Spinner what="the logs" /> : <ErrorNotice error={error} what="The logs" />;
   const showOlder = async () => {
     // The view is full, so it moves to the period before its first line.
     if (log.before === undefined) return change({ untilMs: log.firstLineMs });
@@ -106,7 +106,7 @@ function Results({ address }: { readonly address: LogAddress }) {
   );
 }
 
-function NoLines({ address }: { readonly address: LogAddress }) {
+function NoLines({ address }: { readonly address: LogViewState }) {
   const allTimesLink = logsLink({ ...address, sinceMs: undefined, untilMs: undefined });
   return (
     <Notice title="No line matches">

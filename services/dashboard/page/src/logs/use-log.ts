@@ -13,9 +13,9 @@ const pollMs = 1_000;
  * temporary failure, it tries again.
  */
 export function useLog(filter: LogFilter, follows: boolean) {
-  const gone = useMemo(() => new AbortController(), []);
+  const unmounted = useMemo(() => new AbortController(), []);
   const reader = useMemo(
-    () => new LogReader((query) => queryHistory<LogResponse>('logs', query, gone.signal), filter),
+    () => new LogReader((query) => queryHistory<LogResponse>('logs', query, unmounted.signal), filter),
     [],
   );
   const [, setVersion] = useState(0);
@@ -28,7 +28,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
       () => undefined,
       (cause: unknown) => (cause instanceof Error ? cause : new Error(String(cause))),
     );
-    if (!gone.signal.aborted) setError(failure);
+    if (!unmounted.signal.aborted) setError(failure);
     return failure;
   };
   const catchUp = async () => {
@@ -45,7 +45,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
     }, pollMs);
     return () => {
       stop();
-      gone.abort();
+      unmounted.abort();
     };
   }, []);
   const readOlder = () => attempt(() => reader.readOlder().then(draw));

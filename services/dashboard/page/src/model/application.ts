@@ -27,7 +27,7 @@ export interface IngressCard {
 }
 
 /** The card at the beginning of a row. A workload has one only if no Service selects its pods. */
-export interface Head extends Partial<IngressCard> {
+export interface RowHeader extends Partial<IngressCard> {
   readonly kind: 'ingress' | 'service' | 'workload';
   readonly key: string;
   /** For a Service without a selector: the pod name, or else the address, of each ready endpoint. */
@@ -38,7 +38,7 @@ export interface Head extends Partial<IngressCard> {
 
 /** A band across all nodes. Each pod is in one row, so Services with common pods share a row. */
 export interface Row {
-  readonly heads: readonly Head[];
+  readonly heads: readonly RowHeader[];
   readonly pods: readonly PodCell[];
 }
 
@@ -81,30 +81,30 @@ export function partsOfPod({ name, workload }: PodCell): string[] {
   return ['pods', `pod/${name}`, `pod/${workload}`];
 }
 
-export function partsOfHead({ kind, key }: Head): string[] {
+export function partsOfHead({ kind, key }: RowHeader): string[] {
   if (kind === 'workload') return [];
   return [kind === 'service' ? 'services' : 'ingresses', `${kind}/${key.split('/')[1]}`];
 }
 
 /** Returns the rows of a scene: Ingresses, then Services, then other pods. */
 export function rowsOf(application: Application, show: Scene['show']): Row[] {
-  const isShown = (head: Head) => shows(show, partsOfHead(head));
+  const isShown = (head: RowHeader) => shows(show, partsOfHead(head));
   const system: readonly string[] = Object.values(systemServices);
-  const ingresses = application.ingresses.map((ingress): Head => ({ kind: 'ingress', ...ingress }));
+  const ingresses = application.ingresses.map((ingress): RowHeader => ({ kind: 'ingress', ...ingress }));
   const byLabel = podsByLabel(application.pods);
   const services = application.services
     .filter(({ key }) => !system.includes(key))
     .map(
-      (service): Head => ({
+      (service): RowHeader => ({
         kind: 'service',
         key: service.key,
         ...(service.selector.length > 0
-          ? { pods: selected(service, byLabel) }
+          ? { pods: selectedPods(service, byLabel) }
           : endpointsOf(service, application)),
       }),
     );
   const loose = new Set(application.pods.filter((pod) => shows(show, partsOfPod(pod))));
-  const rows: { heads: Head[]; pods: PodCell[] }[] = [];
+  const rows: { heads: RowHeader[]; pods: PodCell[] }[] = [];
   const rowOfPod = new Map<PodCell, (typeof rows)[number]>();
   for (const head of [...ingresses, ...services].filter(isShown)) {
     const shared = head.pods?.map((pod) => rowOfPod.get(pod)).find((row) => row !== undefined);
@@ -132,7 +132,7 @@ function podsByLabel(pods: readonly PodCell[]): Map<string, PodCell[]> {
   return byLabel;
 }
 
-function selected(
+function selectedPods(
   { namespace, selector }: ServiceCard,
   byLabel: ReadonlyMap<string, readonly PodCell[]>,
 ): PodCell[] | undefined {
@@ -145,15 +145,15 @@ function selected(
 function endpointsOf(
   { key }: ServiceCard,
   { slices = [], pods }: Application,
-): Pick<Head, 'pods' | 'endpoints'> {
+): Pick<RowHeader, 'pods' | 'endpoints'> {
   const addresses = slices.filter(({ service }) => service === key).flatMap((slice) => slice.addresses);
-  const owners = addresses.map((address) =>
+  const endpointPods = addresses.map((address) =>
     pods.find((pod) => pod.tone !== 'done' && pod.addresses.includes(address)),
   );
-  const found = owners.filter((pod) => pod !== undefined);
+  const found = endpointPods.filter((pod) => pod !== undefined);
   return {
     pods: found.length === 0 ? undefined : found,
-    endpoints: [...new Set(addresses.map((address, index) => owners[index]?.name ?? address))],
+    endpoints: [...new Set(addresses.map((address, index) => endpointPods[index]?.name ?? address))],
   };
 }
 

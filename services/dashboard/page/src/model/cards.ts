@@ -3,7 +3,7 @@ import { clientName } from './layout.js';
 import { roleText } from './raft-history.js';
 
 /** The state of a component, live or recorded. */
-export interface Reported {
+export interface ComponentReport {
   readonly name: string;
   readonly state: string;
   readonly role: string;
@@ -29,10 +29,10 @@ export interface Card {
   readonly restarts: number;
 }
 
-type Condition = Pick<Card, 'words' | 'look'> & { readonly leads?: boolean };
+type CardStatus = Pick<Card, 'words' | 'look'> & { readonly leads?: boolean };
 
 /** The states of the dashboard and of the supervisor in which a component does not respond. */
-const absences: Readonly<Record<string, Condition>> = {
+const unavailableStates: Readonly<Record<string, CardStatus>> = {
   silent: { look: 'silent', words: 'no response' },
   unresponsive: { look: 'silent', words: 'no response' },
   paused: { look: 'silent', words: 'paused' },
@@ -43,23 +43,31 @@ const absences: Readonly<Record<string, Condition>> = {
 };
 
 /** `state` is undefined for the clients, and in a recording before a component's first status. */
-export function cardOf(name: string, state: Reported | undefined, members: readonly MemberMoment[]): Card {
+export function cardOf(
+  name: string,
+  state: ComponentReport | undefined,
+  members: readonly MemberMoment[],
+): Card {
   if (name === clientName)
     return { title: 'clients', words: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
-  const { words, look, leads = false } = conditionOf(name, state, members);
+  const { words, look, leads = false } = cardStatusOf(name, state, members);
   // A kubelet is named after its node. The box around the card already shows that name.
   const title = instanceNamed(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
   return { title, words, look, leads, restarts: state?.restarts ?? 0 };
 }
 
-function conditionOf(name: string, state: Reported | undefined, members: readonly MemberMoment[]): Condition {
+function cardStatusOf(
+  name: string,
+  state: ComponentReport | undefined,
+  members: readonly MemberMoment[],
+): CardStatus {
   if (state === undefined) return { look: 'starting', words: 'no status yet' };
-  const absence = absences[state.state];
+  const absence = unavailableStates[state.state];
   if (absence !== undefined) return absence;
   // A component has a role once it has started.
   if (state.role === '' && !state.ready) return { look: 'starting', words: 'starting' };
   const description = instanceNamed(name)?.description;
-  if (description?.page.zone === 'store') return memberCondition(state, members);
+  if (description?.page.zone === 'store') return memberCardStatus(state, members);
   if (!state.ready) return { look: 'unready', words: 'not ready' };
   const task = description?.page.task ?? state.role;
   if (description?.elected !== true) return { look: 'running', words: task };
@@ -69,7 +77,7 @@ function conditionOf(name: string, state: Reported | undefined, members: readonl
   return { look: 'running', words: leads ? `active · ${task}` : state.role, leads };
 }
 
-function memberCondition(state: Reported, members: readonly MemberMoment[]): Condition {
+function memberCardStatus(state: ComponentReport, members: readonly MemberMoment[]): CardStatus {
   const memberStatus = members.find(({ name }) => name === state.name)?.status;
   const role = memberStatus?.role ?? state.role;
   const otherLeads = members.some(

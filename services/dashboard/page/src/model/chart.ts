@@ -1,5 +1,5 @@
 import type { PodCell } from '../objects/model/pods.js';
-import type { Head, Row } from './application.js';
+import type { Row, RowHeader } from './application.js';
 import type { Box } from './boxes.js';
 import type { Layout } from './layout.js';
 import { type Band, headWidth, type Machine, podBox, type RowShape } from './machine-layout.js';
@@ -11,7 +11,7 @@ export interface PlacedPod extends Box {
 }
 
 export interface PlacedHead extends Box {
-  readonly head: Head;
+  readonly head: RowHeader;
   readonly band: Band;
 }
 

@@ -3,8 +3,8 @@ import {
   type Connection,
   type Hop,
   hasFailed,
+  hasNextHop,
   lastHop,
-  leadsOn,
   resultOf,
 } from '@kubelab/telemetry/connections';
 import { arrowheadOf } from './arrowhead.js';
@@ -18,7 +18,7 @@ import { type Point, type Route, rounded } from './routes.js';
  * along its machine's rail, and follow the lane of their Service's band to the pod. In a scene without
  * kube-proxies they pass through the Service's card instead.
  */
-export interface Way {
+export interface ConnectionRoute {
   readonly route: Route;
   /** An SVG path with an arrowhead at each stop. */
   readonly arrowheads: string;
@@ -36,29 +36,31 @@ type Stop =
   | { readonly kind: 'pod'; readonly box: PlacedPod };
 
 /** Returns the route of a connection, and a route for each failed attempt. Hidden parts are left out. */
-export function waysOf(connection: Connection, chart: Chart): Way[] {
+export function connectionRoutes(connection: Connection, chart: Chart): ConnectionRoute[] {
   const { hops, service } = connection;
   const head = headStop(chart, 'service', service);
   const { visitors, places } = chart.layout;
   const stops = [
     podStop(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
   ];
-  const ways: Way[] = [];
+  const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
   const add = (end: Stop | undefined, isFailed: boolean) => {
     const shown = [...stops, end].filter((stop) => stop !== undefined);
-    const legs = shown.map((stop, at) => avoiding(chart.downMachines, between(shown[at - 1], stop, chart)));
+    const legs = shown.map((stop, at) =>
+      detourAround(chart.downMachines, cornersBetween(shown[at - 1], stop, chart)),
+    );
     const corners = legs.flat();
     const arrowheads = legs.map(arrowheadOf).join('');
     const last = shown.at(-1);
     if (last && corners.length > 1)
-      ways.push({ route: rounded(corners), arrowheads, isFailed, mark: markOf(last) });
+      routes.push({ route: rounded(corners), arrowheads, isFailed, mark: markOf(last) });
   };
   for (const hop of hops) {
     const hopStop =
       hop.role === 'ingress' ? headStop(chart, 'ingress', hop.ingress) : cardStop(chart, hop.by);
     stops.push(hopStop);
-    if (!leadsOn(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
+    if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
     for (const attempt of hop.attempts) {
       const isLast = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLast && isBroken);
@@ -69,7 +71,7 @@ export function waysOf(connection: Connection, chart: Chart): Way[] {
     }
     if (hop.attempts.length === 0 && hasFailed(hop)) add(stops.includes(head) ? undefined : head, true);
   }
-  return ways;
+  return routes;
 }
 
 /** A mark is next to its card, where it covers no text and no card covers it. */
@@ -109,7 +111,7 @@ const laneOver = (machine: Machine) => machine.y - gap / 2;
 /**
  * Reroutes each horizontal line that would cross one of the machines, so that it passes above the machine.
  */
-function avoiding(machines: readonly Machine[], corners: readonly Point[]): Point[] {
+function detourAround(machines: readonly Machine[], corners: readonly Point[]): Point[] {
   return corners.flatMap((to, index) => {
     const from = corners[index - 1] ?? to;
     const crossed = machines.filter(
@@ -132,7 +134,7 @@ function avoiding(machines: readonly Machine[], corners: readonly Point[]): Poin
 }
 
 /** Returns the corners from one stop to the next. */
-function between(from: Stop | undefined, to: Stop, chart: Chart): Point[] {
+function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[] {
   if (from === undefined || from === to) return [];
   const [start, end] = [middleOf(from.box), middleOf(to.box)];
   const isInGutter = ({ kind }: Stop) => kind === 'entrance' || kind === 'head';
@@ -143,15 +145,15 @@ function between(from: Stop | undefined, to: Stop, chart: Chart): Point[] {
     return [start, { x, y: start.y }, { x, y: end.y }, { x: to.box.x, y: end.y }];
   }
   const gutterX = (chart.layout.bands[0]?.x ?? 0) + headWidth + 7;
-  const out = leave(from, gutterX);
+  const out = exitCorners(from, gutterX);
   const { x, y } = out.at(-1) ?? start;
-  const inwards = arrive(to, { x, y }, { from, gutterX });
+  const inwards = entryCorners(to, { x, y }, { from, gutterX });
   const [entry = end] = inwards;
   return [...out, { x, y: entry.y }, ...inwards];
 }
 
 /** Returns the corners from a stop to the vertical line on which the connection continues. */
-function leave(stop: Stop, gutterX: number): Point[] {
+function exitCorners(stop: Stop, gutterX: number): Point[] {
   const middle = middleOf(stop.box);
   if (stop.kind === 'proxy') return [{ x: railOf(stop.machine), y: middle.y }];
   if (stop.kind !== 'pod') return [middle, { x: gutterX, y: middle.y }];
@@ -167,7 +169,7 @@ function leave(stop: Stop, gutterX: number): Point[] {
 }
 
 /** Returns the corners to a stop. The first is reached horizontally from the vertical line through `at`. */
-function arrive(stop: Stop, at: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
+function entryCorners(stop: Stop, at: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
   const { box } = stop;
   const middle = middleOf(box);
   const side = { x: box.x, y: middle.y };

@@ -2,7 +2,7 @@ import {
   attemptText,
   type Connection,
   type Hop,
-  leadsOn,
+  hasNextHop,
   serviceOf,
   shortKey,
 } from '@kubelab/telemetry/connections';
@@ -56,7 +56,7 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
 function taskOf(hop: Hop): string {
   const service = `Service ${shortKey(serviceOf(hop))}`;
   if (hop.role === 'load-balancer') return 'chooses a node';
-  if (leadsOn(hop)) return 'forwards the connection to the ingress controller';
+  if (hasNextHop(hop)) return 'forwards the connection to the ingress controller';
   if (hop.isHostPort === true) return `serves a hostPort of ${shortKey(hop.service)}`;
   if (hop.role !== 'ingress') return `chooses an endpoint of ${service}`;
   if (hop.ingress === undefined) return 'finds no Ingress for the request';

@@ -1,16 +1,16 @@
 import type { TraceSummary } from '@kubelab/history/changes';
-import type { Happening } from './happening.js';
+import type { ActivityEntry } from './happening.js';
 
 /** For this long after a failure, it stays above the changes that users make. */
 const pinnedMs = 60_000;
 
 /** Merges equal events into the latest one, and counts them. Both lists are sorted latest first. */
-export function foldRepeats(happenings: readonly Happening[]): Happening[] {
-  const folded = new Map<string, Happening>();
-  for (const happening of happenings) {
-    const key = `${happening.name} ${happening.text}`;
+export function foldRepeats(entries: readonly ActivityEntry[]): ActivityEntry[] {
+  const folded = new Map<string, ActivityEntry>();
+  for (const entry of entries) {
+    const key = `${entry.name} ${entry.text}`;
     const later = folded.get(key);
-    folded.set(key, later ? { ...later, count: (later.count ?? 1) + (happening.count ?? 1) } : happening);
+    folded.set(key, later ? { ...later, count: (later.count ?? 1) + (entry.count ?? 1) } : entry);
   }
   return [...folded.values()];
 }
@@ -20,16 +20,19 @@ export function foldRepeats(happenings: readonly Happening[]): Happening[] {
  * to the top. Only the latest change can precede them, unless it is a repetition.
  */
 export function eventLines(
-  { events, changes }: { readonly events: readonly Happening[]; readonly changes: readonly Happening[] },
+  {
+    events,
+    changes,
+  }: { readonly events: readonly ActivityEntry[]; readonly changes: readonly ActivityEntry[] },
   nowMs: number,
-): Happening[] {
+): ActivityEntry[] {
   const folded = foldRepeats(events);
   const failure = folded.findLast(
     ({ tone, atMs }) => (tone === 'bad' || tone === 'warn') && nowMs - atMs < pinnedMs,
   );
   const lines = [...folded, ...changes].sort((a, b) => b.atMs - a.atMs);
   if (failure === undefined) return lines;
-  const isPinned = (line: Happening) =>
+  const isPinned = (line: ActivityEntry) =>
     line.atMs >= failure.atMs && (folded.includes(line) || (line === changes[0] && line.count === undefined));
   return [...lines.filter(isPinned), ...lines.filter((line) => !isPinned(line))];
 }

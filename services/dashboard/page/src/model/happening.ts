@@ -1,7 +1,7 @@
 import type { IncidentStep } from '@kubelab/history/incidents';
 
 /** A line in the list of events below the topology. */
-export interface Happening {
+export interface ActivityEntry {
   readonly atMs: number;
   readonly name: string;
   readonly text: string;

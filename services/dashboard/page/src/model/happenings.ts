@@ -2,10 +2,10 @@ import type { Change } from '@kubelab/history/changes';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import type { PodCell } from '../objects/model/pods.js';
 import { durationText } from './format.js';
-import type { Happening } from './happening.js';
-import { Overload } from './overload.js';
+import type { ActivityEntry } from './happening.js';
+import { OverloadDetector } from './overload.js';
 
-const happeningsMax = 100;
+const entriesMax = 100;
 /** The dashboard sees a change at most this long after the component has recorded it as a step. */
 const lagMsMax = 3_000;
 /**
@@ -17,7 +17,7 @@ const replacementsMs = 10_000;
 /** A stop at most this long before a component's removal counts as part of the removal. */
 const removalMs = 10_000;
 
-interface Look {
+interface ComponentSnapshot {
   readonly name: string;
   readonly state: 'running' | 'starting' | 'silent' | 'down';
   readonly sinceMs: number;
@@ -35,39 +35,42 @@ interface Member {
 
 /**
  * Describes events of components, such as a crash and the recovery from it, as they happen. They are sorted
- * by the cluster's time, not by their arrival. Limited to the latest `happeningsMax`.
+ * by the cluster's time, not by their arrival. Limited to the latest `entriesMax`.
  */
-export class Happenings {
-  #snapshots: ReadonlyMap<string, Look> = new Map();
-  readonly #absences = new Map<string, Happening>();
+export class ActivityLog {
+  #snapshots: ReadonlyMap<string, ComponentSnapshot> = new Map();
+  readonly #outages = new Map<string, ActivityEntry>();
   /** The active instance of each kind. A brief pause of that instance is not reported as a takeover. */
   readonly #active = new Map<string, string>();
   /** The latest term that had a leader. */
   #term = 0;
   readonly #members = new Map<string, Member>();
-  readonly #seekingSinceMs = new Map<string, number>();
+  readonly #preVotingSinceMs = new Map<string, number>();
   readonly #cutOff = new Set<string>();
   /** The latest line about replaced pods, by the node that lost them. */
-  readonly #replacements = new Map<string, { happening: Happening; count: number; targets: Set<string> }>();
+  readonly #replacements = new Map<
+    string,
+    { happening: ActivityEntry; count: number; targets: Set<string> }
+  >();
   #serving: ReadonlyMap<string, boolean> = new Map();
   /** When Services lost their last endpoint. */
   readonly #emptiedMs = new Map<string, number>();
   /** The uids of the pods that have been seen failing. */
   #failedPods: ReadonlySet<string> = new Set();
-  readonly #overload = new Overload();
-  #list: readonly Happening[] = [];
+  readonly #overload = new OverloadDetector();
+  #list: readonly ActivityEntry[] = [];
 
   /** Latest first. Returns the same array until something changes. */
-  get list(): readonly Happening[] {
+  get list(): readonly ActivityEntry[] {
     return this.#list;
   }
 
-  add(happening: Happening): void {
-    this.#keep([happening, ...this.#list]);
+  add(happening: ActivityEntry): void {
+    this.#setEntries([happening, ...this.#list]);
   }
 
   /** Compares the states of all components with the previous ones. */
-  look(snapshots: readonly Look[], atMs: number): void {
+  look(snapshots: readonly ComponentSnapshot[], atMs: number): void {
     if (this.#snapshots.size > 0) this.#compareNames(snapshots, atMs);
     for (const snapshot of snapshots) this.#compare(this.#snapshots.get(snapshot.name), snapshot);
     this.#snapshots = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]));
@@ -156,7 +159,7 @@ export class Happenings {
       tone: 'accent',
     } as const;
     this.#replacements.set(nodes.from, { happening, count, targets });
-    this.#keep([happening, ...this.#list.filter((other) => other !== earlier?.happening)]);
+    this.#setEntries([happening, ...this.#list.filter((other) => other !== earlier?.happening)]);
   }
 
   /** Replaces the times at which the dashboard saw changes with those that the components recorded. */
@@ -169,76 +172,76 @@ export class Happenings {
       );
       return found === undefined ? happening : { ...happening, atMs: found.timeMs };
     });
-    this.#keep(corrected);
+    this.#setEntries(corrected);
   }
 
-  #keep(list: readonly Happening[]): void {
-    this.#list = list.toSorted((a, b) => b.atMs - a.atMs).slice(0, happeningsMax);
+  #setEntries(list: readonly ActivityEntry[]): void {
+    this.#list = list.toSorted((a, b) => b.atMs - a.atMs).slice(0, entriesMax);
   }
 
   /** A member is cut off if it keeps asking for votes although a leader has a majority. */
   #findCutOff(atMs: number): void {
-    const all = [...this.#members.values()].filter(({ name }) => !this.#absences.has(name));
+    const all = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
     const leader = all.find(({ role, term }) => role === 'leader' && term === this.#term)?.name;
     const voters = this.#members.get(leader ?? '')?.voters ?? [...this.#members.keys()];
     const followers = all.filter((member) => member.leader === leader && voters.includes(member.name));
     const hasMajority = 2 * followers.length > voters.length;
     for (const { name, role, leader: followed } of all) {
-      const seekingMs = this.#seekingSinceMs.get(name) ?? atMs;
+      const preVotingMs = this.#preVotingSinceMs.get(name) ?? atMs;
       if (role === 'preCandidate' && hasMajority) {
-        this.#seekingSinceMs.set(name, seekingMs);
-        if (atMs - seekingMs < cutOffMs || this.#cutOff.has(name)) continue;
+        this.#preVotingSinceMs.set(name, preVotingMs);
+        if (atMs - preVotingMs < cutOffMs || this.#cutOff.has(name)) continue;
         this.#cutOff.add(name);
-        this.add({ atMs: seekingMs, name, text: 'is cut off from the leader', tone: 'warn' });
+        this.add({ atMs: preVotingMs, name, text: 'is cut off from the leader', tone: 'warn' });
       } else if (followed !== '') {
-        this.#seekingSinceMs.delete(name);
+        this.#preVotingSinceMs.delete(name);
         if (this.#cutOff.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
       }
     }
   }
 
-  #compareNames(snapshots: readonly Look[], atMs: number): void {
+  #compareNames(snapshots: readonly ComponentSnapshot[], atMs: number): void {
     for (const { name } of snapshots)
       if (!this.#snapshots.has(name))
         this.add({ atMs, name, text: 'was added to the cluster', tone: 'good' });
     for (const name of this.#snapshots.keys()) {
       if (snapshots.some((snapshot) => snapshot.name === name)) continue;
-      const absence = this.#absences.get(name);
+      const outage = this.#outages.get(name);
       // The component's stop was part of its removal, not a failure.
-      if (absence !== undefined && atMs - absence.atMs < removalMs)
-        this.#list = this.#list.filter((other) => other !== absence);
-      for (const known of [this.#absences, this.#members, this.#seekingSinceMs, this.#cutOff])
+      if (outage !== undefined && atMs - outage.atMs < removalMs)
+        this.#list = this.#list.filter((other) => other !== outage);
+      for (const known of [this.#outages, this.#members, this.#preVotingSinceMs, this.#cutOff])
         known.delete(name);
       this.add({ atMs, name, text: 'was removed from the cluster', tone: 'accent' });
     }
   }
 
-  #compare(before: Look | undefined, after: Look): void {
+  #compare(before: ComponentSnapshot | undefined, after: ComponentSnapshot): void {
     const { name, state, sinceMs } = after;
-    const absence = this.#absences.get(name);
+    const outage = this.#outages.get(name);
     if (state === 'down' || state === 'silent') {
       if (state === before?.state) return;
-      const atMs = absence?.atMs ?? sinceMs;
-      const happening: Happening =
+      const atMs = outage?.atMs ?? sinceMs;
+      const happening: ActivityEntry =
         state === 'down'
           ? { atMs, name, text: 'is down', tone: 'bad' }
           : { atMs, name, text: 'is not responding', tone: 'warn' };
       // An unresponsive component turned out to be down, so replace the previous message.
-      this.#list = this.#list.filter((other) => other !== absence);
-      this.#absences.set(name, happening);
+      this.#list = this.#list.filter((other) => other !== outage);
+      this.#outages.set(name, happening);
       this.add(happening);
-    } else if (absence !== undefined) {
-      this.#absences.delete(name);
-      const atMs = Math.max(sinceMs, absence.atMs);
-      const end: Happening = {
+    } else if (outage !== undefined) {
+      this.#outages.delete(name);
+      const atMs = Math.max(sinceMs, outage.atMs);
+      const end: ActivityEntry = {
         atMs,
         name,
-        text: `is back after ${durationText(atMs - absence.atMs)}`,
+        text: `is back after ${durationText(atMs - outage.atMs)}`,
         tone: 'good',
       };
       this.add(end);
       if (before?.state === 'silent' && before.restarts === after.restarts)
-        this.#keep(this.#overload.merge({ start: absence, end }, this.#list));
+        this.#setEntries(this.#overload.merge({ start: outage, end }, this.#list));
     } else if (before !== undefined && after.restarts > before.restarts) {
       // The dashboard was not connected while the component was down.
       this.add({ atMs: sinceMs, name, text: 'was restarted', tone: 'good' });
@@ -247,12 +250,12 @@ export class Happenings {
 }
 
 /** Describes a user's write. It leads to its trace, or else to a search for the object's traces. */
-export function happeningOf(change: Change, signedInUser: string | undefined): Happening {
+export function activityEntryOf(change: Change, signedInUser: string | undefined): ActivityEntry {
   const { timeMs, user, kind, namespace, name, trace } = change;
   return {
     atMs: timeMs,
     name: user === signedInUser ? 'You' : user,
-    text: `${deedOf(change)} ${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`,
+    text: `${verbOf(change)} ${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`,
     tone: 'accent',
     target:
       trace?.endsWith('-01') === true
@@ -261,7 +264,7 @@ export function happeningOf(change: Change, signedInUser: string | undefined): H
   };
 }
 
-function deedOf({ type, verb, subresource, isRollout, kind }: Change): string {
+function verbOf({ type, verb, subresource, isRollout, kind }: Change): string {
   if (subresource === 'scale') return 'scaled';
   if (subresource === 'eviction' && kind === 'Pod') return 'evicted';
   if (verb.startsWith('delete')) return 'deleted';
@@ -271,7 +274,7 @@ function deedOf({ type, verb, subresource, isRollout, kind }: Change): string {
 
 /** Returns an incident that was open at the time of the event, preferably one about the same component. */
 export function incidentOf(
-  { atMs, name }: Happening,
+  { atMs, name }: ActivityEntry,
   incidents: readonly IncidentSummary[],
 ): IncidentSummary | undefined {
   // An unresponsive period starts at the last response, which was up to a second before the failure.

@@ -101,40 +101,40 @@ export function fittedLayout(contents: Contents, frame: Size): { layout: Layout;
     contents.show !== undefined &&
     (contents.rows?.length ?? 0) <= firstRows.count;
   const parts = { ...partsOf(contents), isCompact };
-  const first = fitted(
+  const first = fitToFrame(
     { ...parts, rows: parts.rows?.slice(0, firstRows.count) },
     frame,
     // On a phone, the width already makes the text small, so a tall diagram scrolls.
     isCompact ? compact.scaleMin : frame.width < phoneWidthMax ? 1 : scaleMin,
   );
-  const least = Math.min(first.scale, firstRows.scaleMin);
-  const plain = fitted(parts, frame, least);
+  const minScale = Math.min(first.scale, firstRows.scaleMin);
+  const plain = fitToFrame(parts, frame, minScale);
   // If the rows have to be scrolled anyway, shrinking gains nothing.
-  if (!plain.fits) return fitted(parts, frame, Math.min(first.scale, 1));
-  const large = fitted({ ...parts, hasLargePods: true }, frame, least);
+  if (!plain.fits) return fitToFrame(parts, frame, Math.min(first.scale, 1));
+  const large = fitToFrame({ ...parts, hasLargePods: true }, frame, minScale);
   return large.fits && large.scale >= Math.min(1, largeShareMin * plain.scale) ? large : plain;
 }
 
 /** A wide layout may be a little smaller, so that components keep their places when a panel opens. */
-function fitted(parts: Parts, frame: Size, least: number) {
+function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   const shrunk = (largest: number) => {
-    for (let scale = largest; ; scale = Math.max(least, scale - scaleStep)) {
+    for (let scale = largest; ; scale = Math.max(minScale, scale - scaleStep)) {
       const room = { width: frame.width / scale, height: frame.height / scale };
       const layout = layoutOf(parts, room);
       const fits = layout.height <= room.height + 0.5;
-      if (fits || scale <= least) return { layout, scale, fits };
+      if (fits || scale <= minScale) return { layout, scale, fits };
     }
   };
-  const most =
+  const maxScale =
     parts.hasControlPlane || !parts.cardsOf.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
   // On a phone the machines are stacked, because side by side their text would be too small to read.
   const sideBySide = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
   const inOneTier = frame.width / machinesWidth(parts, 3);
   const best = shrunk(
     Math.min(
-      most,
+      maxScale,
       frame.width / widthMin(parts, sideBySide),
-      parts.isCompact || (sideBySide > 1 && inOneTier >= scaleMin) ? inOneTier : most,
+      parts.isCompact || (sideBySide > 1 && inOneTier >= scaleMin) ? inOneTier : maxScale,
     ),
   );
   const wideScale = frame.width / (wideWidthMin(parts) + 1);
@@ -147,16 +147,16 @@ function layoutOf(parts: Parts, room: Size): Layout {
   const { width } = room;
   const isWide = parts.sideCards === 0 || width >= wideWidthMin(parts);
   const centreWidth = width - 2 * (isWide && parts.sideCards > 0 ? margin + sideWidth + railRoom : margin);
-  const store = storeOf(parts.inZone('store'), width / 2, centreWidth);
+  const store = placeEtcdMembers(parts.inZone('store'), width / 2, centreWidth);
   const storeBottom = store.length === 0 ? -margin : bottomOf(store);
-  const sideLayout = sidesOf(parts, width, margin - 4, isWide);
+  const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
   const lanes = parts.sideCards + (isWide ? 0 : [...parts.cardsOf.values()].flat().length);
   const busHeight = Math.min(busHeightMax, lanes * busLaneHeight);
   const lowestApiY = bottomOf(sideLayout.places) - cardHeight - margin - busHeight;
   const apiY = Math.max(storeBottom + 40, isWide ? Math.min(storeBottom + 96, lowestApiY) : 0);
-  const apis = apiserversOf(parts.inZone('api'), { middle: width / 2, y: apiY }, centreWidth);
+  const apis = placeApiservers(parts.inZone('api'), { middle: width / 2, y: apiY }, centreWidth);
   const bus = { y: bottomOf([...store, ...apis]) + margin, height: busHeight };
-  const sides = isWide ? sideLayout : sidesOf(parts, width, bus.y + bus.height, isWide);
+  const sides = isWide ? sideLayout : placeSideColumns(parts, width, bus.y + bus.height, isWide);
   const top = parts.hasControlPlane
     ? Math.max(bus.y + bus.height, bottomOf(sides.places))
     : margin - channelHeight;
@@ -272,7 +272,7 @@ function rowOf(
   });
 }
 
-function storeOf(members: readonly string[], middle: number, room: number): Placed[] {
+function placeEtcdMembers(members: readonly string[], middle: number, room: number): Placed[] {
   const step = Math.min(220, (room + gap) / Math.max(1, stepsOf(members.length)));
   const y = margin + captionHeight + 12;
   if (members.length <= inOneRowMax) {
@@ -283,7 +283,11 @@ function storeOf(members: readonly string[], middle: number, room: number): Plac
   return inTwoRows(row, 24);
 }
 
-function apiserversOf(names: readonly string[], at: { middle: number; y: number }, room: number): Placed[] {
+function placeApiservers(
+  names: readonly string[],
+  at: { middle: number; y: number },
+  room: number,
+): Placed[] {
   const step = Math.min(apiWidth + 64, (room + gap) / Math.max(1, stepsOf(names.length)));
   if (names.length <= inOneRowMax) return rowOf(names, 'api', { ...at, width: apiWidth, step });
   return inTwoRows(rowOf(names, 'api', { ...at, width: apiWidthMin, step: step / 2 }), 8);
@@ -293,7 +297,7 @@ function inTwoRows(row: readonly Placed[], distance: number): Placed[] {
   return row.map((place, at) => (at % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
 }
 
-function sidesOf({ inZone }: Parts, width: number, top: number, isWide: boolean) {
+function placeSideColumns({ inZone }: Parts, width: number, top: number, isWide: boolean) {
   const places: Placed[] = [];
   const captions: Caption[] = [];
   const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - middleRoom) / 2 - margin);

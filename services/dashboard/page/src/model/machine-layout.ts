@@ -98,9 +98,9 @@ function widthMinOf({ isCompact, hasLargePods, cardsOf, rows = [] }: MachineCont
   return isCompact && !needsRoom ? railWidth + podSizes.wide.width + gap : machineWidthMin;
 }
 
-/** Returns the width that the gutter and up to `most` machines need. */
-export function machinesWidth(contents: MachineContents, most: number): number {
-  const count = Math.max(1, Math.min(most, contents.cardsOf.size));
+/** Returns the width that the gutter and up to `machinesMax` machines need. */
+export function machinesWidth(contents: MachineContents, machinesMax: number): number {
+  const count = Math.max(1, Math.min(machinesMax, contents.cardsOf.size));
   return 2 * margin + gutterOf(contents) + count * (widthMinOf(contents) + gap);
 }
 
@@ -154,7 +154,7 @@ function columnsOf(contents: MachineContents, roomWidth: number) {
   if (!contents.cardsOf.has(noMachine)) return { left, width, perTier };
   const lengths = (contents.rows ?? []).map((row) => {
     const pods = row.counts[noMachine] ?? 0;
-    const { pod } = podsOf(row, { pods, width, isLarge: contents.hasLargePods });
+    const { pod } = podStyleOf(row, { pods, width, isLarge: contents.hasLargePods });
     return Math.min(pods, perLine(pod, width)) * stepOf(pod).width + 2 * railWidth - 6;
   });
   const used = Math.min(width, Math.max(machineWidthMin, ...lengths));
@@ -170,7 +170,7 @@ function bandShapes(
   return rows.flatMap((shape, row) => {
     const pods = Math.max(...names.map((name) => shape.counts[name] ?? 0));
     if (pods === 0 && (tier > 0 || shape.heads === 0)) return [];
-    const { look, pod } = podsOf(shape, { pods, width, isLarge: hasLargePods });
+    const { look, pod } = podStyleOf(shape, { pods, width, isLarge: hasLargePods });
     const lines = Math.ceil(pods / perLine(pod, width));
     const podsHeight =
       roomAbove(pod) + (lines - 1) * stepOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
@@ -180,7 +180,10 @@ function bandShapes(
   });
 }
 
-function podsOf({ heads, containers }: RowShape, cell: { pods: number; width: number; isLarge: boolean }) {
+function podStyleOf(
+  { heads, containers }: RowShape,
+  cell: { pods: number; width: number; isLarge: boolean },
+) {
   const large: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
   const fits = (tried: PodLook) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width);
   const share = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;

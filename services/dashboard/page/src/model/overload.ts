@@ -1,5 +1,5 @@
 import { durationText } from './format.js';
-import type { Happening } from './happening.js';
+import type { ActivityEntry } from './happening.js';
 
 /** A longer pause is an outage, and keeps its own lines. */
 const delayMsMax = 20_000;
@@ -11,17 +11,17 @@ const delaysMax = 500;
 
 /** A component stopped responding, and then continued without a restart. */
 interface Delay {
-  readonly start: Happening;
-  readonly end: Happening;
+  readonly start: ActivityEntry;
+  readonly end: ActivityEntry;
 }
 
 /** Merges the short delays of unrelated components into one notice. */
-export class Overload {
+export class OverloadDetector {
   #delays: readonly Delay[] = [];
-  #notice: Happening | undefined;
+  #notice: ActivityEntry | undefined;
 
   /** Records a delay whose lines are in `lines`, and returns the lines to show. */
-  merge(delay: Delay, lines: readonly Happening[]): readonly Happening[] {
+  merge(delay: Delay, lines: readonly ActivityEntry[]): readonly ActivityEntry[] {
     if (lengthOf(delay) > delayMsMax) return lines;
     if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > quietMs) {
       this.#delays = [];

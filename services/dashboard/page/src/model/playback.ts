@@ -37,12 +37,14 @@ export class Playback {
     this.recording = recording;
     const { entries, header } = recording;
     this.#names = new Set(header.components.map(({ name }) => name));
-    this.#messages = picked(entries, (entry) => ('message' in entry ? entry.message : undefined)).filter(
+    this.#messages = pickEntries(entries, (entry) => ('message' in entry ? entry.message : undefined)).filter(
       ({ value }) => this.#isCounted(value),
     );
-    this.#statuses = merged(picked(entries, (entry) => ('status' in entry ? entry.status : undefined)));
-    this.#faults = picked(entries, (entry) => ('fault' in entry ? entry.fault : undefined));
-    this.notes = picked(entries, (entry) => ('note' in entry ? entry.note : undefined)).map(
+    this.#statuses = accumulateStatuses(
+      pickEntries(entries, (entry) => ('status' in entry ? entry.status : undefined)),
+    );
+    this.#faults = pickEntries(entries, (entry) => ('fault' in entry ? entry.fault : undefined));
+    this.notes = pickEntries(entries, (entry) => ('note' in entry ? entry.note : undefined)).map(
       ({ t, value }) => ({ t, text: value }),
     );
     for (const entry of entries) {
@@ -117,7 +119,9 @@ export class Playback {
 }
 
 /** Each entry describes only some components, so add the last known state of the others. */
-function merged(statuses: readonly Timed<readonly RecordedStatus[]>[]): Timed<readonly RecordedStatus[]>[] {
+function accumulateStatuses(
+  statuses: readonly Timed<readonly RecordedStatus[]>[],
+): Timed<readonly RecordedStatus[]>[] {
   const known = new Map<string, RecordedStatus>();
   return statuses.map(({ t, value }) => {
     for (const status of value) known.set(status.name, status);
@@ -125,7 +129,7 @@ function merged(statuses: readonly Timed<readonly RecordedStatus[]>[]): Timed<re
   });
 }
 
-function picked<T>(
+function pickEntries<T>(
   entries: readonly RecordingEntry[],
   pick: (entry: RecordingEntry) => T | undefined,
 ): Timed<T>[] {

@@ -42,7 +42,7 @@ export class PodMoves {
       if ((missingPods.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
     for (const uid of this.#waiting.keys()) if (!known.has(uid)) this.#waiting.delete(uid);
     return pods.flatMap((to) => {
-      const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#claim(to);
+      const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#takePredecessor(to);
       if (from === undefined) return [];
       if (to.node === '') {
         this.#waiting.set(to.uid, from);
@@ -65,7 +65,7 @@ export class PodMoves {
     }
   }
 
-  #claim({ owner, name }: PodCell): PodCell | undefined {
+  #takePredecessor({ owner, name }: PodCell): PodCell | undefined {
     const candidates = [...this.#lost.values()].map(({ pod }) => pod).filter((pod) => pod.owner === owner);
     // Prefer the lost pod of the same name, because a StatefulSet reuses names.
     const found = candidates.find((pod) => pod.name === name) ?? candidates[0];

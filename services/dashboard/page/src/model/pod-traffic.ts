@@ -8,7 +8,7 @@ import { type DrawnCurve, drawCurve } from './pod-curves.js';
 const linksMax = 200;
 
 /** Why a pod is not drawn as healthy, whatever the API says about it. */
-export interface PodTrouble {
+export interface PodProblem {
   readonly tone: 'cut' | 'stalled';
   readonly state: string;
 }
@@ -38,18 +38,18 @@ function cutOf(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
  * Marks the targets of faults, and pods that have stalled flows and no working ones. `unresponsive` are the
  * pods that do not respond to a kube-proxy.
  */
-export function podTroublesOf(
+export function podProblemsOf(
   flows: readonly PodFlow[],
   cuts: readonly PodCut[],
   unresponsive: readonly string[],
-): Map<string, PodTrouble> {
+): Map<string, PodProblem> {
   const working = new Set(
     flows.filter((flow) => flow.stalled < flow.connections && rateOf(flow) > 0).flatMap(podsOf),
   );
   const stalled = flows.filter(
     (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && cutOf(flow, cuts) === undefined,
   );
-  const problems = new Map<string, PodTrouble>();
+  const problems = new Map<string, PodProblem>();
   for (const key of [...stalled.flatMap(podsOf), ...unresponsive]) {
     if (!working.has(key)) problems.set(key, { tone: 'stalled', state: 'connections stalled' });
   }

@@ -1,11 +1,11 @@
-import type { Reported } from './cards.js';
+import type { ComponentReport } from './cards.js';
 import { counted } from './format.js';
 import type { RaftHistory, RaftMoment } from './raft-history.js';
 
 /** Members that can reach each other elect a leader within this time, even after a split vote. */
 const electionMsMax = 5_000;
 
-type MemberState = Pick<Reported, 'name' | 'state'>;
+type MemberState = Pick<ComponentReport, 'name' | 'state'>;
 
 export interface Quorum {
   /** `unknown`: too few members have reported, but the others may only be slow. */

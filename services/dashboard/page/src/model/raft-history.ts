@@ -60,8 +60,8 @@ export class RaftHistory {
     if (samples.length > samplesMax) samples.shift();
     this.#members.set(name, samples);
     const isNew = before === undefined ? status?.role === 'learner' : before.isRemoved;
-    if (isNew) this.#note({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
-    else if (before !== undefined) this.#note(eventOf(atMs, name, before.status, status));
+    if (isNew) this.#addEvent({ atMs, member: name, text: `joins as ${status?.role}`, tone: 'plain' });
+    else if (before !== undefined) this.#addEvent(eventOf(atMs, name, before.status, status));
   }
 
   /**
@@ -69,18 +69,18 @@ export class RaftHistory {
    * removed.
    */
   keepOnly(timeMs: number, names: readonly string[]): boolean {
-    const left = [...this.#members].filter(
+    const removed = [...this.#members].filter(
       ([name, samples]) => !names.includes(name) && samples.at(-1)?.isRemoved !== true,
     );
-    for (const [member, samples] of left) {
+    for (const [member, samples] of removed) {
       const atMs = Math.max(timeMs, samples.at(-1)?.atMs ?? 0);
       samples.push({ atMs, status: undefined, isRemoved: true });
-      this.#note({ atMs, member, text: 'was removed from the cluster', tone: 'plain' });
+      this.#addEvent({ atMs, member, text: 'was removed from the cluster', tone: 'plain' });
     }
-    return left.length > 0;
+    return removed.length > 0;
   }
 
-  #note(event: RaftEvent | undefined): void {
+  #addEvent(event: RaftEvent | undefined): void {
     if (event !== undefined) this.#events = [...this.#events, event].slice(-eventsMax);
   }
 

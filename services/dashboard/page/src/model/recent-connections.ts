@@ -4,7 +4,7 @@ import { type Connection, failedAttempts, hasFailed, resultOf } from '@kubelab/t
 const retainedMax = { good: 1_000, troubled: 300 };
 
 /** The connection has failed or stalled, or an attempt on its way has failed. */
-export function isTroubled(connection: Connection): boolean {
+export function hasProblem(connection: Connection): boolean {
   return hasFailed(connection) || resultOf(connection) === 'stalled' || failedAttempts(connection).length > 0;
 }
 
@@ -16,13 +16,13 @@ export function lastSeenMs({ startMs, durationMs }: Connection): number {
  * Returns the unresolved failures, oldest first. A failure is resolved when its client later reaches each
  * backend that it tried, or any backend if it tried none.
  */
-export function unrepaired(oldestFirst: readonly Connection[]): Connection[] {
+export function unresolvedFailures(oldestFirst: readonly Connection[]): Connection[] {
   const reached = new Set<string>();
   const found = oldestFirst.toReversed().filter((connection) => {
     const { service, hops } = connection;
     const names = ['', ...hops.flatMap(({ attempts }) => attempts.map(({ name }) => name))];
     const keys = names.map((name) => `${hops[0].clientPod} ${service} ${name}`);
-    if (isTroubled(connection)) return !keys.every((key) => reached.has(key));
+    if (hasProblem(connection)) return !keys.every((key) => reached.has(key));
     for (const key of keys) reached.add(key);
     return false;
   });
@@ -35,10 +35,10 @@ export class RecentConnections {
 
   add(connection: Connection): void {
     for (const map of Object.values(this.#retained)) map.delete(connection.id);
-    const sort = isTroubled(connection) ? 'troubled' : 'good';
-    const retained = this.#retained[sort].set(connection.id, connection);
+    const category = hasProblem(connection) ? 'troubled' : 'good';
+    const retained = this.#retained[category].set(connection.id, connection);
     const [oldest = ''] = retained.keys();
-    if (retained.size > retainedMax[sort]) retained.delete(oldest);
+    if (retained.size > retainedMax[category]) retained.delete(oldest);
   }
 
   /** Oldest first. */

@@ -48,8 +48,8 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
     // An apiserver in the upper of two rows is reached through the gap below it.
     const isUpper = inZone(layout, 'api').some(({ y }) => y > a.y);
     const x = a.railX + lane.share * (isUpper ? gapLanesWidth : a.width - 16);
-    const way = toBus(b, layout.isWide && b.zone === 'machine' ? { ...lane, x } : lane, layout);
-    return rounded([{ x, y: a.y + a.height }, { x, y: lane.y }, ...way.reverse()]);
+    const corners = toBus(b, layout.isWide && b.zone === 'machine' ? { ...lane, x } : lane, layout);
+    return rounded([{ x, y: a.y + a.height }, { x, y: lane.y }, ...corners.reverse()]);
   }
   const isOnOneRail = a.zone === b.zone && (a.zone === 'machine' || a.x === b.x);
   const first = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
@@ -150,15 +150,15 @@ function fromMachine(card: Placed, lane: Lane, { machines }: Layout): Point[] {
 }
 
 /** Returns the x on a card's upper or lower edge where a line starts, slightly towards the other card. */
-function leaning(from: Placed, to: Placed): number {
+function anchorX(from: Placed, to: Placed): number {
   return from.railX + Math.max(-0.36, Math.min(0.36, (to.railX - from.railX) / 900)) * from.width;
 }
 
 /** An apiserver in the lower of two rows is reached through the gap above it. */
 function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
   const top = Math.min(...inZone(layout, 'api').map(({ y }) => y));
-  const startX = leaning(member, api);
-  if (api.y === top) return fromMember(member, { x: leaning(api, member), y: top }, layout, startX);
+  const startX = anchorX(member, api);
+  if (api.y === top) return fromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
   return [...fromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
 }
 
@@ -168,8 +168,8 @@ function fromMember(member: Placed, end: Point, layout: Layout, startX: number):
   const lowest = Math.max(...inZone(layout, 'store').map(({ y, height }) => y + height));
   const start = { x: bottom === lowest ? startX : member.railX, y: lowest };
   const middle = (start.y + end.y) / 2;
-  const fall = curve(start, { x: start.x, y: middle }, { x: end.x, y: middle }, end);
-  return bottom === lowest ? fall : [{ x: start.x, y: bottom }, ...fall];
+  const descent = curve(start, { x: start.x, y: middle }, { x: end.x, y: middle }, end);
+  return bottom === lowest ? descent : [{ x: start.x, y: bottom }, ...descent];
 }
 
 function betweenMembers(a: Placed, b: Placed, layout: Layout): Route {
@@ -190,7 +190,7 @@ function betweenMembers(a: Placed, b: Placed, layout: Layout): Route {
     ];
   }
   const y = a.y - 8 * distance;
-  const [from, to] = [leaning(a, b), leaning(b, a)];
+  const [from, to] = [anchorX(a, b), anchorX(b, a)];
   return rounded([
     { x: from, y: a.y },
     { x: from, y },

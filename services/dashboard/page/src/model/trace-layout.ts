@@ -26,10 +26,10 @@ export interface TimelineNode extends TraceNode {
  * Keeps the spans that lead from cause to effect. Leaves out the steps that every write
  * has, and those without any result.
  */
-export function essential(nodes: readonly TraceNode[]): TimelineNode[] {
+export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
   return nodes.flatMap(({ span, children }) => {
     if (span.name.startsWith('raft ') || span.name.startsWith('admission ')) return [];
-    const rest = essential(children);
+    const rest = essentialSpans(children);
     const isEvent = /^(POST|PATCH) events$/.test(span.name);
     const isStep = span.name.startsWith('watch ') || span.name.startsWith('reconcile ');
     if (isEvent || (isStep && rest.length === 0)) return [];
@@ -132,7 +132,7 @@ export function objectOfPath(path: string): string {
 }
 
 /** Returns a short name of the object of a span. */
-export function aboutOf({ attributes }: SpanRecord): string {
+export function spanSubject({ attributes }: SpanRecord): string {
   const names = [
     'k8s.object',
     'k8s.pod.name',

@@ -19,13 +19,13 @@ export function trackOf(route: Route): Track {
   let untilNextPoint = spacing;
   route.slice(1).forEach((to, at) => {
     const from = route[at] ?? to;
-    const part = Math.hypot(to.x - from.x, to.y - from.y);
-    for (; untilNextPoint <= part; untilNextPoint += spacing) {
-      const done = untilNextPoint / part;
+    const segmentLength = Math.hypot(to.x - from.x, to.y - from.y);
+    for (; untilNextPoint <= segmentLength; untilNextPoint += spacing) {
+      const done = untilNextPoint / segmentLength;
       points.push({ x: from.x + (to.x - from.x) * done, y: from.y + (to.y - from.y) * done });
     }
-    untilNextPoint -= part;
-    length += part;
+    untilNextPoint -= segmentLength;
+    length += segmentLength;
   });
   return { length, points: [...points, route.at(-1) ?? first] };
 }
@@ -36,17 +36,20 @@ export function trackOf(route: Route): Track {
  */
 export function moveAlong(
   { points, length }: Track,
-  way: { readonly distance: number; readonly back: boolean; readonly aside: number },
+  position: { readonly distance: number; readonly back: boolean; readonly aside: number },
   out: { x: number; y: number },
 ): void {
-  const distance = Math.max(0, Math.min(length, way.back ? length - way.distance : way.distance));
+  const distance = Math.max(
+    0,
+    Math.min(length, position.back ? length - position.distance : position.distance),
+  );
   const at = Math.min(points.length - 2, Math.floor(distance / spacing));
   const [from, to] = [points[at], points[at + 1]];
   if (from === undefined || to === undefined) return;
   const [dx, dy] = [to.x - from.x, to.y - from.y];
-  const part = Math.hypot(dx, dy) || 1;
-  const rest = Math.min(part, distance - at * spacing);
-  const aside = way.back ? -way.aside : way.aside;
-  out.x = from.x + (dx * rest - dy * aside) / part;
-  out.y = from.y + (dy * rest + dx * aside) / part;
+  const segmentLength = Math.hypot(dx, dy) || 1;
+  const rest = Math.min(segmentLength, distance - at * spacing);
+  const aside = position.back ? -position.aside : position.aside;
+  out.x = from.x + (dx * rest - dy * aside) / segmentLength;
+  out.y = from.y + (dy * rest + dx * aside) / segmentLength;
 }

@@ -20,12 +20,12 @@ import { type NodeCard, nodeCard } from './model/nodes.js';
 import { type Amounts, type PodCell, podCell } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
-  ofDaemonSet,
-  ofDeployment,
-  ofJob,
-  ofStatefulSet,
+  daemonSetWorkload,
+  deploymentWorkload,
+  jobWorkload,
   type ReplicaSetCard,
   replicaSetCard,
+  statefulSetWorkload,
   type Workload,
 } from './model/workloads.js';
 import { useFeed } from './use-feed.js';
@@ -89,10 +89,10 @@ export function useSlices(): Feed<SliceState> | undefined {
 }
 
 const projections = {
-  deployments: (row: RawRow) => ofDeployment(objectOf<Deployment>(row)),
-  statefulsets: (row: RawRow) => ofStatefulSet(objectOf<StatefulSet>(row)),
-  daemonsets: (row: RawRow) => ofDaemonSet(objectOf<DaemonSet>(row)),
-  jobs: (row: RawRow) => ofJob(objectOf<Job>(row)),
+  deployments: (row: RawRow) => deploymentWorkload(objectOf<Deployment>(row)),
+  statefulsets: (row: RawRow) => statefulSetWorkload(objectOf<StatefulSet>(row)),
+  daemonsets: (row: RawRow) => daemonSetWorkload(objectOf<DaemonSet>(row)),
+  jobs: (row: RawRow) => jobWorkload(objectOf<Job>(row)),
 } as const;
 
 export function useWorkloads(
@@ -115,24 +115,24 @@ export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefi
   }));
 }
 
-export interface NodeUse {
+export interface NodeUsage {
   readonly byNode: ReadonlyMap<string, Amounts>;
   /** Why there are no metrics, or ''. */
   readonly missing: string;
 }
 
 /** Returns the current resource use of nodes, from metrics.k8s.io. */
-export function useNodeMetrics(): NodeUse {
-  const [use, setUse] = useState<NodeUse>({ byNode: new Map(), missing: '' });
+export function useNodeMetrics(): NodeUsage {
+  const [use, setUse] = useState<NodeUsage>({ byNode: new Map(), missing: '' });
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, gone.signal);
+        const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, unmounted.signal);
         const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, amountsOf(usage)]));
         setUse({ byNode, missing: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
       } catch (error) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         if (!(error instanceof Error)) throw error;
         const isAbsent = error instanceof ApiError && error.code === 404;
         setUse((before) => ({
@@ -143,7 +143,7 @@ export function useNodeMetrics(): NodeUse {
     };
     const stop = poll(refresh, metricsMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, []);

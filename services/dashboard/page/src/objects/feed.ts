@@ -75,7 +75,7 @@ export class Feed<Item extends { readonly key: string }> {
       this.#attempt = new AbortController();
       this.#retryMs = retryMinMs;
       if (options.watchable === false) this.#cancel = poll(() => this.#readOnce(), pollMs);
-      else void this.#begin();
+      else void this.#listAndWatch();
     });
   }
 
@@ -104,12 +104,12 @@ export class Feed<Item extends { readonly key: string }> {
     this.#socket?.close();
   }
 
-  async #begin(): Promise<void> {
+  async #listAndWatch(): Promise<void> {
     const { signal } = this.#attempt;
     const isRead = await this.#read(signal);
     if (signal.aborted) return;
     if (isRead) this.#watch();
-    else this.#retryLater(() => void this.#begin());
+    else this.#retryLater(() => void this.#listAndWatch());
   }
 
   async #readOnce(): Promise<void> {
@@ -167,7 +167,7 @@ export class Feed<Item extends { readonly key: string }> {
     do {
       const query = { ...this.#query(), resourceVersion, limit: pageObjects, continue: next };
       const table = this.#collect(
-        await listSlots.run(() => json(this.#options.path, { query, accept: tableForm, signal })),
+        await listSlots.run(() => json(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
       );
       if (this.items.size === 0 && table.continueToken !== '') this.#show(items, undefined);
@@ -197,7 +197,7 @@ export class Feed<Item extends { readonly key: string }> {
   #collect(value: unknown, items: Item[]): Table {
     const table = parseTable(value);
     if (table === undefined) throw new Error('the apiserver sent no table');
-    const columns = this.#takeColumns(table);
+    const columns = this.#updateColumns(table);
     for (const row of table.rows) items.push(this.#options.project(row, columns));
     return table;
   }
@@ -218,7 +218,7 @@ export class Feed<Item extends { readonly key: string }> {
       resourceVersion: this.#revision,
     };
     const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
-    const text = new URLSearchParams([...given, ['kubelab.accept', tableForm]]);
+    const text = new URLSearchParams([...given, ['kubelab.accept', tableMediaType]]);
     const socket = transport.openSocket(`${this.#options.path}?${text}`);
     let opened = false;
     let expired = false;
@@ -229,18 +229,18 @@ export class Feed<Item extends { readonly key: string }> {
     });
     socket.addEventListener('message', ({ data }: MessageEvent<string>) => {
       for (const line of data.split('\n'))
-        if (line !== '') expired = !this.#take(JSON.parse(line)) || expired;
+        if (line !== '') expired = !this.#applyEvent(JSON.parse(line)) || expired;
       if (expired) socket.close();
     });
     socket.addEventListener('close', () => {
       if (signal.aborted) return;
       if (opened && !expired && apiState.peek() !== 'unreachable') this.#retryLater(() => this.#watch());
-      else this.#retryLater(() => void this.#begin());
+      else this.#retryLater(() => void this.#listAndWatch());
     });
   }
 
   /** Returns false if the watch must be restarted. */
-  #take(event: unknown): boolean {
+  #applyEvent(event: unknown): boolean {
     if (!isObject(event)) return true;
     if (event.type === 'ERROR') {
       const status: JsonObject = isObject(event.object) ? event.object : {};
@@ -256,7 +256,7 @@ export class Feed<Item extends { readonly key: string }> {
     const metadata = isObject(row.object.metadata) ? row.object.metadata : {};
     if (typeof metadata.resourceVersion === 'string') this.#revision = metadata.resourceVersion;
     if (event.type === 'BOOKMARK') return true;
-    const item = this.#options.project(row, this.#takeColumns(table));
+    const item = this.#options.project(row, this.#updateColumns(table));
     if (event.type === 'DELETED') this.items.delete(item.key);
     else this.items.set(item);
     this.#scheduleDraw();
@@ -264,7 +264,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   /** Only the first table of a watch contains the columns. */
-  #takeColumns({ columns }: Table): readonly Column[] {
+  #updateColumns({ columns }: Table): readonly Column[] {
     if (columns.length > 0 && !sameColumns(columns, this.#columns.value)) this.#columns.value = columns;
     return this.#columns.value;
   }
@@ -293,7 +293,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 }
 
-const tableForm = 'application/json;as=Table;v=v1;g=meta.k8s.io';
+const tableMediaType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 function sameColumns(a: readonly Column[], b: readonly Column[]): boolean {
   return a.length === b.length && a.every(({ name }, at) => name === b[at]?.name);

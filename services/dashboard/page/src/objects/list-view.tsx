@@ -18,7 +18,7 @@ import {
   shownColumns,
   wordsOf,
 } from './model/table.js';
-import { FeedBanner, NamespaceField, Spinner, Trouble } from './parts.js';
+import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from './parts.js';
 import { listLink, objectLink } from './places.js';
 import { useFeed } from './use-feed.js';
 import { VirtualTable } from './virtual-table.js';
@@ -144,16 +144,16 @@ function Rows(props: {
   const columns = useMemo(() => shown.map(({ column }) => column), [shown]);
   const rows = useMemo(() => {
     const words = wordsOf(props.words);
-    const cut = feed.items.items().map((row) => {
+    const projected = feed.items.items().map((row) => {
       return { ...row, cells: shown.map(({ cellOf }) => cellOf(row)) };
     });
-    const found = words.length === 0 ? cut : cut.filter((row) => matchesWords(row, words));
+    const found = words.length === 0 ? projected : projected.filter((row) => matchesWords(row, words));
     return order.column === -1 ? found : found.sort(compareRows(columns, order));
   }, [version, columns, props.words, order]);
   const state = feed.state.value;
   const total = feed.items.size;
   if (state.kind === 'loading') return <Spinner what={kind.resource} />;
-  if (state.kind === 'broken' && total === 0) return <Trouble error={state.error} what={kind.resource} />;
+  if (state.kind === 'broken' && total === 0) return <ErrorNotice error={state.error} what={kind.resource} />;
   return (
     <>
       <FeedBanner state={state} />
@@ -201,7 +201,7 @@ function Empty({ kind, filtered }: { readonly kind: Kind; readonly filtered: boo
 
 /** Shown while discovery has not responded, or if there is no such kind. */
 export function NoKind({ word }: { readonly word: string }) {
-  if (kindsError.value !== '') return <Trouble error={new Error(kindsError.value)} what="The kinds" />;
+  if (kindsError.value !== '') return <ErrorNotice error={new Error(kindsError.value)} what="The kinds" />;
   if (kinds.value === undefined) return <Spinner what="kinds" />;
   return (
     <>

@@ -18,7 +18,7 @@ import {
 } from './model/nodes.js';
 import { bytesText, cpuText, type PodCell } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
-import { Age, FeedBanner, PodCells, Spinner, ToneLegend, Trouble } from './parts.js';
+import { Age, ErrorNotice, FeedBanner, PodCells, Spinner, ToneLegend } from './parts.js';
 import { objectLink } from './places.js';
 
 /** Sorts `node-2` before `node-10`. */
@@ -51,13 +51,13 @@ export default function NodesView() {
       {nodes === undefined || pods === undefined ? (
         <Spinner what="nodes" />
       ) : (
-        <All nodes={nodes} pods={pods} words={words.toLowerCase()} />
+        <NodeGrid nodes={nodes} pods={pods} words={words.toLowerCase()} />
       )}
     </div>
   );
 }
 
-function All(props: {
+function NodeGrid(props: {
   readonly nodes: Feed<NodeCard>;
   readonly pods: Feed<PodCell>;
   readonly words: string;
@@ -74,7 +74,8 @@ function All(props: {
   );
   const state = nodes.state.value;
   if (state.kind === 'loading' || pods.state.value.kind === 'loading') return <Spinner what="nodes" />;
-  if (state.kind === 'broken' && nodes.items.size === 0) return <Trouble error={state.error} what="Nodes" />;
+  if (state.kind === 'broken' && nodes.items.size === 0)
+    return <ErrorNotice error={state.error} what="Nodes" />;
   if (loads.length === 0)
     return (
       <Notice title={words === '' ? 'The cluster has no nodes' : 'No node matches'}>
@@ -168,13 +169,13 @@ function Card({ load }: { readonly load: NodeLoad }) {
         </h3>
         {pods.length === 0 ? <p class="o-faint">None</p> : <PodCells pods={pods} max={120} />}
       </div>
-      <Signs node={node} />
+      <NodeBadges node={node} />
     </li>
   );
 }
 
 /** Shows taints and problematic conditions. */
-function Signs({ node }: { readonly node: NodeCard }) {
+function NodeBadges({ node }: { readonly node: NodeCard }) {
   const bad = node.conditions.filter(isBad);
   const notes = node.conditions.filter(
     ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
@@ -260,8 +261,8 @@ function Meter(props: {
 
 function CordonButton({ node }: { readonly node: NodeCard }) {
   const [error, setError] = useState('');
-  const word = node.unschedulable ? 'Uncordon' : 'Cordon';
-  const act = () => {
+  const label = node.unschedulable ? 'Uncordon' : 'Cordon';
+  const toggleCordon = () => {
     const patch = cordonPatch(!node.unschedulable);
     json(`/api/v1/nodes/${encodeURIComponent(node.name)}`, {
       method: 'PATCH',
@@ -283,15 +284,15 @@ function CordonButton({ node }: { readonly node: NodeCard }) {
       <button
         type="button"
         class="button button-small"
-        aria-label={`${word} ${node.name}`}
+        aria-label={`${label} ${node.name}`}
         title={
           node.unschedulable
             ? 'Allow new pods on this node'
             : 'Stop scheduling new pods on this node. Existing pods keep running'
         }
-        onClick={act}
+        onClick={toggleCordon}
       >
-        {word}
+        {label}
       </button>
     </>
   );

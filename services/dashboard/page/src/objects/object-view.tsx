@@ -5,8 +5,8 @@ import { ObjectFaults } from '../live/chaos/fault-buttons.js';
 import { go, link, route, setQuery } from '../router.js';
 import { ConditionList } from './conditions.js';
 import { apiVersionOf, kindKey, pathOf } from './model/kinds.js';
-import type { Place } from './model/place.js';
-import { Age, Dialog, Spinner, Tabs, Trouble } from './parts.js';
+import type { ObjectRef } from './model/place.js';
+import { Age, Dialog, ErrorNotice, Spinner, Tabs } from './parts.js';
 import { listLink } from './places.js';
 import { EndpointsTab } from './tabs/endpoints-tab.js';
 import { EventsTab } from './tabs/events-tab.js';
@@ -18,7 +18,7 @@ import { YamlTab } from './tabs/yaml-tab.js';
 import { useObject } from './use-object.js';
 
 /** Shows one object live: its content, its Events, and its owners and dependents. */
-export function ObjectView(place: Place) {
+export function ObjectView(place: ObjectRef) {
   const { kind, namespace, name } = place;
   const { object, error, deleted } = useObject(pathOf(kind, { namespace, name }), kind, place);
   const isPod = kind.group === '' && kind.resource === 'pods';
@@ -45,7 +45,7 @@ export function ObjectView(place: Place) {
     return (
       <>
         <Head place={place} object={undefined} deleted={false} />
-        <Trouble error={error} what={`${kind.kind} ${name}`} />
+        <ErrorNotice error={error} what={`${kind.kind} ${name}`} />
       </>
     );
   if (object === undefined) return <Spinner what={name} />;
@@ -69,7 +69,7 @@ export function ObjectView(place: Place) {
 }
 
 function Head(props: {
-  readonly place: Place;
+  readonly place: ObjectRef;
   readonly object: JsonObject | undefined;
   readonly deleted: boolean;
 }) {
@@ -80,7 +80,7 @@ function Head(props: {
   const created = Date.parse(String(metadata.creationTimestamp));
   const isPod = kind.group === '' && kind.resource === 'pods';
   const query = { ns: kind.namespaced ? namespace : '' };
-  const historyOf = `${kindKey(kind)}/${namespace === '' ? '-' : namespace}/${name}`;
+  const historyKey = `${kindKey(kind)}/${namespace === '' ? '-' : namespace}/${name}`;
   return (
     <header class="o-head">
       <nav aria-label="Breadcrumb">
@@ -103,7 +103,7 @@ function Head(props: {
           )}
         </span>
         <span class="spacer" />
-        <a class="button" href={`#/history?object=${encodeURIComponent(historyOf)}`}>
+        <a class="button" href={`#/history?object=${encodeURIComponent(historyKey)}`}>
           History
         </a>
         {isPod ? (
@@ -125,11 +125,15 @@ function Head(props: {
 }
 
 /** Sends the uid, so that a new object with the same name is not deleted. */
-function DeleteDialog(props: { readonly place: Place; readonly uid: unknown; readonly onClose: () => void }) {
+function DeleteDialog(props: {
+  readonly place: ObjectRef;
+  readonly uid: unknown;
+  readonly onClose: () => void;
+}) {
   const { kind, namespace, name } = props.place;
   const [cascade, setCascade] = useState('Background');
   const [error, setError] = useState<Error | undefined>(undefined);
-  const act = async () => {
+  const deleteObject = async () => {
     const preconditions = typeof props.uid === 'string' ? { uid: props.uid } : {};
     const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: cascade, preconditions };
     await json(pathOf(kind, { namespace, name }), { method: 'DELETE', body }).catch((failure: unknown) => {
@@ -144,7 +148,7 @@ function DeleteDialog(props: { readonly place: Place; readonly uid: unknown; rea
       title={`Delete ${kind.kind} ${name}?`}
       action="Delete"
       danger
-      onAction={act}
+      onAction={deleteObject}
       onClose={props.onClose}
     >
       <p>

@@ -9,11 +9,11 @@ import { Notice } from '../ui/notice.js';
 import { apiState } from './api-health.js';
 import { nowMs } from './clock.js';
 import type { FeedState } from './feed.js';
-import { type PodCell, type PodTone, tones, toneWords } from './model/pods.js';
+import { type PodCell, type PodTone, toneLabels, tones } from './model/pods.js';
 import { podLink } from './places.js';
 
 /** Shows an error and advice about it. */
-export function Trouble({ error, what }: { readonly error: Error; readonly what: string }) {
+export function ErrorNotice({ error, what }: { readonly error: Error; readonly what: string }) {
   return (
     <Notice tone="bad" title={`${what} could not be read`}>
       {error.message}
@@ -56,12 +56,16 @@ function useNamespaces(): readonly string[] | undefined {
   const [names, setNames] = useState<readonly string[] | undefined>([]);
   useEffect(() => {
     if (apiState.value === 'unreachable') return setNames(undefined);
-    const gone = new AbortController();
-    list('/api/v1/namespaces', apiState.value === 'cached' ? { resourceVersion: 0 } : {}, gone.signal).then(
+    const unmounted = new AbortController();
+    list(
+      '/api/v1/namespaces',
+      apiState.value === 'cached' ? { resourceVersion: 0 } : {},
+      unmounted.signal,
+    ).then(
       ({ items }) => setNames(items.map(({ metadata }) => metadata.name)),
-      () => gone.signal.aborted || setNames(undefined),
+      () => unmounted.signal.aborted || setNames(undefined),
     );
-    return () => gone.abort();
+    return () => unmounted.abort();
   }, [apiState.value]);
   return names;
 }
@@ -202,7 +206,7 @@ export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
         .map((tone) => (
           <li key={tone}>
             <span class={`o-cell o-tone-${tone}`} aria-hidden="true" />
-            {toneWords[tone]} <span class="number">{counts.get(tone)}</span>
+            {toneLabels[tone]} <span class="number">{counts.get(tone)}</span>
           </li>
         ))}
     </ul>

@@ -5,14 +5,14 @@ import { type Kind, pathOf } from './model/kinds.js';
 import { type RawRow, rowOf } from './model/table.js';
 import { useFeed } from './use-feed.js';
 
-export interface Shown {
+export interface ObjectState {
   readonly object: JsonObject | undefined;
   readonly error: Error | undefined;
   /** The object was deleted. `object` contains its last state. */
   readonly deleted: boolean;
 }
 
-interface Whole {
+interface KeyedObject {
   readonly key: string;
   readonly object: JsonObject;
 }
@@ -22,15 +22,15 @@ export function useObject(
   path: string,
   kind: Kind,
   { namespace, name }: { readonly namespace: string; readonly name: string },
-): Shown {
-  const feed = useFeed<Whole>(
+): ObjectState {
+  const feed = useFeed<KeyedObject>(
     path,
-    (): FeedOptions<Whole> => ({
+    (): FeedOptions<KeyedObject> => ({
       path: pathOf(kind, { namespace }),
       include: 'Object',
       fieldSelector: `metadata.name=${name}`,
       watchable: kind.verbs.includes('watch'),
-      project: wholeOf,
+      project: keyedObjectOf,
     }),
   );
   const [last, setLast] = useState<JsonObject | undefined>(undefined);
@@ -50,6 +50,6 @@ export function useObject(
 }
 
 /** Keeps the row's whole object, which includes kind and apiVersion, under the row's key. */
-function wholeOf(row: RawRow): Whole {
+function keyedObjectOf(row: RawRow): KeyedObject {
   return { key: rowOf(row).key, object: isObject(row.object) ? row.object : {} };
 }

@@ -37,12 +37,12 @@ function PodPicker({ namespace, name }: { readonly namespace: string; readonly n
   const [ns, setNs] = useState(namespace);
   const [names, setNames] = useState<readonly string[]>([]);
   useEffect(() => {
-    const gone = new AbortController();
-    list(`/api/v1/namespaces/${encodeURIComponent(ns)}/pods`, { limit: 2_000 }, gone.signal).then(
+    const unmounted = new AbortController();
+    list(`/api/v1/namespaces/${encodeURIComponent(ns)}/pods`, { limit: 2_000 }, unmounted.signal).then(
       ({ items }) => setNames(items.map(({ metadata }) => metadata.name)),
       () => setNames([]),
     );
-    return () => gone.abort();
+    return () => unmounted.abort();
   }, [ns]);
   return (
     <>

@@ -10,7 +10,7 @@ import { Dialog } from './parts.js';
 
 const replicasMax = 10_000;
 
-type Open = 'none' | 'scale' | 'restart' | 'undo';
+type OpenDialog = 'none' | 'scale' | 'restart' | 'undo';
 
 /**
  * Offers the actions of kubectl rollout and kubectl scale, with the same patches.
@@ -22,7 +22,7 @@ export function WorkloadActions(props: {
 }) {
   const { workload } = props;
   const { kind, paused } = workload;
-  const [open, setOpen] = useState<Open>('none');
+  const [open, setOpen] = useState<OpenDialog>('none');
   const [error, setError] = useState('');
   const [traceId, setTraceId] = useState('');
   const send = async (patch: Patch, subresource = '') => {
@@ -62,7 +62,7 @@ export function WorkloadActions(props: {
       {kind === 'Job' ? null : <Action text="Undo" workload={workload} onClick={() => setOpen('undo')} />}
       {(kind === 'Deployment' || kind === 'Job') && canPause(workload) ? (
         <Action
-          text={pauseWord(kind, paused)}
+          text={pauseLabel(kind, paused)}
           workload={workload}
           onClick={() => sendNow(pausePatch(kind, !paused))}
         />
@@ -89,7 +89,7 @@ export function WorkloadActions(props: {
   );
 }
 
-function pauseWord(kind: 'Deployment' | 'Job', paused: boolean): string {
+function pauseLabel(kind: 'Deployment' | 'Job', paused: boolean): string {
   if (kind === 'Job') return paused ? 'Resume' : 'Suspend';
   return paused ? 'Resume' : 'Pause';
 }

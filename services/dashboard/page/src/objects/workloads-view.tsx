@@ -14,7 +14,7 @@ import {
   revisionGroups,
   type Workload,
 } from './model/workloads.js';
-import { Age, FeedBanner, NamespaceField, PodCells, Spinner, ToneLegend, Trouble } from './parts.js';
+import { Age, ErrorNotice, FeedBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
 import { objectLink } from './places.js';
 import { WorkloadActions } from './workload-actions.js';
 
@@ -54,7 +54,7 @@ export default function WorkloadsView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {isReady ? (
-        <All feeds={feeds} pods={pods} sets={sets} words={words} ofAll={namespace === ''} />
+        <WorkloadList feeds={feeds} pods={pods} sets={sets} words={words} ofAll={namespace === ''} />
       ) : (
         <Spinner what="workloads" />
       )}
@@ -62,7 +62,7 @@ export default function WorkloadsView() {
   );
 }
 
-function All(props: {
+function WorkloadList(props: {
   readonly feeds: readonly Feed<Workload>[];
   readonly pods: Feed<PodCell>;
   readonly sets: Feed<ReplicaSetCard>;
@@ -79,14 +79,14 @@ function All(props: {
       feeds
         .flatMap(({ items }) => items.items())
         .filter(({ name }) => name.includes(words))
-        .sort(byPlace),
+        .sort(byNamespaceAndName),
     [versions, words],
   );
   const states = [...feeds, sets, pods].map(({ state }) => state.value);
   const broken = states.find((state) => state.kind === 'broken');
   if (states.some(({ kind }) => kind === 'loading')) return <Spinner what="workloads" />;
   if (broken !== undefined && workloads.length === 0)
-    return <Trouble error={broken.error} what="Workloads" />;
+    return <ErrorNotice error={broken.error} what="Workloads" />;
   if (workloads.length === 0)
     return (
       <Notice title={words === '' ? 'There are no workloads yet' : 'No workload has this name'}>
@@ -120,7 +120,7 @@ function All(props: {
 }
 
 /** Sorts the users' namespaces before those of the system. */
-function byPlace(a: Workload, b: Workload): number {
+function byNamespaceAndName(a: Workload, b: Workload): number {
   const order = ({ namespace }: Workload) => `${systemNamespaces.has(namespace) ? 1 : 0}${namespace}`;
   if (order(a) !== order(b)) return order(a) < order(b) ? -1 : 1;
   return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;

@@ -25,7 +25,7 @@ export interface PageRequest {
   readonly body?: string;
 }
 
-export type Beginning =
+export type InitialState =
   | { readonly seed: number }
   /** `moment` is the text of a link. */
   | { readonly moment: string; readonly paused: boolean; readonly speed: number };
@@ -43,7 +43,7 @@ export type ToWorker =
   | { readonly type: 'trail'; readonly site: Site; readonly moment: string; readonly atMs: number }
   | { readonly type: 'end' }
   /** A worker that has outlived a reload ignores `beginning`, and continues with its run. */
-  | { readonly type: 'begin'; readonly site: Site; readonly beginning: Beginning }
+  | { readonly type: 'begin'; readonly site: Site; readonly beginning: InitialState }
   | ({ readonly id: number } & (
       | { readonly type: 'call'; readonly name: keyof WorkerCalls; readonly args: readonly unknown[] }
       | { readonly type: 'request'; readonly request: PageRequest }

@@ -1,5 +1,5 @@
 import { route } from '../router.js';
-import type { Beginning } from './protocol.js';
+import type { InitialState } from './protocol.js';
 import type { Handover } from './workers.js';
 
 /**
@@ -11,27 +11,27 @@ const handoverKey = `kubelab-workers:${location.pathname}`;
 let isLeaving = false;
 
 /** Chooses the initial state: that of a link, else the one saved before a reload, else a new cluster. */
-export function chooseBeginning(): {
-  readonly beginning: Beginning;
+export function chooseInitialState(): {
+  readonly beginning: InitialState;
   readonly handover?: Handover | undefined;
 } {
   const handover = stored<Handover>(handoverKey);
   // A duplicate of this tab gets a copy of the storage, and must not take the workers.
-  unlessRefused(() => sessionStorage.removeItem(handoverKey));
+  ignoreStorageErrors(() => sessionStorage.removeItem(handoverKey));
   const { query } = route.peek();
   const moment = query.get('moment');
   if (moment !== null) return { beginning: { moment, paused: true, speed: 1 } };
   const seed = query.get('seed') ?? '';
   if (/^\d{1,9}$/.test(seed)) return { beginning: { seed: Number(seed) } };
-  return { beginning: stored<Beginning>(storageKey) ?? newCluster(), handover };
+  return { beginning: stored<InitialState>(storageKey) ?? newCluster(), handover };
 }
 
-function newCluster(): Beginning {
+function newCluster(): InitialState {
   return { seed: Math.floor(Math.random() * 1e6) };
 }
 
 /** Saves the state for a reload. */
-export function save(beginning: Beginning): void {
+export function save(beginning: InitialState): void {
   store(storageKey, beginning);
 }
 
@@ -48,11 +48,11 @@ export function startOver(): void {
 }
 
 function store(key: string, value: object): void {
-  if (!isLeaving) unlessRefused(() => sessionStorage.setItem(key, JSON.stringify(value)));
+  if (!isLeaving) ignoreStorageErrors(() => sessionStorage.setItem(key, JSON.stringify(value)));
 }
 
 function stored<Value>(key: string): Value | undefined {
-  const text = unlessRefused(() => sessionStorage.getItem(key));
+  const text = ignoreStorageErrors(() => sessionStorage.getItem(key));
   return typeof text === 'string' ? JSON.parse(text) : undefined;
 }
 
@@ -64,7 +64,7 @@ export function urlOf(moment: string): string {
   return new URL(`#${path}?${text}`, location.href).href;
 }
 
-function unlessRefused<T>(work: () => T): T | undefined {
+function ignoreStorageErrors<T>(work: () => T): T | undefined {
   try {
     return work();
   } catch (error) {

@@ -4,8 +4,8 @@ import { spareTimes } from '../model/spare-times.js';
 import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';
-import type { Beginning, FromWorker, InputMark, Phase, Site, TimeState } from './protocol.js';
-import { chooseBeginning, save, saveHandover, startOver, urlOf } from './saved-moment.js';
+import type { FromWorker, InitialState, InputMark, Phase, Site, TimeState } from './protocol.js';
+import { chooseInitialState, save, saveHandover, startOver, urlOf } from './saved-moment.js';
 import { announceRewind, type Tab, tab } from './tab.js';
 import { Transcript } from './transcript.js';
 import { WorkerTransport } from './worker-transport.js';
@@ -18,7 +18,7 @@ let transcript = new Transcript();
 
 /** Starts the cluster in a worker, and resolves when it is ready. `build` names the files of the site. */
 export function startTab(build: string): Promise<void> {
-  const { beginning, handover } = chooseBeginning();
+  const { beginning, handover } = chooseInitialState();
   const site = loadSite(build).catch((error: unknown) =>
     fail(`The labs could not be loaded: ${String(error)}`),
   );
@@ -33,7 +33,7 @@ export function startTab(build: string): Promise<void> {
   const workers: Workers = new Workers(`assets/worker-${build}.js`, listener, handover);
   // The call fails only if the cluster has failed or is rewound, and `phase` reports both.
   const reportVisibility = () => void Promise.allSettled([transport.remote('setHidden')(document.hidden)]);
-  const begin = (from: Beginning) =>
+  const begin = (from: InitialState) =>
     withSite((loaded) => workers.active.post({ type: 'begin', site: loaded, beginning: from }));
   const rewind = async (toMs: number) => {
     const moment = await transport.remote('moment')(toMs);

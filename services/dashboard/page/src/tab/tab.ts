@@ -23,10 +23,10 @@ const rewinds = new EventTarget();
 
 /**
  * A rewind closes all views and sockets. Modules that keep other cluster state clear it in
- * `forget`.
+ * `reset`.
  */
-export function onRewind(forget: () => void): void {
-  rewinds.addEventListener('rewind', forget);
+export function onRewind(reset: () => void): void {
+  rewinds.addEventListener('rewind', reset);
 }
 
 export function announceRewind(): void {

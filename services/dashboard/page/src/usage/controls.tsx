@@ -3,10 +3,18 @@ import { clusterNowMs } from '../cluster-clock.js';
 import { go, route, setQuery } from '../router.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
-import { type Address, type Changes, lengths, linkWith, moved, periodOf, showing } from './model/address.js';
+import {
+  linkWith,
+  periodChanges,
+  periodLengths,
+  periodOf,
+  type QueryChanges,
+  shiftPeriod,
+  type UsageViewState,
+} from './model/address.js';
 
 interface Props {
-  readonly address: Address;
+  readonly address: UsageViewState;
 }
 
 const titles = { nodes: 'Nodes', pods: 'Pods', components: 'Components' } as const;
@@ -29,7 +37,7 @@ const fields = {
 const rankings = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
 
 /** Makes an entry in the browser's history, so that Back undoes a zoom. */
-export function visit(changes: Changes): void {
+export function visit(changes: QueryChanges): void {
   go(linkWith(route.peek().query, changes));
 }
 
@@ -56,7 +64,7 @@ export function Periods({ address }: Props) {
   return (
     <>
       <fieldset class="segments" aria-label="Show the last">
-        {Object.keys(lengths).map((last) => (
+        {Object.keys(periodLengths).map((last) => (
           <button
             type="button"
             key={last}
@@ -74,7 +82,9 @@ export function Periods({ address }: Props) {
             key={label}
             aria-label={label}
             title={label}
-            onClick={() => visit(showing(moved(periodOf(address, clusterNowMs()), parts), clusterNowMs()))}
+            onClick={() =>
+              visit(periodChanges(shiftPeriod(periodOf(address, clusterNowMs()), parts), clusterNowMs()))
+            }
           >
             {sign}
           </button>

@@ -7,13 +7,13 @@ import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
 import { Filters, Periods, Scopes, visit } from './controls.js';
-import { addressOf, inside, linkWith, showing } from './model/address.js';
+import { drillDown, linkWith, parseUsageViewState, periodChanges } from './model/address.js';
 import { chartsOf, labelsOf } from './model/charts.js';
 import { axisOf, swatchOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';
 
 export default function UsageView() {
-  const address = addressOf(route.value.query);
+  const address = parseUsageViewState(route.value.query);
   const { usage, error } = useUsage(address);
   const isRefused = error instanceof ApiError && error.code < 500;
   return (
@@ -62,7 +62,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
             marks={marks}
             cursor={cursor}
             highlighted={highlighted}
-            onSelect={(selected) => visit(showing(selected, clusterNowMs()))}
+            onSelect={(selected) => visit(periodChanges(selected, clusterNowMs()))}
           />
         ))}
       </div>
@@ -85,7 +85,7 @@ function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<num
       {answer.series.map((series, at) => (
         <li key={labels[at]}>
           <a
-            href={linkWith(route.value.query, inside(address, series))}
+            href={linkWith(route.value.query, drillDown(address, series))}
             onMouseEnter={highlight(at)}
             onFocus={highlight(at)}
             onMouseLeave={highlight(undefined)}

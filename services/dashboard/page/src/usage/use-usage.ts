@@ -8,14 +8,14 @@ import { clusterNowMs } from '../cluster-clock.js';
 import { poll } from '../objects/clock.js';
 import { queryHistory } from '../past.js';
 import { session } from '../session.js';
-import { type Address, lengths, periodOf, queryOf } from './model/address.js';
+import { periodLengths, periodOf, queryOf, type UsageViewState } from './model/address.js';
 import { type Mark, marksOf } from './model/charts.js';
 
 const slowRefreshMs = 60_000;
 
 export interface Usage {
   /** The view state that the response belongs to. The URL may have changed since. */
-  readonly address: Address;
+  readonly address: UsageViewState;
   readonly answer: UsageResponse;
   readonly marks: readonly Mark[];
   /** Why some marks are missing, or ''. */
@@ -27,7 +27,7 @@ function asRequestError(error: unknown): ApiError | TypeError {
   throw error;
 }
 
-async function load(address: Address, signal: AbortSignal): Promise<Usage> {
+async function load(address: UsageViewState, signal: AbortSignal): Promise<Usage> {
   const period = periodOf(address, clusterNowMs());
   const namespace = (address.scope === 'pods' && address.namespace) || undefined;
   let marksProblem = '';
@@ -46,29 +46,32 @@ async function load(address: Address, signal: AbortSignal): Promise<Usage> {
 }
 
 /** Keeps the curves of a view state up to date. The last curves remain visible while history-0 is down. */
-export function useUsage(address: Address): {
+export function useUsage(address: UsageViewState): {
   usage: Usage | undefined;
   error: ApiError | TypeError | undefined;
 } {
   const usage = useSignal<Usage | undefined>(undefined);
   const error = useSignal<ApiError | TypeError | undefined>(undefined);
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        usage.value = await load(address, gone.signal);
+        usage.value = await load(address, unmounted.signal);
         error.value = undefined;
       } catch (failure) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         error.value = asRequestError(failure);
         if (JSON.stringify(usage.peek()?.address) !== JSON.stringify(address)) usage.value = undefined;
       }
     };
     // Polls even if the period has ended, because samples may reach history-0 late.
     const { sinceMs } = periodOf(address, clusterNowMs());
-    const stop = poll(refresh, clusterNowMs() - sinceMs < 2 * lengths['1h'] ? sampleStepMs : slowRefreshMs);
+    const stop = poll(
+      refresh,
+      clusterNowMs() - sinceMs < 2 * periodLengths['1h'] ? sampleStepMs : slowRefreshMs,
+    );
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, [JSON.stringify(address)]);

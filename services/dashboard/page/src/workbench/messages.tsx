@@ -1,11 +1,11 @@
 import { useSignal } from '@preact/signals';
 import { components } from '../live/live.js';
 import { useCapture } from '../live/messages/capture.js';
-import { MessageDialog, type WantedMessage } from '../live/messages/message-dialog.js';
+import { MessageDialog, type MessageRef } from '../live/messages/message-dialog.js';
 import { nextMessage } from '../live/next-message.js';
 import { raftChanges, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
-import { messageWords } from './model/message-words.js';
+import { describeMessage } from './model/message-words.js';
 import { attempt, cluster, isPaused } from './state.js';
 import { dropNext, filter, isStepping, passed, step, stepIntoElection } from './stepping.js';
 
@@ -45,7 +45,7 @@ export function Messages() {
         {passed.value.map(({ message: earlier, isDropped }) => (
           <li key={earlier.id}>
             <span class={`badge ${isDropped ? 'badge-bad' : ''}`}>{isDropped ? 'dropped' : 'delivered'}</span>{' '}
-            <OpenButton message={earlier} /> {messageWords(earlier)[0]}
+            <OpenButton message={earlier} /> {describeMessage(earlier)[0]}
           </li>
         ))}
       </ol>
@@ -54,8 +54,8 @@ export function Messages() {
 }
 
 function Next({ message }: { readonly message: PendingMessage }) {
-  const [sentence, rule] = messageWords(message);
-  const isForNobody = components.value.some(({ name, state }) => name === message.to && state === 'down');
+  const [sentence, rule] = describeMessage(message);
+  const isReceiverDown = components.value.some(({ name, state }) => name === message.to && state === 'down');
   const loss = message.isDatagram
     ? 'The network loses this message'
     : 'TCP does not lose single messages, so this breaks the connection';
@@ -63,7 +63,7 @@ function Next({ message }: { readonly message: PendingMessage }) {
     <>
       <div class="stepper-words">
         <strong>{sentence}</strong>
-        <p>{isForNobody ? `${message.to} is down, so it will not respond.` : rule}</p>
+        <p>{isReceiverDown ? `${message.to} is down, so it will not respond.` : rule}</p>
         <code class="muted">
           {message.kind} {message.key}
         </code>{' '}
@@ -80,7 +80,7 @@ function Next({ message }: { readonly message: PendingMessage }) {
 }
 
 function OpenButton({ message }: { readonly message: PendingMessage }) {
-  const wanted = useSignal<WantedMessage | undefined>(undefined);
+  const wanted = useSignal<MessageRef | undefined>(undefined);
   const open = () => {
     const { from, to, kind, key, sentAtMs } = message;
     // If several frames travel together, the first is opened.

@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import { completed, isUnfinished } from './model/transcript.js';
+import { applyCompletion, isUnfinished } from './model/transcript.js';
 import { clearTranscript, commandHistory, endInput, enterLine, interrupt, running } from './shell.js';
 import { attempt, cluster } from './state.js';
 
@@ -39,7 +39,7 @@ async function complete(): Promise<void> {
   const requested = line.value;
   const words = await cluster().complete(requested);
   if (line.value !== requested) return;
-  setLine(completed(requested, words));
+  setLine(applyCompletion(requested, words));
   if (words.length > 1) candidates.value = words;
 }
 
@@ -81,7 +81,7 @@ export function Prompt() {
       {candidates.value.length === 0 ? null : (
         <p class="prompt-candidates">
           {candidates.value.map((word) => (
-            <Key key={word} text={word} press={() => setLine(completed(line.value, [word]))} />
+            <Key key={word} text={word} press={() => setLine(applyCompletion(line.value, [word]))} />
           ))}
         </p>
       )}

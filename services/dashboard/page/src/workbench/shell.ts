@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
 import { type CommandRun, isAtPrompt, isEndless, withShellEvent } from './model/transcript.js';
-import { attempt, cluster, refusal, showPane } from './state.js';
+import { attempt, cluster, showPane, workbenchError } from './state.js';
 
 const historyMax = 200;
 const queuedMax = 20;
@@ -21,7 +21,7 @@ export function followShell(): () => void {
   });
 }
 
-function remember(line: string): void {
+function addToHistory(line: string): void {
   commandHistory.value = [...commandHistory.value.filter((earlier) => earlier !== line), line].slice(
     -historyMax,
   );
@@ -31,7 +31,7 @@ function remember(line: string): void {
 export function enterLine(line: string): void {
   const command = line.trim();
   if (running.value?.isReading) {
-    if (command !== '') remember(command);
+    if (command !== '') addToHistory(command);
     attempt(cluster().type(running.value.id, `${line}\n`));
   } else if (command !== '') runCommand(command);
 }
@@ -43,9 +43,10 @@ export function endInput(): void {
 /** Runs a command after the earlier ones. It ends a watch or a shell in a pod, which would never end. */
 export function runCommand(line: string): void {
   showPane('Terminal');
-  remember(line);
+  addToHistory(line);
   if (line === 'clear') clearTranscript();
-  else if (queued.value.length >= queuedMax) refusal.value = `${queuedMax} commands are already queued.`;
+  else if (queued.value.length >= queuedMax)
+    workbenchError.value = `${queuedMax} commands are already queued.`;
   else {
     queued.value = [...queued.value, line];
     attempt(startNext());

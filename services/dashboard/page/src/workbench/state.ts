@@ -24,10 +24,10 @@ export function showPane(name: Pane | undefined): void {
 }
 
 /** Why the worker has refused a call, or ''. It is shown below the time bar. */
-export const refusal = signal('');
+export const workbenchError = signal('');
 
 export function attempt(work: Promise<unknown>): void {
   work.catch((error: unknown) => {
-    refusal.value = messageOf(error);
+    workbenchError.value = messageOf(error);
   });
 }

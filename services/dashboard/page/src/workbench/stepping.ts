@@ -5,7 +5,7 @@ import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { onRewind } from '../tab/tab.js';
 import { attempt, cluster, isPaused, pane, showPane } from './state.js';
 
-const passedMax = 30;
+const steppedMessagesMax = 30;
 
 export const filter = signal<MessageFilter>('election');
 /** The messages that were stepped through since the pause began, latest first. */
@@ -32,9 +32,9 @@ async function refreshNextMessage(wanted: MessageFilter): Promise<void> {
   if (first !== undefined && pane.value === undefined) showPane('Messages');
 }
 
-function remember(messages: readonly PendingMessage[], isDropped: boolean): void {
+function recordStepped(messages: readonly PendingMessage[], isDropped: boolean): void {
   const latest = messages.map((message) => ({ message, isDropped })).reverse();
-  passed.value = [...latest, ...passed.value].slice(0, passedMax);
+  passed.value = [...latest, ...passed.value].slice(0, steppedMessagesMax);
 }
 
 /** Skips `work` while another step runs, so that a key that is held down does not pile up steps. */
@@ -47,7 +47,7 @@ function exclusively(work: () => Promise<void>): void {
 
 async function advance(): Promise<void> {
   const { delivered, pending } = await cluster().step(filter.value);
-  remember(delivered, false);
+  recordStepped(delivered, false);
   if (isPaused.value) nextMessage.value = pending[0];
 }
 
@@ -60,7 +60,7 @@ export function dropNext(): void {
   if (message === undefined) return;
   exclusively(async () => {
     await cluster().drop(message.id);
-    remember([message], true);
+    recordStepped([message], true);
     await refreshNextMessage(filter.value);
     if (nextMessage.value === undefined) await advance();
   });

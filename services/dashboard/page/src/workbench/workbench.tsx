@@ -2,12 +2,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { onRewind } from '../tab/tab.js';
 import '../ui/prose.css';
 import './workbench.css';
-import { offerTools } from '../learn/steps.js';
+import { registerTools } from '../learn/steps.js';
 import { Dialog, dialog } from './dialogs.js';
 import { Dock } from './dock.js';
 import { guideTools } from './guide-tools.js';
 import { followShell, queued, transcript } from './shell.js';
-import { attempt, cluster, refusal } from './state.js';
+import { attempt, cluster, workbenchError } from './state.js';
 import { followPauses } from './stepping.js';
 import { TimeBar } from './time-bar.js';
 
@@ -18,7 +18,7 @@ import { TimeBar } from './time-bar.js';
 export default function Workbench() {
   useEffect(followShell, []);
   useEffect(followPauses, []);
-  useEffect(() => offerTools(guideTools), []);
+  useEffect(() => registerTools(guideTools), []);
   useEffect(() => attempt(rejoin()), []);
   return (
     <>
@@ -52,7 +52,7 @@ function Banners() {
   return (
     <>
       <Banner text={notice === dismissed ? '' : notice} dismiss={() => setDismissed(notice)} />
-      <Banner text={refusal.value} dismiss={() => (refusal.value = '')} />
+      <Banner text={workbenchError.value} dismiss={() => (workbenchError.value = '')} />
     </>
   );
 }

@@ -45,14 +45,19 @@ export async function claimDataDirectory(
   const path = `${directory}/${recordName}`;
   try {
     await world.disk.makeDirectory(directory, { private: true });
-    const known = (await world.disk.exists(path)) ? parse(path, await world.disk.readFile(path)) : undefined;
-    if (known !== undefined && (known.name !== member.name || known.clusterId !== member.clusterId)) {
+    const existing = (await world.disk.exists(path))
+      ? parseMemberRecord(path, await world.disk.readFile(path))
+      : undefined;
+    if (
+      existing !== undefined &&
+      (existing.name !== member.name || existing.clusterId !== member.clusterId)
+    ) {
       throw new Error(
-        `data directory ${directory} belongs to ${known.name} of cluster ${known.clusterId}, not to ${member.name} of cluster ` +
+        `data directory ${directory} belongs to ${existing.name} of cluster ${existing.clusterId}, not to ${member.name} of cluster ` +
           `${member.clusterId}: start that member with it, or give this one another --data-dir`,
       );
     }
-    const record = known ?? member;
+    const record = existing ?? member;
     await world.disk.writeFileAtomic(path, encodeDocument(recordFormat, record));
     return record;
   } catch (error) {
@@ -65,44 +70,48 @@ export async function claimDataDirectory(
 export async function readDataDirectory(world: World, directory: string): Promise<MemberRecord | undefined> {
   const path = `${directory}/${recordName}`;
   try {
-    return (await world.disk.exists(path)) ? parse(path, await world.disk.readFile(path)) : undefined;
+    return (await world.disk.exists(path))
+      ? parseMemberRecord(path, await world.disk.readFile(path))
+      : undefined;
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw dataDirectoryError(directory, error);
   }
 }
 
-function parse(path: string, bytes: Uint8Array): MemberRecord {
-  const damaged = (why: string) =>
+function parseMemberRecord(path: string, bytes: Uint8Array): MemberRecord {
+  const damagedError = (why: string) =>
     new UnusableDataError(`${path} is damaged (${why}). ${lostDataRemedy('NAME')}`);
   try {
     const record = decodeDocument(path, bytes, recordFormat);
     if (isMemberRecord(record)) return record;
   } catch (error) {
-    throw error instanceof DamagedDocumentError ? damaged(error.message) : error;
+    throw error instanceof DamagedDocumentError ? damagedError(error.message) : error;
   }
-  throw damaged('not the record of a member');
+  throw damagedError('not the record of a member');
 }
 
 function isMemberRecord(value: unknown): value is MemberRecord {
   return (
-    hasTexts(value, 'name', 'id', 'clusterId') &&
-    has(value, 'initialMembers', isInitialMembers) &&
-    has(value, 'joined', (joined) => joined === undefined || isInitialMembers(joined))
+    hasStringFields(value, 'name', 'id', 'clusterId') &&
+    hasField(value, 'initialMembers', isInitialMembers) &&
+    hasField(value, 'joined', (joined) => joined === undefined || isInitialMembers(joined))
   );
 }
 
 function isInitialMembers(value: unknown): value is InitialMember[] {
   return (
     Array.isArray(value) &&
-    value.every((member) => hasTexts(member, 'id', 'name') && has(member, 'peerUrls', Array.isArray))
+    value.every(
+      (member) => hasStringFields(member, 'id', 'name') && hasField(member, 'peerUrls', Array.isArray),
+    )
   );
 }
 
-function hasTexts(value: unknown, ...names: string[]): boolean {
-  return names.every((name) => has(value, name, (field) => typeof field === 'string'));
+function hasStringFields(value: unknown, ...names: string[]): boolean {
+  return names.every((name) => hasField(value, name, (field) => typeof field === 'string'));
 }
 
-function has(value: unknown, name: string, check: (field: unknown) => boolean): boolean {
+function hasField(value: unknown, name: string, check: (field: unknown) => boolean): boolean {
   return typeof value === 'object' && value !== null && check(propertiesOf(value)[name]);
 }

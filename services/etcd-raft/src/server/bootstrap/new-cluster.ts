@@ -1,11 +1,11 @@
 import type { Address } from '@kubelab/world';
-import { encodeMemberFacts, initialClusterId, initialMemberId } from '../../state/members.js';
+import { encodeMemberInfo, initialClusterId, initialMemberId } from '../../state/members.js';
 import type { Bootstrap } from '../replication/recovery.js';
 import type { MemberRecord } from './data-directory.js';
 
 export const initialClusterTokenDefault = 'etcd-cluster';
 
-export interface NewCluster {
+export interface NewClusterOptions {
   /** The name of this member. */
   readonly name: string;
   /** All members, including this one. */
@@ -15,7 +15,7 @@ export interface NewCluster {
 }
 
 /** Computes the ids of the cluster and its members. Each of the first members gets the same result. */
-export function newCluster(config: NewCluster): MemberRecord {
+export function newCluster(config: NewClusterOptions): MemberRecord {
   const token = config.initialClusterToken ?? initialClusterTokenDefault;
   const initialMembers = Object.entries(config.initialCluster).map(([name, address]) => {
     const peerUrls = [urlOf(address)];
@@ -35,7 +35,7 @@ export function bootstrapOf({ initialMembers }: MemberRecord): Bootstrap | undef
   const voters = ordered.map(({ id }) => id);
   return {
     configuration: { voters, votersOutgoing: [], learners: [] },
-    context: encodeMemberFacts(ordered),
+    context: encodeMemberInfo(ordered),
   };
 }
 
@@ -48,10 +48,10 @@ export function clientAddress({
   initialCluster,
   listen,
   listenClient,
-}: NewCluster & { readonly listen: Address; readonly listenClient?: Address | undefined }): Address {
+}: NewClusterOptions & { readonly listen: Address; readonly listenClient?: Address | undefined }): Address {
   const { host, port } = listenClient ?? listen;
-  const isAll = host === '0.0.0.0' || host === '::';
-  return { host: (isAll ? initialCluster[name]?.host : undefined) ?? host, port };
+  const isWildcard = host === '0.0.0.0' || host === '::';
+  return { host: (isWildcard ? initialCluster[name]?.host : undefined) ?? host, port };
 }
 
 export function urlOf({ host, port }: Address): string {

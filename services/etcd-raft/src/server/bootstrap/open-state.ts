@@ -30,12 +30,12 @@ export function openState(world: World, record: MemberRecord, backend: Backend) 
     nowMs: () => world.clock.monotonicMs(),
   });
   const follow = (node: RaftNode) => {
-    const take = (status: RaftStatus) => {
+    const updateStatus = (status: RaftStatus) => {
       raftTerm = status.term;
       leader = status.leader;
     };
-    take(node.status());
-    node.onStatusChange(take);
+    updateStatus(node.status());
+    node.onStatusChange(updateStatus);
   };
   return { state, header, follow, leader: () => leader };
 }

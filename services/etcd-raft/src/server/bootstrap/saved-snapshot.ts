@@ -5,13 +5,13 @@ import { loadState } from '../../bolt/load-state.js';
 import type { MvccStore } from '../../mvcc/mvcc-store.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { claimDataDirectory, readDataDirectory } from './data-directory.js';
-import { bootstrapOf, type NewCluster, newCluster } from './new-cluster.js';
+import { bootstrapOf, type NewClusterOptions, newCluster } from './new-cluster.js';
 
 /** Start of a new cluster's log; see recovery.ts. */
 const firstIndex = 1;
 const firstTerm = 0;
 
-export interface RestoreOptions extends NewCluster {
+export interface RestoreOptions extends NewClusterOptions {
   /** A file from `etcdctl snapshot save`, of kubelab's store or of etcd; see src/bolt. */
   readonly snapshotPath: string;
   /** Set this for a copy of an etcd member's database, which has no hash at its end. */
@@ -58,7 +58,7 @@ export async function restoreSnapshot(
     timers: world.timers,
     nowMs: () => world.clock.monotonicMs(),
   }).finally(() => file.close());
-  if (continuesAt > 0) writeAgain(state.store);
+  if (continuesAt > 0) rewriteAllKeys(state.store);
   state.members.begin(bootstrap.configuration, bootstrap.context);
   state.finishBatch(firstIndex);
   const { revision } = state.store;
@@ -72,7 +72,7 @@ export async function restoreSnapshot(
   return { revision, foreignPasswords };
 }
 
-function writeAgain(store: MvccStore): void {
+function rewriteAllKeys(store: MvccStore): void {
   const all = store.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
   if (all instanceof StoreError) throw all;
   for (const { key, value, lease } of all.kvs) {

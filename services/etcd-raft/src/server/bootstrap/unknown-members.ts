@@ -20,13 +20,17 @@ const queryIntervalMs = 1_000;
 export class UnknownMembers {
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
-  readonly #learned: (members: readonly InitialMember[]) => void;
+  readonly #onResolved: (members: readonly InitialMember[]) => void;
   #isQuerying = false;
 
-  constructor(context: WireContext, tls: TlsMaterial, learned: (members: readonly InitialMember[]) => void) {
+  constructor(
+    context: WireContext,
+    tls: TlsMaterial,
+    onResolved: (members: readonly InitialMember[]) => void,
+  ) {
     this.#context = context;
     this.#tls = tls;
-    this.#learned = learned;
+    this.#onResolved = onResolved;
   }
 
   /** Looks up an unknown `member` by querying the known members at `addresses`, one lookup at a time. */
@@ -45,7 +49,7 @@ export class UnknownMembers {
         tls,
         deadlineMs: requestDeadlineMs,
       });
-      if (members.some(({ id }) => id === member)) this.#learned(members);
+      if (members.some(({ id }) => id === member)) this.#onResolved(members);
     } catch (error) {
       telemetry.log.debug({ error, member }, 'no peer could identify an unknown member');
     }

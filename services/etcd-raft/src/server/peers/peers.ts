@@ -78,9 +78,9 @@ export function peerService(leader: PeerCalls, cluster: () => Promise<ClusterVie
       }
     };
   return {
-    authorize: (peer, called) => {
+    authorize: (peer, methodName) => {
       if (peer.organizations.includes(membersGroup)) return;
-      const text = `${called} is for members of ${membersGroup}; this is ${peer.commonName}`;
+      const text = `${methodName} is for members of ${membersGroup}; this is ${peer.commonName}`;
       throw new WireError('permissionDenied', text);
     },
     unary: {
@@ -99,7 +99,7 @@ export function peerService(leader: PeerCalls, cluster: () => Promise<ClusterVie
   };
 }
 
-interface Dialled {
+interface PeerConnection {
   readonly address: Address;
   readonly client: WireClient;
   /** Number of requests that wait for a response. */
@@ -110,7 +110,7 @@ interface Dialled {
 export class PeerLinks {
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
-  readonly #dialled = new Map<MemberId, Dialled>();
+  readonly #connections = new Map<MemberId, PeerConnection>();
   #peers: ReadonlyMap<MemberId, Peer> = new Map();
 
   constructor(context: WireContext, tls: TlsMaterial) {
@@ -120,12 +120,12 @@ export class PeerLinks {
 
   setPeers(peers: ReadonlyMap<MemberId, Peer>): void {
     this.#peers = peers;
-    for (const [id, dialled] of this.#dialled) {
-      const { host, port } = dialled.address;
-      const now = peers.get(id)?.address;
-      if (now?.host === host && now.port === port) continue;
-      this.#dialled.delete(id);
-      this.#maybeClose(id, dialled);
+    for (const [id, connection] of this.#connections) {
+      const { host, port } = connection.address;
+      const newAddress = peers.get(id)?.address;
+      if (newAddress?.host === host && newAddress.port === port) continue;
+      this.#connections.delete(id);
+      this.#maybeClose(id, connection);
     }
   }
 
@@ -141,11 +141,14 @@ export class PeerLinks {
 
   calls(to: MemberId, deadlineMs: number): PeerCalls {
     const call = (name: string, message: Message) => this.#call(to, name, message, deadlineMs);
-    const idOf = (id: LeaseId) => ({ head: null, payload: new ByteWriter(10).bigUint(id).finish() });
+    const leaseIdMessage = (id: LeaseId) => ({
+      head: null,
+      payload: new ByteWriter(10).bigUint(id).finish(),
+    });
     return {
       enqueue: async (entry) => readApplied(await call(method.enqueue, { head: null, payload: entry })),
-      leaseKeepAlive: async (id) => readLeaseTime(await call(method.leaseKeepAlive, idOf(id))),
-      leaseTimeToLive: async (id) => readLeaseTime(await call(method.leaseTimeToLive, idOf(id))),
+      leaseKeepAlive: async (id) => readLeaseTime(await call(method.leaseKeepAlive, leaseIdMessage(id))),
+      leaseTimeToLive: async (id) => readLeaseTime(await call(method.leaseTimeToLive, leaseIdMessage(id))),
       changeMembership: async (changes, context) => {
         const head = changes.map(({ type, id }) => ({ type, id }));
         return readApplied(await call(method.changeMembership, { head, payload: context }));
@@ -154,24 +157,24 @@ export class PeerLinks {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#dialled.values()].map(({ client }) => client.close()));
-    this.#dialled.clear();
+    await Promise.all([...this.#connections.values()].map(({ client }) => client.close()));
+    this.#connections.clear();
     this.#peers = new Map();
   }
 
   async #call(to: MemberId, name: string, message: Message, deadlineMs: number): Promise<Message> {
-    const dialled = this.#dial(to);
+    const connection = this.#dial(to);
     // Do not wait for a connection: another member may lead by the time it is ready.
-    if (dialled?.client.connected !== true) throw storeError('noLeader');
-    dialled.underWay += 1;
+    if (connection?.client.connected !== true) throw storeError('noLeader');
+    connection.underWay += 1;
     try {
-      return await dialled.client.request(name, message, { deadlineMs });
+      return await connection.client.request(name, message, { deadlineMs });
     } catch (error) {
       if (error instanceof WireError) throw fromWireError(error);
       throw error;
     } finally {
-      dialled.underWay -= 1;
-      this.#maybeClose(to, dialled);
+      connection.underWay -= 1;
+      this.#maybeClose(to, connection);
     }
   }
 
@@ -179,25 +182,25 @@ export class PeerLinks {
    * Closes a connection that is no longer needed, once its requests have completed. One of them may be
    * the removal of that very member.
    */
-  #maybeClose(id: MemberId, dialled: Dialled): void {
-    if (this.#dialled.get(id) !== dialled && dialled.underWay === 0) void dialled.client.close();
+  #maybeClose(id: MemberId, connection: PeerConnection): void {
+    if (this.#connections.get(id) !== connection && connection.underWay === 0) void connection.client.close();
   }
 
-  #dial(to: MemberId): Dialled | undefined {
+  #dial(to: MemberId): PeerConnection | undefined {
     const peer = this.#peers.get(to);
-    const known = this.#dialled.get(to);
+    const known = this.#connections.get(to);
     if (peer === undefined || known !== undefined) return known;
     const { address, name } = peer;
     const client = dialWire(this.#context, {
       addresses: [address],
       tls: this.#tls,
       to: name,
-      reveal: (called, { payload }) =>
-        called === method.enqueue ? { body: revealCommand(payload) } : undefined,
+      reveal: (methodName, { payload }) =>
+        methodName === method.enqueue ? { body: revealCommand(payload) } : undefined,
     });
-    const dialled = { address, client, underWay: 0 };
-    this.#dialled.set(to, dialled);
-    return dialled;
+    const connection = { address, client, underWay: 0 };
+    this.#connections.set(to, connection);
+    return connection;
   }
 }
 
@@ -272,12 +275,12 @@ function readNumbers(head: unknown): [number, number] {
 const changeTypes = ['addVoter', 'addLearner', 'promote', 'remove'] as const;
 
 function readChanges(head: unknown): readonly MembershipChange[] {
-  const refused = new WireError('invalidArgument', 'expected a list of membership changes');
-  if (!Array.isArray(head)) throw refused;
+  const invalidError = new WireError('invalidArgument', 'expected a list of membership changes');
+  if (!Array.isArray(head)) throw invalidError;
   return head.map((change: unknown) => {
     const type = changeTypes.find((known) => known === propertiesOf(change).type);
     const { id } = propertiesOf(change);
-    if (type === undefined || typeof id !== 'string') throw refused;
+    if (type === undefined || typeof id !== 'string') throw invalidError;
     return { type, id };
   });
 }

@@ -85,9 +85,9 @@ export function createRaftTransport(
   },
 ): RaftTransport {
   const { id, tls, unknown } = options;
-  const refused = new Set<(member: MemberId) => void>();
+  const refusalListeners = new Set<(member: MemberId) => void>();
   const clients = new Map<MemberId, Peer & { readonly client: WireClient }>();
-  const forget = (peer: MemberId) => {
+  const disconnect = (peer: MemberId) => {
     const known = clients.get(peer);
     clients.delete(peer);
     return known?.client.close();
@@ -95,13 +95,14 @@ export function createRaftTransport(
   return {
     setPeers: (peers) => {
       for (const [peer, known] of clients) {
-        const now = peers.get(peer);
-        const same = now?.address.host === known.address.host && now.address.port === known.address.port;
-        if (!same) void forget(peer);
+        const updated = peers.get(peer);
+        const same =
+          updated?.address.host === known.address.host && updated.address.port === known.address.port;
+        if (!same) void disconnect(peer);
       }
       for (const [peer, { name, address }] of peers) {
         if (peer === id || clients.has(peer)) continue;
-        let isEndReported = false;
+        let isExitReported = false;
         const client = dialWire(context, {
           addresses: [address],
           tls,
@@ -109,13 +110,13 @@ export function createRaftTransport(
           describe,
           reveal,
           opened: () => {
-            isEndReported = false;
+            isExitReported = false;
           },
           refused: (_machine, hasTimedOut) => {
             // The member may have started again behind a partition, and may even lead.
-            if (hasTimedOut && isEndReported) return;
-            isEndReported = true;
-            for (const listener of refused) listener(peer);
+            if (hasTimedOut && isExitReported) return;
+            isExitReported = true;
+            for (const listener of refusalListeners) listener(peer);
           },
         });
         clients.set(peer, { name, address, client });
@@ -126,7 +127,7 @@ export function createRaftTransport(
       if (known === undefined) unknown?.(message.to);
       else known.client.datagram(messageMethod, toWire(encodeMessage(message)));
     },
-    onRefused: (listener) => void refused.add(listener),
+    onRefused: (listener) => void refusalListeners.add(listener),
     sendSnapshot: async (to, { term, index, bytes, checksum }, pieces) => {
       const client = clients.get(to)?.client;
       if (client === undefined) throw new WireError('notFound', `the address of member ${to} is not known`);
@@ -139,7 +140,7 @@ export function createRaftTransport(
       await sendPieces(stream, pieces);
     },
     close: async () => {
-      await Promise.all([...clients.keys()].map(forget));
+      await Promise.all([...clients.keys()].map(disconnect));
     },
   };
 }
@@ -152,11 +153,11 @@ async function sendPieces(
   stream: WireStream,
   pieces: (offset: number) => AsyncIterable<Uint8Array>,
 ): Promise<void> {
-  let begun = false;
+  let hasStarted = false;
   for await (const { head } of stream) {
-    if (begun) continue;
-    begun = true;
-    for await (const payload of pieces(wholeNumber(head, 'offset'))) {
+    if (hasStarted) continue;
+    hasStarted = true;
+    for await (const payload of pieces(readUnsignedInt(head, 'offset'))) {
       await stream.writable();
       if (!stream.send({ head: null, payload })) break;
     }
@@ -177,7 +178,7 @@ export function raftService(receiver: RaftReceiver): WireService {
     describe,
     datagram: {
       [messageMethod]: (message) => {
-        const decoded = decodeQuietly(fromWire(message));
+        const decoded = tryDecode(fromWire(message));
         if (decoded !== undefined) receiver.message(decoded);
       },
     },
@@ -187,19 +188,19 @@ export function raftService(receiver: RaftReceiver): WireService {
         if (typeof from !== 'string')
           throw new WireError('invalidArgument', 'snapshot: from must be a member');
         const numbers = {
-          term: wholeNumber(head, 'term'),
-          index: wholeNumber(head, 'index'),
-          bytes: wholeNumber(head, 'bytes'),
-          checksum: wholeNumber(head, 'checksum'),
+          term: readUnsignedInt(head, 'term'),
+          index: readUnsignedInt(head, 'index'),
+          bytes: readUnsignedInt(head, 'bytes'),
+          checksum: readUnsignedInt(head, 'checksum'),
         };
         const sink = await receiver.snapshot({ from, ...numbers });
-        let whole = false;
+        let isComplete = false;
         try {
           stream.send({ head: { offset: sink.offset }, payload: noBytes });
           for await (const { payload } of stream) await sink.write(payload);
-          whole = true;
+          isComplete = true;
         } finally {
-          if (!whole) await sink.abandon();
+          if (!isComplete) await sink.abandon();
         }
         await sink.finish();
       },
@@ -221,7 +222,7 @@ function fromWire({ head, payload }: Message): EncodedMessage {
     : { fields: payload, entries: noBytes };
 }
 
-function decodeQuietly(message: EncodedMessage): RaftMessage | undefined {
+function tryDecode(message: EncodedMessage): RaftMessage | undefined {
   try {
     return decodeMessage(message);
   } catch (error) {
@@ -231,7 +232,7 @@ function decodeQuietly(message: EncodedMessage): RaftMessage | undefined {
   }
 }
 
-function wholeNumber(head: unknown, name: string): number {
+function readUnsignedInt(head: unknown, name: string): number {
   const value = propertiesOf(head)[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new WireError('invalidArgument', `snapshot: ${name} must be a whole number`);
@@ -252,7 +253,7 @@ function reveal(method: string, message: Message): MessageContent {
   if (method === messageMethod) return { body: revealRaftMessage(decodeMessage(fromWire(message))) };
   return {
     body: Object.fromEntries(
-      ['term', 'index', 'bytes'].map((name) => [name, wholeNumber(message.head, name)]),
+      ['term', 'index', 'bytes'].map((name) => [name, readUnsignedInt(message.head, name)]),
     ),
   };
 }

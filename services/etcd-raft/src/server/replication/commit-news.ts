@@ -7,7 +7,7 @@ import type { RaftTransport } from '../peers/raft-transport.js';
  * If commits follow each other within this time, further entries are likely soon,
  * and they carry the commit index.
  */
-const trafficMs = 5;
+const burstWindowMs = 5;
 /** How long the commit index waits for such entries. */
 const holdMs = 2;
 
@@ -17,7 +17,7 @@ const holdMs = 2;
  * commit index of the one before, which saves every member a message, a wake-up and a pass of its loop. A
  * ReadIndex reply never overtakes the commit index.
  */
-export class CommitNews {
+export class CommitNotifier {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #held = new Map<MemberId, RaftMessage>();
@@ -62,11 +62,11 @@ export class CommitNews {
 
   #scheduleFlush(): Timer {
     const nowMs = this.#world.clock.monotonicMs();
-    const traffic = nowMs - this.#latestMs < trafficMs;
+    const isBurst = nowMs - this.#latestMs < burstWindowMs;
     this.#latestMs = nowMs;
     const { timers } = this.#world;
     const flush = () => this.#flush();
-    return traffic ? timers.setTimeout(flush, holdMs) : timers.setImmediate(flush);
+    return isBurst ? timers.setTimeout(flush, holdMs) : timers.setImmediate(flush);
   }
 
   #flush(): void {

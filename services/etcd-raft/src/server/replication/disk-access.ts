@@ -48,12 +48,12 @@ export class DiskAccess {
     }
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const free of waiting) free();
+    for (const resolve of waiting) resolve();
   }
 
   /** Waits until the disk is free, and keeps it while `work` runs. */
   async use<T>(work: () => Promise<T>): Promise<T> {
-    while (!this.isFree) await new Promise<void>((free) => this.#waiting.push(free));
+    while (!this.isFree) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.take();
     try {
       return await work();

@@ -55,7 +55,7 @@ export class ElectionSteps {
     const isPreVote = message.type === 'preVoteReply';
     if (!message.granted || this.#role !== (isPreVote ? 'preCandidate' : 'candidate')) return;
     const subject =
-      `${this.#ballot(message.term, message.to)}/${this.#dependencies.nameOf(message.from)}` as const;
+      `${this.#ballotSubject(message.term, message.to)}/${this.#dependencies.nameOf(message.from)}` as const;
     const kind = isPreVote ? 'raft.preVote' : 'raft.vote';
     if (!this.#grants.some((known) => known.subject === subject)) this.#grants.push({ kind, subject });
   }
@@ -67,11 +67,11 @@ export class ElectionSteps {
   passed(ready: Ready): void {
     this.look();
     if (this.#role === 'leader') {
-      this.#lookAtCommit();
+      this.#checkFirstCommit();
       return;
     }
-    for (const message of ready.messages) this.#sent(message);
-    for (const message of ready.messagesAfterPersist) this.#sent(message);
+    for (const message of ready.messages) this.#recordVoteSent(message);
+    for (const message of ready.messagesAfterPersist) this.#recordVoteSent(message);
   }
 
   /** Records a change of role, term or leader. `isRefused`: a connection has just been refused. */
@@ -80,54 +80,60 @@ export class ElectionSteps {
     if (role === this.#role && term === this.#term && leader === this.#leader) return;
     const before = { role: this.#role, term: this.#term, leader: this.#leader };
     [this.#role, this.#term, this.#leader] = [role, term, leader];
-    if (before.leader === id) this.#steppedDown(term > before.term);
+    if (before.leader === id) this.#recordStepDown(term > before.term);
     else if (before.leader !== undefined && leader === undefined && term === before.term)
-      this.#leaderLost(before.leader, isRefused);
-    if (role === 'preCandidate') this.#preCampaign();
-    else if (role === 'candidate') this.#campaign();
-    else if (role === 'leader') this.#elected();
-    else if (leader !== undefined) this.#followed(leader);
+      this.#recordLeaderLost(before.leader, isRefused);
+    if (role === 'preCandidate') this.#recordPreCampaign();
+    else if (role === 'candidate') this.#recordCampaign();
+    else if (role === 'leader') this.#recordElected();
+    else if (leader !== undefined) this.#recordNewLeader(leader);
   }
 
-  #leaderLost(leader: MemberId, isRefused: boolean): void {
+  #recordLeaderLost(leader: MemberId, isRefused: boolean): void {
     const name = this.#dependencies.nameOf(leader);
     const kubernetes = 'etcd always waits for its election timeout, 1 to 2 s';
-    this.#leaderLossStep = { kind: 'raft.leaderLost', subject: this.#self() };
+    this.#leaderLossStep = { kind: 'raft.leaderLost', subject: this.#selfSubject() };
     this.#dependencies.telemetry.tracer.step({
       kind: 'raft.leaderLost',
-      subject: this.#self(),
+      subject: this.#selfSubject(),
       text: isRefused
         ? `finds that the leader ${name} is down: the connection closed, and the next one is refused`
         : `has not heard from the leader ${name} for an election timeout`,
       causes: [{ ...failureOf(name), inferred: isRefused ? undefined : true }],
-      wait: isRefused ? { setting: '--elect-on-disconnect', value: 'true', kubernetes } : this.#timeout(),
+      wait: isRefused
+        ? { setting: '--elect-on-disconnect', value: 'true', kubernetes }
+        : this.#electionTimeoutWait(),
     });
   }
 
-  #steppedDown(isOutdated: boolean): void {
+  #recordStepDown(isOutdated: boolean): void {
     const { tracer, instance } = this.#dependencies.telemetry;
     const { raft, nameOf, disk } = this.#dependencies;
     const suspects = isOutdated || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
     // A candidate that was paused during its campaign can depose a healthy leader much later.
     const campaigns = (isOutdated ? membersOf(raft.configuration) : []).map(
-      (id): StepCause => ({ kind: 'raft.campaign', subject: this.#ballot(this.#term, id), otherwise: true }),
+      (id): StepCause => ({
+        kind: 'raft.campaign',
+        subject: this.#ballotSubject(this.#term, id),
+        otherwise: true,
+      }),
     );
     this.#firstIndex = undefined;
-    this.#leaderLossStep = { kind: 'raft.steppedDown', subject: this.#self() };
+    this.#leaderLossStep = { kind: 'raft.steppedDown', subject: this.#selfSubject() };
     tracer.step({
       kind: 'raft.steppedDown',
-      subject: this.#self(),
+      subject: this.#selfSubject(),
       text: isOutdated
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
       causes: [...suspects.map((name): StepCause => ({ ...failureOf(name), inferred: true })), ...campaigns],
       endsHere: isOutdated ? true : undefined,
-      wait: isOutdated ? undefined : this.#timeout(),
+      wait: isOutdated ? undefined : this.#electionTimeoutWait(),
     });
   }
 
-  #preCampaign(): void {
-    const subject = this.#ballot(this.#term + 1, this.#dependencies.raft.id);
+  #recordPreCampaign(): void {
+    const subject = this.#ballotSubject(this.#term + 1, this.#dependencies.raft.id);
     this.#grants = [];
     this.#dependencies.telemetry.tracer.step({
       kind: 'raft.preCampaign',
@@ -137,16 +143,16 @@ export class ElectionSteps {
     });
   }
 
-  #campaign(): void {
+  #recordCampaign(): void {
     this.#dependencies.telemetry.tracer.step({
       kind: 'raft.campaign',
-      subject: this.#ballot(this.#term, this.#dependencies.raft.id),
+      subject: this.#ballotSubject(this.#term, this.#dependencies.raft.id),
       text: `begins term ${this.#term} as a candidate, votes for itself, and asks for votes`,
       causes: this.#grants.splice(0),
     });
   }
 
-  #elected(): void {
+  #recordElected(): void {
     const causes = this.#grants.splice(0);
     this.#leaderLossStep = undefined;
     this.#hasFollowed = true;
@@ -160,7 +166,7 @@ export class ElectionSteps {
     });
   }
 
-  #lookAtCommit(): void {
+  #checkFirstCommit(): void {
     if (this.#firstIndex === undefined || this.#dependencies.raft.log.commit < this.#firstIndex) return;
     const subject = `term/${this.#term}` as const;
     this.#dependencies.telemetry.tracer.step({
@@ -172,7 +178,7 @@ export class ElectionSteps {
     this.#firstIndex = undefined;
   }
 
-  #followed(leader: MemberId): void {
+  #recordNewLeader(leader: MemberId): void {
     const subject = `term/${this.#term}` as const;
     this.#dependencies.telemetry.tracer.step({
       kind: 'raft.followed',
@@ -191,11 +197,14 @@ export class ElectionSteps {
     this.#lastPreVote = '';
   }
 
-  #sent(message: RaftMessage): void {
+  #recordVoteSent(message: RaftMessage): void {
     if (message.type !== 'preVoteReply' && message.type !== 'requestVoteReply') return;
     if (!message.granted) return;
     const { tracer, instance } = this.#dependencies.telemetry;
-    const [ballot, name] = [this.#ballot(message.term, message.to), this.#dependencies.nameOf(message.to)];
+    const [ballot, name] = [
+      this.#ballotSubject(message.term, message.to),
+      this.#dependencies.nameOf(message.to),
+    ];
     const subject = `${ballot}/${instance}` as const;
     if (message.type === 'requestVoteReply') {
       const text = `votes for ${name} in term ${message.term}`;
@@ -208,7 +217,7 @@ export class ElectionSteps {
     }
   }
 
-  #timeout(): StepWait {
+  #electionTimeoutWait(): StepWait {
     const ms = this.#dependencies.electionTimeoutMs();
     const value = `${secondsText(ms)} to ${secondsText(2 * ms)}`;
     return {
@@ -220,14 +229,14 @@ export class ElectionSteps {
   }
 
   #startCause(): StepCause {
-    return { kind: 'component.started', subject: this.#self(), withinMs: startAgeMaxMs };
+    return { kind: 'component.started', subject: this.#selfSubject(), withinMs: startAgeMaxMs };
   }
 
-  #self(): Subject<'component'> {
+  #selfSubject(): Subject<'component'> {
     return `component/${this.#dependencies.telemetry.instance}`;
   }
 
-  #ballot(term: number, candidate: MemberId): Subject<'vote'> {
+  #ballotSubject(term: number, candidate: MemberId): Subject<'vote'> {
     return `vote/${term}/${this.#dependencies.nameOf(candidate)}`;
   }
 }

@@ -10,12 +10,12 @@ const proposalsMax = 20_000;
 /** Limit for the proposals that are not appended yet. */
 const queuedBytesMax = 64 << 20;
 
-interface Waiting {
+interface Waiter {
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
 
-interface Proposal extends Waiting {
+interface Proposal extends Waiter {
   readonly data: Uint8Array;
 }
 
@@ -26,11 +26,11 @@ export class Proposals {
   #queued: Proposal[] = [];
   #queuedBytes = 0;
   /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
-  readonly #appended = new Map<number, Waiting & { readonly term: number; readonly appendedMs: number }>();
+  readonly #appended = new Map<number, Waiter & { readonly term: number; readonly appendedMs: number }>();
   /**
    * A change whose joint configuration has been applied. It is complete when the joint configuration is left.
    */
-  #leavingJoint: { readonly waiting: Waiting; readonly result: unknown } | undefined;
+  #leavingJoint: { readonly waiting: Waiter; readonly result: unknown } | undefined;
 
   constructor(raft: Raft, timer: CommitTimer) {
     this.#raft = raft;
@@ -59,7 +59,7 @@ export class Proposals {
         new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals wait`),
       );
     if (this.#queuedBytes > 0 && this.#queuedBytes + data.byteLength > queuedBytesMax)
-      return Promise.reject(tooMuch());
+      return Promise.reject(backlogFullError());
     this.#queuedBytes += data.byteLength;
     return new Promise((resolve, reject) => void this.#queued.push({ data, resolve, reject }));
   }
@@ -72,9 +72,9 @@ export class Proposals {
     switch (outcome) {
       case 'notLeader':
       case 'transferring':
-        return Promise.reject(this.refusal() ?? tooMuch());
+        return Promise.reject(this.refusal() ?? backlogFullError());
       case 'tooMuch':
-        return Promise.reject(tooMuch());
+        return Promise.reject(backlogFullError());
       case 'changing':
         return Promise.reject(
           new RaftUnavailableError('changing', 'another membership change is not done yet'),
@@ -101,7 +101,7 @@ export class Proposals {
     this.#queuedBytes = 0;
     const outcome = this.#raft.append(proposals.map((proposal) => proposal.data));
     if (typeof outcome === 'string') {
-      const refused = outcome === 'tooMuch' ? tooMuch() : (this.refusal() ?? tooMuch());
+      const refused = outcome === 'tooMuch' ? backlogFullError() : (this.refusal() ?? backlogFullError());
       for (const proposal of proposals) proposal.reject(refused);
       return;
     }
@@ -118,15 +118,15 @@ export class Proposals {
     if (waiting?.term === entry.term) this.#timer.applied(waiting.appendedMs);
     if (entry.type === 'configuration') this.#configurationApplied(entry, waiting, result);
     else if (waiting?.term === entry.term) waiting.resolve(result);
-    else waiting?.reject(this.#replaced());
+    else waiting?.reject(this.#replacedError());
   }
 
   #configurationApplied(
     entry: Entry,
-    waiting: (Waiting & { readonly term: number }) | undefined,
+    waiting: (Waiter & { readonly term: number }) | undefined,
     result: unknown,
   ): void {
-    if (waiting !== undefined && waiting.term !== entry.term) waiting.reject(this.#replaced());
+    if (waiting !== undefined && waiting.term !== entry.term) waiting.reject(this.#replacedError());
     const proposal = waiting?.term === entry.term ? waiting : undefined;
     if (isJoint(decodeConfigurationData(entry.data).configuration)) {
       if (proposal !== undefined) this.#leavingJoint = { waiting: proposal, result };
@@ -153,12 +153,12 @@ export class Proposals {
     this.#appended.clear();
   }
 
-  #replaced(): RaftUnavailableError {
+  #replacedError(): RaftUnavailableError {
     const { leader } = this.#raft;
     return new RaftUnavailableError('leadershipLost', 'another leader replaced the proposal', { leader });
   }
 }
 
-function tooMuch(): RaftUnavailableError {
+function backlogFullError(): RaftUnavailableError {
   return new RaftUnavailableError('tooManyProposals', 'too much is proposed and not committed');
 }

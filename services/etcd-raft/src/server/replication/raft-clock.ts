@@ -3,13 +3,13 @@ import type { Timer, World } from '@kubelab/world';
 import type { Raft } from '../../raft/raft.js';
 
 /** A wake-up that is delayed by less than this does not count as late. */
-const punctualMs = 50;
+const lateThresholdMs = 50;
 /** After a late wake-up, a member waits for its leader this many times the delay. */
 const timeoutFactor = 2;
 /** Limit of the additional wait each time the leader stops responding, in election timeouts. */
-const extendedElections = 2;
+const extraTimeoutsMax = 2;
 /** Tolerance for rounding errors, in ticks. */
-const rounding = 1e-6;
+const epsilonTicks = 1e-6;
 
 export interface RaftClockOptions {
   readonly tickMs: number;
@@ -28,7 +28,7 @@ export interface RaftClockOptions {
 export class RaftClock {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #raft: Raft;
-  readonly #woke: () => void;
+  readonly #onWake: () => void;
   #options: RaftClockOptions;
   #timer: Timer | undefined;
   /** In the member's own time, which is the monotonic clock minus `#overdueMs`. */
@@ -41,20 +41,20 @@ export class RaftClock {
   /** In the member's own time: an unresponsive leader is tolerated until then. */
   #extendedUntilMs = 0;
   /** The additional wait since the leader stopped responding. */
-  #timeoutMs = 0;
+  #extraWaitMs = 0;
   #stopped = false;
 
-  /** `woke` is called after each sleep, when the core has received its ticks. */
+  /** `onWake` is called after each sleep, when the core has received its ticks. */
   constructor(
     world: Pick<World, 'clock' | 'timers'>,
     raft: Raft,
     options: RaftClockOptions,
-    woke: () => void,
+    onWake: () => void,
   ) {
     this.#world = world;
     this.#raft = raft;
     this.#options = options;
-    this.#woke = woke;
+    this.#onWake = onWake;
     this.#tickedToMs = world.clock.monotonicMs();
   }
 
@@ -111,7 +111,7 @@ export class RaftClock {
   /** Returns the time of the core's next tick with an effect, in the member's own time. */
   #dueMs(): number {
     const dueMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
-    return Math.max(dueMs, this.#follows() ? this.#extendedUntilMs : 0);
+    return Math.max(dueMs, this.#isFollowing() ? this.#extendedUntilMs : 0);
   }
 
   #wake(): void {
@@ -120,27 +120,27 @@ export class RaftClock {
     this.#lateMs = Math.max(lateMs, this.#lateMs / 2);
     const nowMs = this.#nowMs();
     const { ticksUntilDue } = this.#raft;
-    const isDue = this.#passedTicks(nowMs) >= ticksUntilDue;
-    if (!isDue) this.#timeoutMs = 0;
-    this.#deliverTicks(isDue && this.#waitsLonger(nowMs) ? ticksUntilDue - 1 : ticksUntilDue);
+    const isDue = this.#elapsedTicks(nowMs) >= ticksUntilDue;
+    if (!isDue) this.#extraWaitMs = 0;
+    this.#deliverTicks(isDue && this.#maybeExtendWait(nowMs) ? ticksUntilDue - 1 : ticksUntilDue);
     this.#timer = undefined;
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
-    this.#woke();
+    this.#onWake();
   }
 
   /** Whether to tolerate the unresponsive leader for longer, because this member has been delayed itself. */
-  #waitsLonger(nowMs: number): boolean {
-    if (!this.#follows()) return false;
+  #maybeExtendWait(nowMs: number): boolean {
+    if (!this.#isFollowing()) return false;
     if (nowMs < this.#extendedUntilMs) return true;
-    const leftMs = extendedElections * this.#options.electionTimeoutMs - this.#timeoutMs;
-    if (this.#lateMs < punctualMs || leftMs <= 0) return false;
+    const leftMs = extraTimeoutsMax * this.#options.electionTimeoutMs - this.#extraWaitMs;
+    if (this.#lateMs < lateThresholdMs || leftMs <= 0) return false;
     const moreMs = Math.min(leftMs, timeoutFactor * this.#lateMs);
-    this.#timeoutMs += moreMs;
+    this.#extraWaitMs += moreMs;
     this.#extendedUntilMs = nowMs + moreMs;
     return true;
   }
 
-  #follows(): boolean {
+  #isFollowing(): boolean {
     return this.#raft.role === 'follower' && this.#raft.leader !== undefined;
   }
 
@@ -150,14 +150,14 @@ export class RaftClock {
    */
   #deliverTicks(ticksMax: number): void {
     const nowMs = this.#nowMs();
-    const ticks = Math.min(ticksMax, this.#passedTicks(nowMs));
+    const ticks = Math.min(ticksMax, this.#elapsedTicks(nowMs));
     for (let tick = 0; tick < ticks; tick += 1) this.#raft.tick();
     const { tickMs } = this.#options;
     this.#tickedToMs = Math.max(this.#tickedToMs + ticks * tickMs, nowMs - tickMs);
   }
 
-  #passedTicks(nowMs: number): number {
-    return Math.floor((nowMs - this.#tickedToMs) / this.#options.tickMs + rounding);
+  #elapsedTicks(nowMs: number): number {
+    return Math.floor((nowMs - this.#tickedToMs) / this.#options.tickMs + epsilonTicks);
   }
 
   /** Returns the member's own time. */

@@ -29,7 +29,7 @@ export function raftDebugService(source: RaftDebugSource): WireService {
 function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftMemberStatus {
   const { id, role, term, leader, commitIndex, appliedIndex, lastIndex } = node.status();
   const { log, hardState, progress, configuration } = raft();
-  const named = (member: MemberId | undefined) => (member === undefined ? '' : nameOf(member));
+  const nameOrEmpty = (member: MemberId | undefined) => (member === undefined ? '' : nameOf(member));
   const followers = [...progress].map(([member, { match, next, state, inflight }]) => ({
     name: nameOf(member),
     match,
@@ -44,8 +44,8 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
     commitIndex,
     appliedIndex,
     lastIndex,
-    vote: named(hardState.votedFor),
-    leader: named(leader),
+    vote: nameOrEmpty(hardState.votedFor),
+    leader: nameOrEmpty(leader),
     voters: configuration.voters.map(nameOf),
     firstIndex: log.firstIndex,
     terms: latestTerms(log),

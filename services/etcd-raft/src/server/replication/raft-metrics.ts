@@ -21,7 +21,7 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
   const applied = gauge('etcd_server_proposals_applied_total', 'Applied index.');
   const term = gauge('kubelab_raft_term', 'Term.');
   const last = gauge('kubelab_raft_last_index', 'Last index of its log.');
-  const behind = metrics.gauge(
+  const followerLag = metrics.gauge(
     'kubelab_raft_follower_lag_entries',
     'On the leader: number of entries that a follower does not have yet.',
     ['follower'],
@@ -40,9 +40,9 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
     applied.set({}, status.appliedIndex);
     term.set({}, status.term);
     last.set({}, status.lastIndex);
-    behind.clear();
+    followerLag.clear();
     for (const [follower, match] of status.matchIndexes)
-      if (follower !== status.id) behind.set({ follower }, status.lastIndex - match);
+      if (follower !== status.id) followerLag.set({ follower }, status.lastIndex - match);
   });
 }
 

@@ -16,7 +16,7 @@ import type { Entry, RaftMessage, Ready } from '../../raft/types.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
 import { Wal } from '../../wal/wal.js';
 import type { RaftReceiver, RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
-import { CommitNews } from './commit-news.js';
+import { CommitNotifier } from './commit-news.js';
 import { DiskAccess } from './disk-access.js';
 import { ElectionSteps } from './election-steps.js';
 import { LogPacker } from './log-packer.js';
@@ -32,7 +32,7 @@ import { SpareFollowers } from './spare-followers.js';
 import { ticksOf } from './ticks.js';
 
 /** Election timeouts without a response from the disk before this member gives up leadership. */
-const stalledElections = 4;
+const diskStallTimeouts = 4;
 const stopPollMs = 1;
 /** Part of an election timeout that a lease leaves unused, because clocks run at different speeds. */
 const clockDriftShare = 0.1;
@@ -93,7 +93,7 @@ export async function startRaftNode(
       bootstrap,
       log,
     });
-    const node = new Node(world, options, { recovered, wal, snapshots });
+    const node = new RaftLoop(world, options, { recovered, wal, snapshots });
     node.start();
     return { node, receiver: node, raft: () => node.raft, clock: node.clock };
   } catch (error) {
@@ -108,7 +108,7 @@ export async function startRaftNode(
  * the disk is writing, everything continues that does not depend on it, and new entries are collected for
  * the next write (group commit).
  */
-class Node implements RaftNode, RaftReceiver {
+class RaftLoop implements RaftNode, RaftReceiver {
   readonly #world: World;
   readonly #options: RaftNodeOptions;
   readonly #raft: Raft;
@@ -122,15 +122,15 @@ class Node implements RaftNode, RaftReceiver {
   readonly #spans: RaftSpans;
   readonly #steps: ElectionSteps;
   /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
-  readonly #commitNews: CommitNews;
+  readonly #commitNotifier: CommitNotifier;
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
   readonly #spares: SpareFollowers;
-  readonly #fsynced: (tookMs: number) => void;
+  readonly #recordFsync: (tookMs: number) => void;
   readonly #listeners = new Set<(status: RaftStatus) => void>();
   #timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   #lastStatus: RaftStatus;
   #scheduled = false;
-  #stopped: RaftUnavailableError | undefined;
+  #stopReason: RaftUnavailableError | undefined;
   readonly #clock: RaftClock;
 
   constructor(
@@ -149,10 +149,10 @@ class Node implements RaftNode, RaftReceiver {
       world,
       raft: this.#raft,
       log,
-      stalledAfterMs: () => stalledElections * this.#timeouts.electionTimeoutMs,
+      stalledAfterMs: () => diskStallTimeouts * this.#timeouts.electionTimeoutMs,
     });
     this.#proposals = new Proposals(this.#raft, commitMetric(world.clock, options.telemetry.metrics));
-    this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#woke());
+    this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#onWake());
     this.#reads = new PendingReads(world, this.#raft);
     this.#transfer = new PendingTransfer(world, this.#raft);
     this.#packer = new LogPacker(world.clock, this.#raft.log);
@@ -167,8 +167,8 @@ class Node implements RaftNode, RaftReceiver {
       electionTimeoutMs,
     });
     this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.isSpare(member));
-    this.#commitNews = new CommitNews(world, this.#spares);
-    this.#fsynced = fsyncMetric(options.telemetry.metrics);
+    this.#commitNotifier = new CommitNotifier(world, this.#spares);
+    this.#recordFsync = fsyncMetric(options.telemetry.metrics);
     this.#snapshots = new Snapshots({
       raft: this.#raft,
       wal,
@@ -178,13 +178,13 @@ class Node implements RaftNode, RaftReceiver {
       log,
       options,
       withDisk: (work) => this.#disk.use(work).finally(() => this.#schedule()),
-      timePasses: () => this.#clock.catchUp(),
+      catchUpClock: () => this.#clock.catchUp(),
       changed: () => this.#schedule(),
       diskFailed: (error) => this.#diskFailed(error),
-      stopped: () => this.#stopped !== undefined,
+      stopped: () => this.#stopReason !== undefined,
     });
     options.transport.onRefused((member) => {
-      if (this.#stopped !== undefined) return;
+      if (this.#stopReason !== undefined) return;
       this.#clock.catchUp();
       this.#raft.unreachable(member);
       this.#steps.look(true);
@@ -199,7 +199,7 @@ class Node implements RaftNode, RaftReceiver {
     this.#schedule();
   }
 
-  #woke(): void {
+  #onWake(): void {
     this.#disk.check();
     this.#reads.retry();
     this.#run();
@@ -210,25 +210,25 @@ class Node implements RaftNode, RaftReceiver {
   }
 
   enqueue(data: Uint8Array): Promise<unknown> {
-    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
     this.#schedule();
     return this.#proposals.add(data);
   }
 
   readIndex(): Promise<void> {
-    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
     this.#schedule();
     return this.#reads.add();
   }
 
   async changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
-    if (this.#stopped !== undefined) throw this.#stopped;
+    if (this.#stopReason !== undefined) throw this.#stopReason;
     this.#schedule();
     return this.#proposals.addChange(changes, context);
   }
 
   transferLeadership(to: MemberId): Promise<void> {
-    if (this.#stopped !== undefined) return Promise.reject(this.#stopped);
+    if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
     const outcome = this.#raft.transferLeadership(to);
     if (outcome === 'notLeader')
       return Promise.reject(this.#proposals.refusal() ?? this.#transfer.refusal(to));
@@ -249,18 +249,18 @@ class Node implements RaftNode, RaftReceiver {
   }
 
   message(message: RaftMessage): void {
-    if (this.#stopped !== undefined || message.to !== this.#raft.id) return;
+    if (this.#stopReason !== undefined || message.to !== this.#raft.id) return;
     this.#clock.catchUp();
     this.#steps.heard(message);
     this.#raft.step(message);
     this.#steps.look();
     // Most messages of an idle group, such as responses to heartbeats, leave nothing to do.
     if (this.#raft.hasReady(this.#disk.isFree)) this.#schedule();
-    else this.#announceAndSleep();
+    else this.#notifyAndSleep();
   }
 
   async snapshot(transfer: SnapshotTransfer): Promise<SnapshotSink> {
-    if (this.#stopped !== undefined) throw this.#stopped;
+    if (this.#stopReason !== undefined) throw this.#stopReason;
     return this.#snapshots.receive(transfer);
   }
 
@@ -304,7 +304,7 @@ class Node implements RaftNode, RaftReceiver {
   }
 
   async stop(): Promise<void> {
-    this.#end(new RaftUnavailableError('stopped', 'this member stops'));
+    this.#shutDown(new RaftUnavailableError('stopped', 'this member stops'));
     await this.#options.transport.close();
     while (!this.#disk.isFree || this.#snapshots.busy) await this.#world.timers.sleep(stopPollMs);
     await this.#wal.close();
@@ -313,7 +313,7 @@ class Node implements RaftNode, RaftReceiver {
   /* ------------------------------------------------------------ the loop */
 
   #schedule(): void {
-    if (this.#scheduled || this.#stopped !== undefined) return;
+    if (this.#scheduled || this.#stopReason !== undefined) return;
     this.#scheduled = true;
     this.#world.timers.setImmediate(() => {
       this.#scheduled = false;
@@ -323,32 +323,32 @@ class Node implements RaftNode, RaftReceiver {
 
   #run(): void {
     this.#clock.catchUp();
-    while (this.#stopped === undefined) {
+    while (this.#stopReason === undefined) {
       this.#proposals.flush();
       this.#reads.ask();
       const { isFree } = this.#disk;
       if (!this.#raft.hasReady(isFree)) break;
-      this.#pass(this.#raft.takeReady(isFree));
+      this.#handleReady(this.#raft.takeReady(isFree));
     }
     this.#packer.maybePack();
-    this.#announceAndSleep();
+    this.#notifyAndSleep();
   }
 
-  #announceAndSleep(): void {
-    this.#announce();
+  #notifyAndSleep(): void {
+    this.#notifyStatus();
     this.#clock.sleep(Math.min(this.#reads.retryAtMs, this.#disk.checkAtMs));
   }
 
   /** Carries out one Ready of the core: sends, writes to disk, applies. */
-  #pass(ready: Ready): void {
+  #handleReady(ready: Ready): void {
     this.#steps.passed(ready);
-    for (const message of ready.messages) this.#commitNews.send(message);
+    for (const message of ready.messages) this.#commitNotifier.send(message);
     for (const to of ready.snapshotsWanted) this.#snapshots.send(to);
     this.#persist(ready);
     this.#apply(ready.committed);
     for (const { context, index } of ready.readStates) this.#reads.confirmed(context, index);
     this.#reads.release(this.#raft.log.applied);
-    this.#announce();
+    this.#notifyStatus();
     this.#options.observe?.({ status: this.status(), applied: ready.committed, raft: this.#raft });
     this.#snapshots.maybeCompact();
   }
@@ -364,12 +364,12 @@ class Node implements RaftNode, RaftReceiver {
       return;
     }
     const sinceMs = this.#disk.take();
-    const durable = this.#spans.append(entries, this.#raft.role);
+    const endAppendSpans = this.#spans.append(entries, this.#raft.role);
     this.#wal.append({ hardState, entries }).then(
       () => {
-        durable?.();
-        this.#fsynced(this.#world.clock.monotonicMs() - sinceMs);
-        if (this.#stopped === undefined) {
+        endAppendSpans?.();
+        this.#recordFsync(this.#world.clock.monotonicMs() - sinceMs);
+        if (this.#stopReason === undefined) {
           this.#clock.catchUp();
           this.#raft.persisted(ready);
           send();
@@ -407,7 +407,7 @@ class Node implements RaftNode, RaftReceiver {
    * Notifies listeners if role, term or leader changed. If this member lost leadership, its pending proposals
    * fail, since their outcome is unknown.
    */
-  #announce(): void {
+  #notifyStatus(): void {
     const { term, leader } = this.#raft;
     const before = this.#lastStatus;
     this.#transfer.check();
@@ -434,15 +434,15 @@ class Node implements RaftNode, RaftReceiver {
     const reason = new RaftUnavailableError('diskFailed', `the disk failed: ${why}`, {
       mayHaveCommitted: true,
     });
-    this.#end(reason);
+    this.#shutDown(reason);
     this.#options.diskFailed?.(reason);
   }
 
-  #end(reason: RaftUnavailableError): void {
-    if (this.#stopped !== undefined) return;
-    this.#stopped = reason;
+  #shutDown(reason: RaftUnavailableError): void {
+    if (this.#stopReason !== undefined) return;
+    this.#stopReason = reason;
     this.#clock.stop();
-    this.#commitNews.stop();
+    this.#commitNotifier.stop();
     this.#spares.stop();
     this.#transfer.fail(reason);
     this.#reads.fail(reason);

@@ -31,13 +31,13 @@ export class RaftSpans {
     const startMs = this.#clock.monotonicMs();
     return () => {
       for (const { trace, index, term } of sampled) {
-        const facts = {
+        const attributes = {
           'raft.index': index,
           'raft.term': term,
           'raft.role': role,
           'raft.entries': entries.length,
         };
-        this.#tracer.record('raft append+fsync', trace, startMs, facts);
+        this.#tracer.record('raft append+fsync', trace, startMs, attributes);
         if (this.#durableMs.size < followedMax) this.#durableMs.set(index, this.#clock.monotonicMs());
       }
     };
@@ -52,9 +52,9 @@ export class RaftSpans {
     }
     const nowMs = this.#clock.monotonicMs();
     for (const { trace, index, term } of sampled) {
-      const facts = { 'raft.index': index, 'raft.term': term };
+      const attributes = { 'raft.index': index, 'raft.term': term };
       // Without a recorded time of the fsync, as after a restart or beyond followedMax, the span is empty.
-      this.#tracer.record('raft commit', trace, this.#durableMs.get(index) ?? nowMs, facts);
+      this.#tracer.record('raft commit', trace, this.#durableMs.get(index) ?? nowMs, attributes);
       this.#durableMs.delete(index);
     }
     return () => {

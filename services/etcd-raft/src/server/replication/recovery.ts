@@ -43,22 +43,22 @@ export async function recover(dependencies: {
   const isNew = contents.entries.length === 0 && contents.snapshot === undefined;
   const { state, newest } = await newestState(stateMachine, snapshots);
   if (state === undefined && isNew && bootstrap === undefined)
-    return { ...empty(contents.hardState), configuration: noMembers };
+    return { ...emptyLog(contents.hardState), configuration: noMembers };
   // Only a directory without any snapshot may start as a new cluster. If a snapshot exists but is damaged, as
   // in a restored cluster, data would be lost.
-  const begins = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
-  const known = state ?? (begins ? begin(stateMachine, bootstrap) : undefined);
-  const missing = new UnusableDataError(
-    `${dependencies.directory}: the log begins after entry ${beginOf(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
+  const isBootstrap = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
+  const known = state ?? (isBootstrap ? bootstrapState(stateMachine, bootstrap) : undefined);
+  const missingSnapshotError = new UnusableDataError(
+    `${dependencies.directory}: the log begins after entry ${logBaseIndex(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
   );
-  if (known === undefined) throw missing;
+  if (known === undefined) throw missingSnapshotError;
   const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
   // A snapshot's term comes first: the log may hold an entry at its index that was never committed.
   const term =
     [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === known.index)?.term ??
     termAt.get(known.index) ??
     (known.index === bootstrapIndex ? bootstrapTerm : undefined);
-  if (term === undefined || beginOf(contents) > known.index) throw missing;
+  if (term === undefined || logBaseIndex(contents) > known.index) throw missingSnapshotError;
   const metadata = { ...known, term };
   if (termAt.get(known.index) === term) return recoverWholeLog(contents, metadata);
   if (contents.snapshot?.index === known.index)
@@ -74,11 +74,11 @@ export async function recover(dependencies: {
   return resetTo(wal, contents.hardState, metadata);
 }
 
-function beginOf({ entries, snapshot }: WalContents): number {
+function logBaseIndex({ entries, snapshot }: WalContents): number {
   return Math.max((entries[0]?.index ?? 1) - 1, snapshot?.index ?? 0);
 }
 
-function empty(hardState: HardState): Omit<Recovered, 'configuration'> {
+function emptyLog(hardState: HardState): Omit<Recovered, 'configuration'> {
   return { hardState, log: new RaftLog({ index: 0, term: 0 }, [], 0) };
 }
 
@@ -108,7 +108,7 @@ async function newestState(
   return { state: newest.metadata, newest };
 }
 
-function begin(stateMachine: StateMachine, { configuration, context }: Bootstrap): State {
+function bootstrapState(stateMachine: StateMachine, { configuration, context }: Bootstrap): State {
   stateMachine.applyConfiguration(bootstrapIndex, configuration, context);
   stateMachine.finishBatch(bootstrapIndex);
   return { index: bootstrapIndex, configuration };

@@ -31,7 +31,7 @@ interface Dependencies {
   /** Runs `work` while the log writes nothing else to disk. */
   readonly withDisk: <T>(work: () => Promise<T>) => Promise<T>;
   /** Advances the core's clock. Must be called before the core handles a leader's message. */
-  readonly timePasses: () => void;
+  readonly catchUpClock: () => void;
   /** Called when the core has something to do. */
   readonly changed: () => void;
   readonly diskFailed: (error: unknown) => void;
@@ -51,7 +51,7 @@ const growthShare = 0.25;
  * is `growthShare` of the snapshot.
  */
 const logShare = growthShare / (1 - retainedShare);
-const smallImageBytes = 4 << 20;
+const smallSnapshotBytes = 4 << 20;
 
 /**
  * Manages the snapshots of one member, concurrently with the Raft loop. They are made so that the log can be
@@ -59,11 +59,11 @@ const smallImageBytes = 4 << 20;
  */
 export class Snapshots {
   readonly #dependencies: Dependencies;
-  #making: Promise<SnapshotFile | undefined> | undefined;
+  #pendingSnapshot: Promise<SnapshotFile | undefined> | undefined;
   #incoming: IncomingSnapshot | undefined;
   /** The file of an incoming snapshot is being opened. */
   #isOpening = false;
-  #working = 0;
+  #activeTasks = 0;
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
@@ -71,14 +71,14 @@ export class Snapshots {
 
   /** Whether any work on the disk is in progress. */
   get busy(): boolean {
-    return this.#working > 0;
+    return this.#activeTasks > 0;
   }
 
   /**
    * Shortens the log when it has grown enough. If the state is only in memory, a snapshot is written first.
    */
   maybeCompact(): void {
-    if (this.#making !== undefined || !this.#hasGrown()) return;
+    if (this.#pendingSnapshot !== undefined || !this.#hasGrown()) return;
     const { raft, options, stateMachine, store } = this.#dependencies;
     const { log } = raft;
     const { durable } = stateMachine;
@@ -91,8 +91,8 @@ export class Snapshots {
     // After a restart the newest snapshot is often recent enough, because the log was
     // not shortened before the stop.
     if (durable !== undefined || (store.latest?.metadata.index ?? 0) >= upTo)
-      void this.#background(() => this.#cut(upTo));
-    else void this.#make((file) => this.#cut(Math.min(upTo, file.metadata.index)));
+      void this.#background(() => this.#compactLog(upTo));
+    else void this.#createSnapshot((file) => this.#compactLog(Math.min(upTo, file.metadata.index)));
   }
 
   #hasGrown(): boolean {
@@ -101,7 +101,7 @@ export class Snapshots {
     if (log.bytes > this.#logBytesMax) return true;
     if (log.applied - log.snapshot.index < options.snapshotEntries + options.snapshotKeepEntries)
       return false;
-    return this.#imageBytes < smallImageBytes || log.grownBytes >= this.#imageBytes * growthShare;
+    return this.#snapshotBytes < smallSnapshotBytes || log.grownBytes >= this.#snapshotBytes * growthShare;
   }
 
   /**
@@ -109,17 +109,17 @@ export class Snapshots {
    * small, so there is no reason to keep a long log in memory. If the state is on disk, the log can be
    * shortened without a snapshot, so the size counts as 0.
    */
-  get #imageBytes(): number {
+  get #snapshotBytes(): number {
     const { stateMachine, store } = this.#dependencies;
     if (stateMachine.durable !== undefined) return 0;
     return Math.min(store.latest?.bytes ?? 0, stateMachine.sizeBytes ?? Number.POSITIVE_INFINITY);
   }
 
   get #logBytesMax(): number {
-    return Math.max(this.#dependencies.options.logBytesMax, this.#imageBytes * logShare);
+    return Math.max(this.#dependencies.options.logBytesMax, this.#snapshotBytes * logShare);
   }
 
-  async #cut(upTo: number): Promise<void> {
+  async #compactLog(upTo: number): Promise<void> {
     const { raft, wal, stopped } = this.#dependencies;
     if (stopped() || upTo <= raft.log.snapshot.index) return;
     raft.log.compact(upTo);
@@ -132,19 +132,19 @@ export class Snapshots {
   }
 
   /** Writes a snapshot of the current state. Undefined if the disk failed. */
-  #make(then: (file: SnapshotFile) => Promise<void>): Promise<SnapshotFile | undefined> {
+  #createSnapshot(afterWrite: (file: SnapshotFile) => Promise<void>): Promise<SnapshotFile | undefined> {
     const { stateMachine, store } = this.#dependencies;
     const metadata = this.#metadata();
     const chunks = stateMachine.snapshot({ reusesMemory: true });
-    this.#making = this.#background(async () => {
+    this.#pendingSnapshot = this.#background(async () => {
       const file = await store.write(metadata, chunks);
-      await then(file);
+      await afterWrite(file);
       return file;
     });
-    void this.#making.finally(() => {
-      this.#making = undefined;
+    void this.#pendingSnapshot.finally(() => {
+      this.#pendingSnapshot = undefined;
     });
-    return this.#making;
+    return this.#pendingSnapshot;
   }
 
   /** Sends a snapshot to a follower whose log ends before this member's log starts. */
@@ -173,23 +173,23 @@ export class Snapshots {
   /** Returns a snapshot from which the follower can continue with this member's log. */
   async #snapshotToSend(): Promise<SnapshotFile | undefined> {
     const { raft, store } = this.#dependencies;
-    const justMade = await this.#making;
+    const justMade = await this.#pendingSnapshot;
     const newest = justMade ?? (await store.newest());
     if (newest !== undefined && newest.metadata.index >= raft.log.snapshot.index) return newest;
-    return this.#making ?? this.#make(async () => undefined);
+    return this.#pendingSnapshot ?? this.#createSnapshot(async () => undefined);
   }
 
   /* ------------------------------------------------------------ incoming */
 
   async receive(transfer: SnapshotTransfer): Promise<SnapshotSink> {
-    const { raft, store, changed, timePasses } = this.#dependencies;
+    const { raft, store, changed, catchUpClock } = this.#dependencies;
     const { from, term, index, bytes } = transfer;
-    const heard = () => {
-      timePasses();
+    const recordLeaderContact = () => {
+      catchUpClock();
       if (!raft.leaderHeard(from, term)) throw new SnapshotRefusedError(`term ${term} is over`);
       changed();
     };
-    heard();
+    recordLeaderContact();
     if (index <= raft.log.commit) {
       const finish = async () => this.#acknowledge();
       return { offset: bytes, write: async () => undefined, finish, abandon: async () => undefined };
@@ -208,7 +208,7 @@ export class Snapshots {
       offset: incoming.offset,
       write: (piece) => {
         // During the transfer the leader may send nothing else, so each piece counts as a sign of life.
-        heard();
+        recordLeaderContact();
         return incoming.write(piece);
       },
       abandon: async () => {
@@ -218,7 +218,7 @@ export class Snapshots {
       finish: async () => {
         try {
           const file = await incoming.finish();
-          heard();
+          recordLeaderContact();
           await this.#background(() => this.#install(file));
         } finally {
           end();
@@ -257,14 +257,14 @@ export class Snapshots {
    * unusable, so the member must stop.
    */
   async #background<T>(work: () => Promise<T>): Promise<T | undefined> {
-    this.#working += 1;
+    this.#activeTasks += 1;
     try {
       return await work();
     } catch (error) {
       this.#dependencies.diskFailed(error);
       return undefined;
     } finally {
-      this.#working -= 1;
+      this.#activeTasks -= 1;
     }
   }
 }

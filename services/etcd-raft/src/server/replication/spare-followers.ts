@@ -5,13 +5,13 @@ import type { RaftMessage } from '../../raft/types.js';
 import type { RaftTransport } from '../peers/raft-transport.js';
 
 /** Messages that follow each other within this time count as a series. */
-const trafficMs = 5;
+const seriesGapMs = 5;
 /** How long messages to a spare follower are held. */
 const holdMs = 2;
 /** Larger messages are sent immediately, because little is saved by combining them. */
 const heldBytesMax = 64 * 1024;
 
-type Held = RaftMessage & { readonly type: 'appendEntries' | 'heartbeat' };
+type HeldMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartbeat' };
 
 /**
  * Delays messages to followers that are not needed for a majority. A majority decides, so in a series of
@@ -24,7 +24,7 @@ export class SpareFollowers {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #isSpare: (member: MemberId) => boolean;
-  readonly #held = new Map<MemberId, Held[]>();
+  readonly #held = new Map<MemberId, HeldMessage[]>();
   readonly #latestMs = new Map<MemberId, number>();
   #timer: Timer | undefined;
 
@@ -40,9 +40,9 @@ export class SpareFollowers {
 
   send(message: RaftMessage): void {
     const held = this.#held.get(message.to);
-    if (mayWait(message) && this.#isSpare(message.to) && this.#continuesSeries(message.to)) {
+    if (canDelay(message) && this.#isSpare(message.to) && this.#continuesSeries(message.to)) {
       if (held === undefined) this.#held.set(message.to, [message]);
-      else join(held, message);
+      else coalesce(held, message);
       this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
       return;
     }
@@ -59,7 +59,7 @@ export class SpareFollowers {
     const nowMs = this.#world.clock.monotonicMs();
     const sinceMs = nowMs - (this.#latestMs.get(member) ?? Number.NEGATIVE_INFINITY);
     this.#latestMs.set(member, nowMs);
-    return sinceMs < trafficMs;
+    return sinceMs < seriesGapMs;
   }
 
   #flush(): void {
@@ -67,13 +67,13 @@ export class SpareFollowers {
     for (const [member, held] of this.#held) this.#release(member, held);
   }
 
-  #release(member: MemberId, held: readonly Held[]): void {
+  #release(member: MemberId, held: readonly HeldMessage[]): void {
     this.#held.delete(member);
     for (const message of held) this.#transport.send(message);
   }
 }
 
-function mayWait(message: RaftMessage): message is Held {
+function canDelay(message: RaftMessage): message is HeldMessage {
   if (message.type === 'heartbeat') return true;
   return (
     message.type === 'appendEntries' && message.entries.length > 0 && sizeOf(message.entries) <= heldBytesMax
@@ -81,7 +81,7 @@ function mayWait(message: RaftMessage): message is Held {
 }
 
 /** Combines entries that continue the previous message. Of several heartbeats only the latest is needed. */
-function join(held: Held[], message: Held): void {
+function coalesce(held: HeldMessage[], message: HeldMessage): void {
   const last = held.at(-1);
   if (last?.type === 'heartbeat' && message.type === 'heartbeat' && last.term === message.term) {
     held[held.length - 1] = message;

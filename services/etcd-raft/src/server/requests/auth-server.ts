@@ -27,8 +27,8 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
     userChangePassword: async (user, password, caller) => {
       await authorizeAdmin(dependencies, caller);
       // A user without a password is identified by its certificate only, and cannot be given a password.
-      const hasNone = dependencies.state.auth.user(user)?.passwordHash === '';
-      const passwordHash = hasNone ? '' : await hashOf(password);
+      const hasNoPassword = dependencies.state.auth.user(user)?.passwordHash === '';
+      const passwordHash = hasNoPassword ? '' : await hashOf(password);
       return change({ type: 'userChangePassword', user, passwordHash }, caller);
     },
     userDelete: (user, caller) => change({ type: 'userDelete', user }, caller),
@@ -40,7 +40,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
       change({ type: 'roleGrantPermission', role, permission }, caller),
     roleRevokePermission: (role, range, caller) =>
       change({ type: 'roleRevokePermission', role, ...range }, caller),
-    ...reads(dependencies),
+    ...readMethods(dependencies),
   };
 }
 
@@ -50,7 +50,7 @@ async function authorizeAdmin(dependencies: ServerDependencies, caller: Caller):
   throwIf(dependencies.state.auth.checkAdmin(originOf(dependencies, caller)));
 }
 
-function reads(
+function readMethods(
   dependencies: ServerDependencies,
 ): Pick<AuthServer, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'> {
   const { auth } = dependencies.state;

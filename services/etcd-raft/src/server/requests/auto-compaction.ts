@@ -24,18 +24,18 @@ const revisionCheckMs = 300_000;
  */
 export class AutoCompactor {
   readonly #dependencies: ServerDependencies;
-  readonly #keep: AutoCompaction;
+  readonly #policy: AutoCompaction;
   readonly #ticker: Timer | undefined;
   #samples: { readonly atMs: number; readonly revision: number }[] = [];
 
-  constructor(dependencies: ServerDependencies, keep: AutoCompaction) {
+  constructor(dependencies: ServerDependencies, policy: AutoCompaction) {
     this.#dependencies = dependencies;
-    this.#keep = keep;
+    this.#policy = policy;
     const everyMs =
-      keep.mode === 'periodic'
-        ? Math.max(periodMinMs, Math.min(periodMaxMs, keep.retentionMs / samplesPerRetention))
+      policy.mode === 'periodic'
+        ? Math.max(periodMinMs, Math.min(periodMaxMs, policy.retentionMs / samplesPerRetention))
         : revisionCheckMs;
-    if (keep.mode !== 'off')
+    if (policy.mode !== 'off')
       this.#ticker = dependencies.world.timers.setInterval(() => this.#check(), everyMs);
   }
 
@@ -45,7 +45,7 @@ export class AutoCompactor {
 
   #check(): void {
     const { node, state, telemetry } = this.#dependencies;
-    const revision = this.#due();
+    const revision = this.#compactableRevision();
     if (revision <= state.store.compactRevision || node.status().role !== 'leader') return;
     forwardInternal(this.#dependencies, { type: 'compact', revision }).then(
       () => telemetry.log.info({ revision }, 'history was compacted'),
@@ -61,12 +61,12 @@ export class AutoCompactor {
   }
 
   /** The latest revision that is old enough to compact. */
-  #due(): number {
+  #compactableRevision(): number {
     const { store } = this.#dependencies.state;
-    if (this.#keep.mode === 'revision') return store.revision - this.#keep.retention;
-    if (this.#keep.mode === 'off') return 0;
+    if (this.#policy.mode === 'revision') return store.revision - this.#policy.retention;
+    if (this.#policy.mode === 'off') return 0;
     const nowMs = this.#dependencies.world.clock.monotonicMs();
-    const { retentionMs } = this.#keep;
+    const { retentionMs } = this.#policy;
     this.#samples.push({ atMs: nowMs, revision: store.revision });
     const old = this.#samples.findLastIndex(({ atMs }) => nowMs - atMs >= retentionMs);
     if (old < 0) return 0;

@@ -1,7 +1,7 @@
 import { invalidArgument, type MemberId, storeError } from '@kubelab/store';
 import type { MembershipChange } from '../../contract.js';
 import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-server.js';
-import { addedMemberId, encodeMemberFacts } from '../../state/members.js';
+import { addedMemberId, encodeMemberInfo } from '../../state/members.js';
 import { originOf, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
@@ -46,15 +46,15 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterCa
         throw storeError('tooManyLearners');
       if (!isLearner) checkStarted(list, { voters: 1, started: 0 });
       const id = addedMemberId(dependencies.clusterId, peerUrls, dependencies.world.random.id(nonceLength));
-      const facts = { id, name: '', peerUrls };
+      const info = { id, name: '', peerUrls };
       const added = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
-      const response = await change([added], encodeMemberFacts([facts]));
-      const member = members.get(id) ?? { ...facts, clientUrls: [], isLearner };
+      const response = await change([added], encodeMemberInfo([info]));
+      const member = members.get(id) ?? { ...info, clientUrls: [], isLearner };
       return { ...response, member };
     },
     memberRemove: async (id, caller) => {
       await authorize(caller);
-      const member = memberOf(dependencies, id);
+      const member = requireMember(dependencies, id);
       const started = member.name === '' ? 0 : -1;
       if (!member.isLearner && started < 0) checkStarted(members.list, { voters: -1, started });
       return change([{ type: 'remove', id }]);
@@ -62,7 +62,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterCa
     memberUpdate: async ({ id, peerUrls }, caller) => {
       checkUrls(peerUrls);
       await authorize(caller);
-      memberOf(dependencies, id);
+      requireMember(dependencies, id);
       const others = members.list.filter((member) => member.id !== id);
       if (others.some((member) => member.peerUrls.some((url) => peerUrls.includes(url))))
         throw storeError('peerUrlExists');
@@ -71,7 +71,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterCa
     },
     memberPromote: async (id, caller) => {
       await authorize(caller);
-      const { isLearner, name } = memberOf(dependencies, id);
+      const { isLearner, name } = requireMember(dependencies, id);
       if (!isLearner) throw storeError('notLearner');
       // Promoting a learner that never started would add a voter that cannot vote, however few entries it
       // lacks.
@@ -81,7 +81,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterCa
   };
 }
 
-function memberOf({ state }: ServerDependencies, id: MemberId): Member {
+function requireMember({ state }: ServerDependencies, id: MemberId): Member {
   const member = state.members.get(id);
   if (member === undefined) throw storeError('memberNotFound');
   return member;

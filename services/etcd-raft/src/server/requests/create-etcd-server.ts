@@ -24,7 +24,6 @@ import { createAuthServer } from './auth-server.js';
 import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
 import {
-  ensured,
   forwardInternal,
   originOf,
   readBarrier,
@@ -32,6 +31,7 @@ import {
   submit,
   submitCommand,
   throwIf,
+  valueOrThrow,
 } from './dependencies.js';
 import { Forwarder } from './forwarder.js';
 import { LeaderMonitor } from './leader-monitor.js';
@@ -104,8 +104,11 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   };
   const publisher = new Publisher(dependencies, options.clientUrls);
   const compactor = new AutoCompactor(dependencies, options.autoCompaction);
-  const progress = world.timers.setInterval(() => store.hub.tick(), options.watchProgressNotifyIntervalMs);
-  const packing = world.timers.setInterval(() => store.packNext(), packEveryMs);
+  const progressTimer = world.timers.setInterval(
+    () => store.hub.tick(),
+    options.watchProgressNotifyIntervalMs,
+  );
+  const packTimer = world.timers.setInterval(() => store.packNext(), packEveryMs);
   const quota = new Quota(dependencies, options.quotaBackendBytes);
   const leader = new LeaderMonitor(world, node, electionTimeoutMs);
   const server: EtcdServer = {
@@ -121,8 +124,8 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
     quota,
     asLeader: forwarder.asLeader,
     close: () => {
-      progress.cancel();
-      packing.cancel();
+      progressTimer.cancel();
+      packTimer.cancel();
       leader.close();
       compactor.close();
       publisher.close();
@@ -154,16 +157,16 @@ function createKv(
     range: async (request, caller): Promise<RangeResponse> => {
       throwIf(validateRange(request));
       if (request.serializable !== true) await readBarrier(dependencies);
-      else checkBegun(dependencies);
+      else checkHasState(dependencies);
       throwIf(auth.checkRange(originOf(dependencies, caller), request, 'read'));
-      const result = ensured(store.range(request));
+      const result = valueOrThrow(store.range(request));
       return { header: header(), ...result };
     },
     txn: async (bytes, caller): Promise<TxnResponse> => {
       if (bytes.byteLength > maxRequestBytes) throw storeError('requestTooLarge');
-      const request = ensured(readTxn(bytes));
+      const request = valueOrThrow(readTxn(bytes));
       throwIf(validateTxn(request));
-      if (isReadOnly(request)) return readTxnNow(dependencies, request, caller);
+      if (isReadOnly(request)) return runReadOnlyTxn(dependencies, request, caller);
       checkBacklog(dependencies);
       if (quota.isExceededBy(request, bytes.byteLength)) await quota.refuse();
       const write = () => submit(dependencies, caller, (origin) => encodeTxnEntry(bytes, origin));
@@ -211,20 +214,20 @@ async function traced(
 }
 
 /** Transactions that only read do not go through the log. */
-async function readTxnNow(
+async function runReadOnlyTxn(
   dependencies: ServerDependencies,
   request: TxnRequest,
   caller: Caller,
 ): Promise<TxnResponse> {
   if (!isSerializable(request)) await readBarrier(dependencies);
-  else checkBegun(dependencies);
+  else checkHasState(dependencies);
   throwIf(checkTxn(request, originOf(dependencies, caller), dependencies.state));
-  const { revision, succeeded, responses } = ensured(dependencies.state.store.readTxn(request));
+  const { revision, succeeded, responses } = valueOrThrow(dependencies.state.store.readTxn(request));
   return { header: dependencies.header(revision), succeeded, responses };
 }
 
 /** Refuses stale reads on a new member that has no state at all yet. */
-function checkBegun({ state }: ServerDependencies): void {
+function checkHasState({ state }: ServerDependencies): void {
   if (state.appliedIndex > 0) return;
   throw new StoreError('unavailable', 'etcdserver: this member has no state yet', { retryable: true });
 }
@@ -302,7 +305,7 @@ class Publisher {
   readonly #clientUrls: readonly string[];
   readonly #ticker: Timer;
   readonly #unsubscribe: () => void;
-  #underWay = false;
+  #isPublishing = false;
 
   constructor(dependencies: ServerDependencies, clientUrls: readonly string[]) {
     this.#dependencies = dependencies;
@@ -320,7 +323,7 @@ class Publisher {
   #publish(): void {
     const { state, node, name, memberId, telemetry } = this.#dependencies;
     const known = state.members.get(memberId);
-    if (known === undefined || this.#underWay || node.status().leader === undefined) return;
+    if (known === undefined || this.#isPublishing || node.status().leader === undefined) return;
     const urls = this.#clientUrls;
     const same =
       known.clientUrls.length === urls.length && known.clientUrls.every((url, at) => url === urls[at]);
@@ -328,7 +331,7 @@ class Publisher {
       this.close();
       return;
     }
-    this.#underWay = true;
+    this.#isPublishing = true;
     const command = { type: 'memberPublish', id: memberId, name, clientUrls: urls } as const;
     forwardInternal(this.#dependencies, command)
       .catch((error: unknown) => {
@@ -336,7 +339,7 @@ class Publisher {
         telemetry.log.debug({ error }, 'this member is not registered yet; it retries');
       })
       .finally(() => {
-        this.#underWay = false;
+        this.#isPublishing = false;
       });
   }
 }

@@ -92,7 +92,7 @@ export function throwIf(error: StoreError | undefined): void {
   if (error !== undefined) throw error;
 }
 
-export function ensured<T>(result: T | StoreError): T {
+export function valueOrThrow<T>(result: T | StoreError): T {
   if (result instanceof StoreError) throw result;
   return result;
 }

@@ -35,9 +35,9 @@ export class Forwarder {
   readonly #options: ForwarderOptions;
   /** Requests to this member as the leader: they go to `node` and `leases`. */
   readonly #localCalls: PeerCalls;
-  #waiting: { readonly index: number; readonly resolve: () => void }[] = [];
+  #applyWaiters: { readonly index: number; readonly resolve: () => void }[] = [];
   /** The leader, if it is another member. */
-  #leaderElsewhere: MemberId | undefined;
+  #remoteLeader: MemberId | undefined;
   readonly #leaderWaiters = new Set<() => void>();
   readonly #unsubscribers: readonly (() => void)[];
 
@@ -53,9 +53,9 @@ export class Forwarder {
     };
     this.#unsubscribers = [
       state.onApplied((index) => this.#releaseWaiting(index)),
-      node.onStatusChange((status) => this.#follow(status)),
+      node.onStatusChange((status) => this.#updateLeader(status)),
     ];
-    this.#follow(node.status());
+    this.#updateLeader(node.status());
   }
 
   /** Serves requests from other members, which consider this one the leader. It does not forward them. */
@@ -78,19 +78,19 @@ export class Forwarder {
 
   /** Resolves when the leader has applied the entry, and this member too, unless it is far behind. */
   forward(entry: Uint8Array): Promise<Applied> {
-    return this.#untilVisible((leader) => leader.enqueue(entry));
+    return this.#runAndWaitForApply((leader) => leader.enqueue(entry));
   }
 
   changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<Applied> {
-    return this.#untilVisible((leader) => leader.changeMembership(changes, context));
+    return this.#runAndWaitForApply((leader) => leader.changeMembership(changes, context));
   }
 
   leaseKeepAlive(id: LeaseId): Promise<LeaseTime> {
-    return this.#onLeader((leader) => leader.leaseKeepAlive(id));
+    return this.#runOnLeader((leader) => leader.leaseKeepAlive(id));
   }
 
   leaseTimeToLive(id: LeaseId): Promise<LeaseTime> {
-    return this.#onLeader((leader) => leader.leaseTimeToLive(id));
+    return this.#runOnLeader((leader) => leader.leaseTimeToLive(id));
   }
 
   /**
@@ -108,21 +108,21 @@ export class Forwarder {
         const nowMs = world.clock.monotonicMs();
         untilMs ??= nowMs + leaderWaitMs;
         if (nowMs >= untilMs) throw unavailable(error);
-        await this.#leaderChange(untilMs - nowMs, node.status().leader !== undefined);
+        await this.#waitForLeaderChange(untilMs - nowMs, node.status().leader !== undefined);
       }
     }
   }
 
   close(): void {
     for (const unsubscribe of this.#unsubscribers) unsubscribe();
-    for (const { resolve } of this.#waiting) resolve();
-    this.#waiting = [];
+    for (const { resolve } of this.#applyWaiters) resolve();
+    this.#applyWaiters = [];
     this.#wakeLeaderWaiters();
   }
 
   /** Runs the request on the leader, then waits until this member has applied its entry too. */
-  async #untilVisible(run: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
-    const applied = await this.#onLeader(run);
+  async #runAndWaitForApply(run: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
+    const applied = await this.#runOnLeader(run);
     if (applied.index > this.#options.state.appliedIndex) await this.#untilAppliedHere(applied.index);
     return applied;
   }
@@ -131,18 +131,18 @@ export class Forwarder {
    * Runs the request on the leader. Retries while there is none, or the leader
    * certainly did not append the entry.
    */
-  async #onLeader<T>(run: (leader: PeerCalls) => Promise<T>): Promise<T> {
+  async #runOnLeader<T>(run: (leader: PeerCalls) => Promise<T>): Promise<T> {
     const { world, node, leaderWaitMs } = this.#options;
     let untilMs: number | undefined;
     for (;;) {
-      const elsewhere = this.#leaderElsewhere;
+      const remoteLeader = this.#remoteLeader;
       const outcome =
-        elsewhere === undefined ? await this.#runHere(run) : await this.#runRemotely(elsewhere, run);
+        remoteLeader === undefined ? await this.#runHere(run) : await this.#runRemotely(remoteLeader, run);
       if (!(outcome instanceof Error)) return outcome.result;
       const nowMs = world.clock.monotonicMs();
       untilMs ??= nowMs + leaderWaitMs;
       if (nowMs >= untilMs) throw outcome;
-      await this.#leaderChange(untilMs - nowMs, node.status().leader !== undefined);
+      await this.#waitForLeaderChange(untilMs - nowMs, node.status().leader !== undefined);
     }
   }
 
@@ -153,8 +153,8 @@ export class Forwarder {
   #withTimeout<T>(work: Promise<T>): Promise<T> {
     const { world, requestTimeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
-      const late = () => reject(storeError('timeout', { mayHaveExecuted: true }));
-      const timer = world.timers.setTimeout(late, requestTimeoutMs);
+      const onTimeout = () => reject(storeError('timeout', { mayHaveExecuted: true }));
+      const timer = world.timers.setTimeout(onTimeout, requestTimeoutMs);
       void work.then(resolve, reject).finally(() => timer.cancel());
     });
   }
@@ -184,7 +184,7 @@ export class Forwarder {
   }
 
   /** Resolves when role, term or leader change, or after a delay. */
-  #leaderChange(leftMs: number, leaderKnown: boolean): Promise<void> {
+  #waitForLeaderChange(leftMs: number, leaderKnown: boolean): Promise<void> {
     if (this.#leaderWaiters.size >= waitingMax) throw storeError('tooManyRequests');
     return new Promise((resolve) => {
       const delayMs = leaderKnown ? Math.min(retryDelayMs, leftMs) : leftMs;
@@ -199,9 +199,9 @@ export class Forwarder {
     });
   }
 
-  #follow({ id, leader }: RaftStatus): void {
-    this.#leaderElsewhere = leader === id ? undefined : leader;
-    if (this.#leaderElsewhere !== undefined) this.#options.links.warm(this.#leaderElsewhere);
+  #updateLeader({ id, leader }: RaftStatus): void {
+    this.#remoteLeader = leader === id ? undefined : leader;
+    if (this.#remoteLeader !== undefined) this.#options.links.warm(this.#remoteLeader);
     this.#wakeLeaderWaiters();
   }
 
@@ -214,7 +214,7 @@ export class Forwarder {
    * the request has succeeded, even if this member is far behind.
    */
   #untilAppliedHere(index: number): Promise<void> {
-    if (this.#waiting.length >= waitingMax) return Promise.resolve();
+    if (this.#applyWaiters.length >= waitingMax) return Promise.resolve();
     return new Promise((resolve) => {
       let timer: Timer | undefined;
       const waiting = {
@@ -225,18 +225,18 @@ export class Forwarder {
         },
       };
       timer = this.#options.world.timers.setTimeout(() => {
-        this.#waiting = this.#waiting.filter((other) => other !== waiting);
+        this.#applyWaiters = this.#applyWaiters.filter((other) => other !== waiting);
         resolve();
       }, this.#options.leaderWaitMs);
-      this.#waiting.push(waiting);
+      this.#applyWaiters.push(waiting);
     });
   }
 
   #releaseWaiting(index: number): void {
-    if (this.#waiting.length === 0) return;
-    const reached = this.#waiting.filter((waiting) => waiting.index <= index);
+    if (this.#applyWaiters.length === 0) return;
+    const reached = this.#applyWaiters.filter((waiting) => waiting.index <= index);
     if (reached.length === 0) return;
-    this.#waiting = this.#waiting.filter((waiting) => waiting.index > index);
+    this.#applyWaiters = this.#applyWaiters.filter((waiting) => waiting.index > index);
     for (const { resolve } of reached) resolve();
   }
 }

@@ -3,7 +3,7 @@ import type { RaftNode } from '../../contract.js';
 import type { KnownLeader } from '../../etcd-server.js';
 
 /** Number of election timeouts without a leader, as in etcd. */
-const lostElections = 3;
+const leaderlessTimeoutsMax = 3;
 
 /**
  * Notifies streams that need a leader once this member has had none for three election
@@ -11,7 +11,7 @@ const lostElections = 3;
  */
 export class LeaderMonitor implements KnownLeader {
   readonly #node: RaftNode;
-  readonly #streams = new Set<() => void>();
+  readonly #listeners = new Set<() => void>();
   readonly #unsubscribe: () => void;
   /** Runs while there is no leader. */
   #lostTimer: Timer | undefined;
@@ -19,7 +19,7 @@ export class LeaderMonitor implements KnownLeader {
 
   constructor(world: World, node: RaftNode, electionTimeoutMs: number) {
     this.#node = node;
-    const look = () => {
+    const checkLeader = () => {
       if (this.known) {
         this.#lostTimer?.cancel();
         this.#lostTimer = undefined;
@@ -27,11 +27,11 @@ export class LeaderMonitor implements KnownLeader {
       } else
         this.#lostTimer ??= world.timers.setTimeout(
           () => this.#reportLost(),
-          lostElections * electionTimeoutMs,
+          leaderlessTimeoutsMax * electionTimeoutMs,
         );
     };
-    this.#unsubscribe = node.onStatusChange(look);
-    look();
+    this.#unsubscribe = node.onStatusChange(checkLeader);
+    checkLeader();
   }
 
   get known(): boolean {
@@ -40,20 +40,20 @@ export class LeaderMonitor implements KnownLeader {
 
   whenLost(onLost: () => void): () => void {
     if (this.#lost) onLost();
-    else this.#streams.add(onLost);
-    return () => void this.#streams.delete(onLost);
+    else this.#listeners.add(onLost);
+    return () => void this.#listeners.delete(onLost);
   }
 
   close(): void {
     this.#unsubscribe();
     this.#lostTimer?.cancel();
-    this.#streams.clear();
+    this.#listeners.clear();
   }
 
   #reportLost(): void {
     this.#lost = true;
-    const streams = [...this.#streams];
-    this.#streams.clear();
-    for (const onLost of streams) onLost();
+    const listeners = [...this.#listeners];
+    this.#listeners.clear();
+    for (const onLost of listeners) onLost();
   }
 }

@@ -28,17 +28,17 @@ export interface LeaseManagerOptions {
  */
 export class LeaseManager {
   readonly #options: LeaseManagerOptions;
-  readonly #stop: () => void;
+  readonly #unsubscribe: () => void;
   #ticker: Timer | undefined;
   /** Set while this member leads, with the term. */
-  #ready: { readonly term: number; readonly promoted: Promise<boolean> } | undefined;
+  #leadership: { readonly term: number; readonly promoted: Promise<boolean> } | undefined;
   #closed = false;
 
   constructor(options: LeaseManagerOptions) {
     this.#options = options;
-    this.#stop = options.node.onStatusChange((status) => this.#changed(status));
+    this.#unsubscribe = options.node.onStatusChange((status) => this.#onStatusChange(status));
     options.lessor.onGrant(() => this.#checkSoon());
-    this.#changed(options.node.status());
+    this.#onStatusChange(options.node.status());
   }
 
   /** Renews a lease. ttl -1 means that it does not exist. Rejects with RaftUnavailableError or StoreError. */
@@ -67,7 +67,7 @@ export class LeaseManager {
 
   close(): void {
     this.#closed = true;
-    this.#stop();
+    this.#unsubscribe();
     this.#demote();
   }
 
@@ -75,25 +75,25 @@ export class LeaseManager {
    * Resolves when this member may handle leases. If it does not lead, it rejects with the error of enqueue().
    */
   async #untilReady(): Promise<void> {
-    const ready = this.#ready;
-    if (ready !== undefined && (await ready.promoted) && this.#ready === ready) return;
+    const leadership = this.#leadership;
+    if (leadership !== undefined && (await leadership.promoted) && this.#leadership === leadership) return;
     // Produce the error: if this member does not lead, enqueue() appends nothing and rejects with the
     // leader's id.
     await this.#options.node.enqueue(
       encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, internalOrigin),
     );
-    if (this.#ready === undefined || !(await this.#ready.promoted)) throw storeError('noLeader');
+    if (this.#leadership === undefined || !(await this.#leadership.promoted)) throw storeError('noLeader');
   }
 
-  #changed({ role, term }: RaftStatus): void {
+  #onStatusChange({ role, term }: RaftStatus): void {
     if (this.#closed) return;
     if (role !== 'leader') {
       this.#demote();
       return;
     }
-    if (this.#ready?.term === term) return;
+    if (this.#leadership?.term === term) return;
     this.#demote();
-    this.#ready = { term, promoted: this.#promote(term) };
+    this.#leadership = { term, promoted: this.#promote(term) };
   }
 
   async #promote(term: number): Promise<boolean> {
@@ -119,7 +119,7 @@ export class LeaseManager {
   }
 
   #demote(): void {
-    this.#ready = undefined;
+    this.#leadership = undefined;
     this.#ticker?.cancel();
     this.#ticker = undefined;
     this.#options.lessor.demote();

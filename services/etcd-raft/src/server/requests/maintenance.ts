@@ -4,13 +4,13 @@ import type { AlarmRequest, AlarmResponse, Caller, EtcdServer } from '../../etcd
 import { noMember } from '../../state/members.js';
 import { mayPut } from '../../state/permit.js';
 import {
-  ensured,
   forwardInternal,
   originOf,
   readBarrier,
   type ServerDependencies,
   submitCommand,
   throwIf,
+  valueOrThrow,
 } from './dependencies.js';
 import { storeErrorOf } from './raft-errors.js';
 
@@ -50,7 +50,7 @@ export function createMaintenance(dependencies: ServerDependencies): Maintenance
     },
     hashKv: async (revision, caller) => {
       authorize(caller);
-      const { hash, compactRevision } = ensured(await store.hashKv(revision));
+      const { hash, compactRevision } = valueOrThrow(await store.hashKv(revision));
       return { header: dependencies.header(), hash, compactRevision };
     },
     snapshot: async (caller) => {

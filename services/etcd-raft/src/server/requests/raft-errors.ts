@@ -13,7 +13,7 @@ export function storeErrorOf(error: unknown): unknown {
 
 export function unavailable(error: RaftUnavailableError): StoreError {
   const { reason, message, mayHaveCommitted } = error;
-  const lost = (text: string) =>
+  const unavailableError = (text: string) =>
     new StoreError('unavailable', `etcdserver: ${text}`, {
       retryable: !mayHaveCommitted,
       mayHaveExecuted: mayHaveCommitted,
@@ -27,11 +27,11 @@ export function unavailable(error: RaftUnavailableError): StoreError {
     case 'transferring':
       return storeError('noLeader', { cause: error });
     case 'leadershipLost':
-      return lost('leader changed');
+      return unavailableError('leader changed');
     case 'stopped':
-      return lost('server stopped');
+      return unavailableError('server stopped');
     case 'diskFailed':
-      return lost(message);
+      return unavailableError(message);
     case 'changing':
     case 'unhealthy':
       return new StoreError('unhealthyCluster', 'etcdserver: unhealthy cluster', { cause: error });

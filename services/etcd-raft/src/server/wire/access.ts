@@ -8,16 +8,16 @@ import { covers, mergePermissions } from '../../state/permissions.js';
  * kube-proxies, schedulers and members have one too, and the store contains every Secret. etcd's users and
  * roles (src/state/auth.ts) can only restrict access further.
  */
-const groupsThatMayUse = ['kubelab:apiservers', 'kubelab:operators'];
+const allowedGroups = ['kubelab:apiservers', 'kubelab:operators'];
 
 /** Operators with read access only. The dashboard reads the history of objects. */
-const readers = ['dashboard-0'];
+const readOnlyUsers = ['dashboard-0'];
 
 /** history-0 is an operator that must work without the store, and must never learn the values of Secrets. */
-const outsider = 'kubelab:history';
+const deniedUser = 'kubelab:history';
 
 /** Methods that change nothing: first those of the wire port, then gRPC paths. All others count as writes. */
-const reads = new Set([
+const readMethods = new Set([
   'store.range',
   'store.watch',
   'store.status',
@@ -58,10 +58,10 @@ const publicMethods = new Set(['/grpc.health.v1.Health/Check']);
 export function refuseAccess(identity: Identity | undefined, method: string): StoreError | undefined {
   if (publicMethods.has(method)) return undefined;
   const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
-  if (!organizations.some((group) => groupsThatMayUse.includes(group)))
-    return denied(`${method} is for members of ${groupsThatMayUse.join(' or ')}; this is ${commonName}`);
-  if (commonName === outsider) return denied(`${commonName} may not use the store`);
-  if (readers.includes(commonName) && !reads.has(method))
+  if (!organizations.some((group) => allowedGroups.includes(group)))
+    return denied(`${method} is for members of ${allowedGroups.join(' or ')}; this is ${commonName}`);
+  if (commonName === deniedUser) return denied(`${commonName} may not use the store`);
+  if (readOnlyUsers.includes(commonName) && !readMethods.has(method))
     return denied(`${method} may write; ${commonName} may only read`);
   if (commonName === checker.commonName && !checker.methods.some((allowed) => allowed === method))
     return denied(`${commonName} may not use ${method}`);

@@ -18,7 +18,7 @@ export async function maintain(
   if (action === 'limit' && typeof roomBytes === 'number' && roomBytes >= 0) quota.leave(roomBytes);
   else if (action === 'unlimit') quota.leave(Number.POSITIVE_INFINITY);
   else if (action === 'compact')
-    await server.compact({ revision, physical: true }, caller).catch(unlessCompacted);
+    await server.compact({ revision, physical: true }, caller).catch(ignoreCompacted);
   else if (action === 'defragment') await server.defragment(caller);
   else if (action === 'disarm') await disarm(server, caller);
   else
@@ -29,7 +29,7 @@ export async function maintain(
 }
 
 /** Another member may have compacted the store to this revision already. */
-function unlessCompacted(error: unknown): void {
+function ignoreCompacted(error: unknown): void {
   if (!(error instanceof StoreError) || error.code !== 'compacted') throw error;
 }
 

@@ -30,16 +30,18 @@ export function memberService(running: RunningEtcdServer): WireService {
       'store.maintain': handler((head, caller) => maintain(running, head, caller)),
       'store.memberList': handler((_head, caller) => server.memberList({ linearizable: true }, caller)),
       'store.memberAddLearner': handler((head, caller) =>
-        server.memberAdd({ peerUrls: [textIn(head, 'url')], isLearner: true }, caller),
+        server.memberAdd({ peerUrls: [requireString(head, 'url')], isLearner: true }, caller),
       ),
-      'store.memberPromote': handler((head, caller) => server.memberPromote(textIn(head, 'id'), caller)),
-      'store.memberRemove': handler((head, caller) => server.memberRemove(textIn(head, 'id'), caller)),
-      'store.moveLeader': handler((head, caller) => server.moveLeader(textIn(head, 'id'), caller)),
+      'store.memberPromote': handler((head, caller) =>
+        server.memberPromote(requireString(head, 'id'), caller),
+      ),
+      'store.memberRemove': handler((head, caller) => server.memberRemove(requireString(head, 'id'), caller)),
+      'store.moveLeader': handler((head, caller) => server.moveLeader(requireString(head, 'id'), caller)),
     },
   };
 }
 
-function textIn(head: unknown, name: string): string {
+function requireString(head: unknown, name: string): string {
   const value = propertiesOf(head)[name];
   if (typeof value !== 'string') throw storeError('invalidArgument', { detail: `${name} must be a text` });
   return value;

@@ -43,11 +43,11 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
       try {
         return await respond(request, new WireCaller(context));
       } catch (error) {
-        throw refusal(error, leaderElsewhere());
+        throw asWireError(error, leaderElsewhere());
       }
     };
   const payload = (bytes: Uint8Array): Message => ({ head: null, payload: bytes });
-  const written = (bytes: Uint8Array): Message => {
+  const withLeaderHint = (bytes: Uint8Array): Message => {
     const leader = leaderElsewhere();
     return { head: leader === undefined ? null : { leader }, payload: bytes };
   };
@@ -66,22 +66,24 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
       }),
       'store.txn': handler(async (request, caller) => {
         authorizeKeys(caller, () => rangesOf(decodeTxn(request.payload)));
-        return written(encodeTxnResponse(await server.txn(request.payload, caller)));
+        return withLeaderHint(encodeTxnResponse(await server.txn(request.payload, caller)));
       }),
       'store.compact': handler(async ({ head }, caller) => {
         await server.compact(readCompact(head), caller);
-        return written(noBytes);
+        return withLeaderHint(noBytes);
       }),
       'store.leaseGrant': handler(async (request, caller) =>
-        written(encodeLeaseGrantResponse(await server.leaseGrant(decodeLeaseGrant(request.payload), caller))),
+        withLeaderHint(
+          encodeLeaseGrantResponse(await server.leaseGrant(decodeLeaseGrant(request.payload), caller)),
+        ),
       ),
       'store.leaseRevoke': handler(async (request, caller) => {
         await server.leaseRevoke(decodeLeaseId(request.payload).id, caller);
-        return written(noBytes);
+        return withLeaderHint(noBytes);
       }),
       'store.leaseKeepAlive': handler(async (request, caller) => {
         const { id } = decodeLeaseId(request.payload);
-        return written(encodeLeaseGrantResponse(await server.leaseKeepAlive(id, caller)));
+        return withLeaderHint(encodeLeaseGrantResponse(await server.leaseKeepAlive(id, caller)));
       }),
       'store.leaseTimeToLive': handler(async (request, caller) =>
         payload(
@@ -104,7 +106,7 @@ export function storeService({ server, leaderElsewhere }: StoreServiceOptions): 
           authorizeKeys(caller, () => [watch]);
           await serveWatch({ server, stream, request: watch, caller });
         } catch (error) {
-          throw refusal(error, undefined);
+          throw asWireError(error, undefined);
         }
       },
     },
@@ -144,7 +146,7 @@ function readCompact(head: unknown): { readonly revision: number; readonly physi
 }
 
 /** `leader` tells the client which member to contact instead. */
-function refusal(error: unknown, leader: string | undefined): unknown {
+function asWireError(error: unknown, leader: string | undefined): unknown {
   if (error instanceof StoreError) return toWireError(error, leader);
   if (error instanceof BytesError)
     return toWireError(storeError('invalidArgument', { detail: error.message }));

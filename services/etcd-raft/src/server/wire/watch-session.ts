@@ -53,7 +53,7 @@ export async function serveWatch(options: {
   // the reader resumes from there.
   if ((request.startRevision ?? 0) === 0)
     stream.send({ head: null, payload: encodeWatchResponse({ header: watch.header, events: [] }) });
-  const leave = server.leader.whenLost(() => stream.fail(toWireError(storeError('noLeader'))));
+  const stopWatchingLeader = server.leader.whenLost(() => stream.fail(toWireError(storeError('noLeader'))));
   try {
     for await (const message of stream)
       if (message.payload === noBytes || message.payload.byteLength === 0) watch.requestProgress();
@@ -63,7 +63,7 @@ export async function serveWatch(options: {
     // The reader is gone or was disconnected. The stream has already reported that.
     if (!(error instanceof WireError)) throw error;
   } finally {
-    leave();
+    stopWatchingLeader();
     watch.cancel();
   }
 }

@@ -3,8 +3,8 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is, isExit } from '../model/events.js';
 import { type Disturbance, type Failure, outOfService } from '../model/failures.js';
 import { isOneOf } from '../model/names.js';
-import { clipped, covers, forever, joined, type Span, sharedBy, widened } from '../model/spans.js';
-import { datingMs } from '../model/tolerances.js';
+import { clipped, covers, forever, mergeSpans, type Span, sharedBy, widened } from '../model/spans.js';
+import { timingErrorMs } from '../model/tolerances.js';
 
 /** A period in which a fault or failure acts on pods. */
 export interface PodDisturbance extends Disturbance {
@@ -15,25 +15,25 @@ export interface PodDisturbance extends Disturbance {
 }
 
 /** In Compose, pods run in their kubelet's container. A command, fault or crash hits only the process. */
-export function isOfNodeContainer({ component, onset }: Failure, model: ClusterModel): boolean {
+export function isNodeContainerFailure({ component, onset }: Failure, model: ClusterModel): boolean {
   if (!model.evidence.isCompose || !isOneOf(component, 'kubelet')) return false;
   const isTargeted = model.actions.some(
-    (action) => action.targets.includes(component) && covers(widened(action, datingMs, 0), onset.timeMs),
+    (action) => action.targets.includes(component) && covers(widened(action, timingErrorMs, 0), onset.timeMs),
   );
   return !isTargeted && !is(onset, 'component.failed') && !model.briefPauses.has(onset);
 }
 
 export function podDisturbancesIn(model: ClusterModel): PodDisturbance[] {
-  const ofActions = model.actions.map((action) => {
+  const fromActions = model.actions.map((action) => {
     const { pods = [], includesPods, sendsSignals } = action.onset;
     const stopsPods = is(action.onset, 'command.given') || sendsSignals === true;
     return { ...action, places: [...pods, ...(includesPods ? action.targets : [])], stopsPods };
   });
-  const ofContainers = model.failures
-    .filter((failure) => isOfNodeContainer(failure, model))
+  const fromContainers = model.failures
+    .filter((failure) => isNodeContainerFailure(failure, model))
     .flatMap(outOfService)
     .map((absence) => ({ ...absence, places: [absence.onset.name], stopsPods: true }));
-  return [...ofActions, ...ofContainers].filter(({ places }) => places.length > 0);
+  return [...fromActions, ...fromContainers].filter(({ places }) => places.length > 0);
 }
 
 export interface BackendHealth {
@@ -56,11 +56,13 @@ export function backendHealthOf(
   const disturbed: PodDisturbance[] = [];
   for (const [index, { timeMs, pods, nodes }] of backends.entries()) {
     const active = clipped(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
-    const hitting = (place: string) => active.filter(({ places }) => places.includes(place));
+    const disturbancesAt = (place: string) => active.filter(({ places }) => places.includes(place));
     for (const places of [pods, nodes]) {
-      disturbed.push(...places.flatMap(hitting));
-      allDisturbed.push(...sharedBy(places.map(hitting)));
-      stopped.push(...sharedBy(places.map((place) => hitting(place).filter(({ stopsPods }) => stopsPods))));
+      disturbed.push(...places.flatMap(disturbancesAt));
+      allDisturbed.push(...sharedBy(places.map(disturbancesAt)));
+      stopped.push(
+        ...sharedBy(places.map((place) => disturbancesAt(place).filter(({ stopsPods }) => stopsPods))),
+      );
     }
   }
   const empty = endpoints.flatMap(({ timeMs, ready, isDeleted }, index) =>
@@ -69,14 +71,14 @@ export function backendHealthOf(
   // Observed traffic outranks this deduction. A frozen pod accepts connections, but sends no data.
   const isRefuted = (span: Span) => {
     const isDead = disturbed.some((cause) => isExit(cause.onset) && covers(cause, span.fromMs));
-    const core = widened(span, -datingMs);
+    const core = widened(span, -timingErrorMs);
     return [...observations, ...(isDead ? connections : [])].some(
       ({ succeeded, fromMs, toMs }) => succeeded > 0 && covers(core, fromMs) && covers(core, toMs),
     );
   };
   return {
-    empty: joined(empty),
-    stopped: joined(stopped).filter((span) => !isRefuted(span)),
+    empty: mergeSpans(empty),
+    stopped: mergeSpans(stopped).filter((span) => !isRefuted(span)),
     allDisturbed,
     disturbed,
   };

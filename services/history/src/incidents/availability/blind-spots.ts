@@ -2,7 +2,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
 import { isOneOf, machineNameOf } from '../model/names.js';
 import { covers, forever, type Span } from '../model/spans.js';
-import { isOfNodeContainer } from './backends.js';
+import { isNodeContainerFailure } from './backends.js';
 
 /** A period in which failures could go unnoticed, so that successes do not prove that a target was up. */
 export interface BlindSpot extends Span {
@@ -40,7 +40,8 @@ function failedObservers(model: ClusterModel): BlindSpot[] {
     if (isOneOf(observer, 'history')) {
       return [{ fromMs, toMs: failure.restart?.timeMs ?? toMs, hides: 'everything', observer, reason }];
     }
-    if (!isOneOf(observer, 'kube-proxy', 'load-balancer') && !isOfNodeContainer(failure, model)) return [];
+    if (!isOneOf(observer, 'kube-proxy', 'load-balancer') && !isNodeContainerFailure(failure, model))
+      return [];
     // A node that has been declared lost receives no more traffic.
     const machine = machineNameOf(observer);
     const loss = nodeLosses.find(

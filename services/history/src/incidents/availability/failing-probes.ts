@@ -1,7 +1,7 @@
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { joined, type Span, sharedBy } from '../model/spans.js';
+import { mergeSpans, type Span, sharedBy } from '../model/spans.js';
 import { sampleGapMs } from '../model/tolerances.js';
 
 /*
@@ -28,12 +28,12 @@ export function unprobedPeriodsOf(
   const periods = backends.slice(1).flatMap(({ timeMs: toMs }, index) => {
     const { timeMs: fromMs = toMs, pods = [] } = backends[index] ?? {};
     // The endpoint is removed a moment after the report.
-    const ofPod = (pod: string) =>
+    const failingPeriodsOf = (pod: string) =>
       byPod
         .list(pod)
         .filter((span) => span.fromMs < toMs && toMs - span.toMs < sampleGapMs)
         .map((span) => ({ fromMs: Math.max(fromMs, span.fromMs), toMs }));
-    return sharedBy(pods.map(ofPod));
+    return sharedBy(pods.map(failingPeriodsOf));
   });
-  return joined(periods);
+  return mergeSpans(periods);
 }

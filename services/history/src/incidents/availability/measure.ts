@@ -10,7 +10,7 @@ import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
 import { failingProbesIn, unprobedPeriodsOf } from './failing-probes.js';
 import { type ProxyOutage, proxyOutagesIn } from './node-proxies.js';
 import { nodeRestartsIn, podRestartsOf } from './pod-restarts.js';
-import { type Claim, statesFrom, type TargetStates } from './states.js';
+import { type StateObservation, statesFrom, type TargetStates } from './states.js';
 
 export interface MeasuredService extends ServiceAvailability, BackendHealth {
   /** Connection counts, socket observations and client observations. */
@@ -36,12 +36,12 @@ export function measure(model: ClusterModel): Measurements {
   const disturbances = podDisturbancesIn(model);
   const restarts = nodeRestartsIn(model, disturbances);
   const failingProbes = failingProbesIn(model.events);
-  const noProxy = isProxyInKernel ? [] : withoutInstance(model, 'kube-proxy');
+  const noProxy = isProxyInKernel ? [] : totalOutagesOf(model, 'kube-proxy');
   const hidden = blindSpots.filter(({ hides }) => hides !== 'api');
   return {
-    api: { target: 'api', spans: statesFrom(apiClaims(model, blindSpots)) },
+    api: { target: 'api', spans: statesFrom(apiObservations(model, blindSpots)) },
     gateways: ['load-balancer', 'dns'].flatMap((target) => {
-      const spans = withoutInstance(model, target);
+      const spans = totalOutagesOf(model, target);
       return spans.length === 0
         ? []
         : { target, spans: statesFrom([{ state: 'down', method: 'components', spans }]) };
@@ -56,14 +56,14 @@ export function measure(model: ClusterModel): Measurements {
         port || names.length === 0 ? [port || undefined] : names,
       );
       const ports = (byPort.size === 0 ? [undefined] : [...byPort.keys()]).map((port) => {
-        const claims: Claim[] = [
+        const observations: StateObservation[] = [
           { state: 'down', method: 'endpoints', spans: health.empty },
           // Clients of a headless Service need no kube-proxy.
           { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxy : [] },
           { state: 'down', method: 'components', spans: health.stopped },
-          ...sampleClaims(byPort.list(port), { ...health, hidden: [...hidden, ...unprobed], nowMs }),
+          ...sampleObservations(byPort.list(port), { ...health, hidden: [...hidden, ...unprobed], nowMs }),
         ];
-        return { target: `service/${service.service}`, port, spans: statesFrom(claims) };
+        return { target: `service/${service.service}`, port, spans: statesFrom(observations) };
       });
       return { ...service, ...health, samples, ports, unprobed };
     }),
@@ -77,14 +77,14 @@ export function isOnServicePath(kind: string, { evidence }: ClusterModel): boole
   return kind === 'kube-proxy' ? !evidence.isProxyInKernel : ['load-balancer', 'dns'].includes(kind);
 }
 
-function withoutInstance({ totalFailures, briefPauses }: ClusterModel, kind: string): Span[] {
+function totalOutagesOf({ totalFailures, briefPauses }: ClusterModel, kind: string): Span[] {
   return totalFailures.filter(
     ({ componentKind, onset }) => componentKind === kind && !briefPauses.has(onset),
   );
 }
 
 /** A running apiserver sends a request to etcd at least every 2 s, and reports each one that stalls. */
-function apiClaims(model: ClusterModel, blindSpots: readonly BlindSpot[]): Claim[] {
+function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]): StateObservation[] {
   const { api, events, shutdowns, actions, evidence } = model;
   const metered = membershipsOf('apiserver', events, evidence.components).filter(
     ({ names }) => names.length > 0,
@@ -100,7 +100,7 @@ function apiClaims(model: ClusterModel, blindSpots: readonly BlindSpot[]): Claim
     ...switchedOff,
     ...requestFaults,
   ];
-  const noServer = ['apiserver', 'endpoint'].flatMap((kind) => withoutInstance(model, kind));
+  const noServer = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
   const unconnected = [...api.refused, ...sharedBy([api.writes, api.backlogs])];
   return [
     { state: 'up', method: 'etcd-requests', spans: without(metered, [...hidden, ...api.writes]) },
@@ -110,19 +110,19 @@ function apiClaims(model: ClusterModel, blindSpots: readonly BlindSpot[]): Claim
   ];
 }
 
-function sampleClaims(
+function sampleObservations(
   samples: readonly ConnectionCount[],
   context: BackendHealth & { readonly hidden: readonly Span[]; readonly nowMs: number },
-): Claim[] {
+): StateObservation[] {
   const { hidden, disturbed, allDisturbed, stopped, nowMs } = context;
   const failuresIn = (list: readonly ConnectionCount[]) =>
     runsOf(list.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
   const doubtful = [...without([...hidden, ...disturbed], failuresIn(samples)), ...stopped];
   const byMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
-  return [...byMethod].flatMap(([method, own]): Claim[] => {
-    const failures = failuresIn(own);
-    const successes = own.filter(({ succeeded }) => succeeded > 0);
+  return [...byMethod].flatMap(([method, methodSamples]): StateObservation[] => {
+    const failures = failuresIn(methodSamples);
+    const successes = methodSamples.filter(({ succeeded }) => succeeded > 0);
     // Successes on both sides of an outage say nothing about the outage itself.
     const total = failures.filter(
       (run) => !successes.some(({ fromMs, toMs }) => run.fromMs <= fromMs && toMs <= run.toMs),

@@ -3,7 +3,7 @@ import { is } from '../model/events.js';
 import { type Disturbance, type Failure, outOfService } from '../model/failures.js';
 import { isOneOf } from '../model/names.js';
 import { covers, overlap, widened, without } from '../model/spans.js';
-import { datingMs } from '../model/tolerances.js';
+import { timingErrorMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
 
 /** The pods of a node were running without its kube-proxy, so they reached no cluster IP, and thus no DNS. */
@@ -26,7 +26,7 @@ export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDi
         (span) => span.places.includes(node) && overlap(span, absence),
       );
       // The components of one node fail, and return, a moment apart.
-      const lengthMinMs = nodeFailures.length === 0 ? 0 : datingMs;
+      const lengthMinMs = nodeFailures.length === 0 ? 0 : timingErrorMs;
       return without([absence], nodeFailures)
         .filter(({ fromMs, toMs }) => Math.min(toMs, model.evidence.nowMs) - fromMs >= lengthMinMs)
         .map((span) => ({ ...span, node, onset: absence.onset }));
@@ -44,7 +44,7 @@ function stopsForwarding(
       is(action.onset, 'fault.injected') &&
       !action.onset.sendsSignals &&
       action.targets.includes(component) &&
-      covers(widened(action, datingMs, 0), onset.timeMs),
+      covers(widened(action, timingErrorMs, 0), onset.timeMs),
   );
   return !isCutOff && !briefPauses.has(onset);
 }

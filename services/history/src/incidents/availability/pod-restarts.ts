@@ -2,7 +2,7 @@ import type { ServiceAvailability } from '@kubelab/history/availability';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is } from '../model/events.js';
 import { covers, forever, overlap } from '../model/spans.js';
-import { expiryMs, timeoutsMs } from '../model/tolerances.js';
+import { expiryMs, longestTimeoutMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
 import { pointsIn } from './readiness.js';
 
@@ -26,7 +26,7 @@ export function nodeRestartsIn(model: ClusterModel, disturbances: readonly PodDi
       (span) => span.stopsPods && span.places.includes(node) && overlap(span, failure),
     );
     if (mode !== 'down' || cause === undefined) return [];
-    const period = { fromMs: restart?.timeMs ?? readyMs, toMs: readyMs + timeoutsMs };
+    const period = { fromMs: restart?.timeMs ?? readyMs, toMs: readyMs + longestTimeoutMs };
     const readyPods = model.events.filter(
       (event) => event.instance === node && is(event, 'pod.ready') && covers(period, event.timeMs),
     );
@@ -47,7 +47,7 @@ export function podRestartsOf(
     const signsMs = [
       readyPods.find(({ name }) => points.some(({ pods }) => pods.includes(name)))?.timeMs,
       points.find(({ nodes }) => !nodes.includes(node))?.timeMs,
-    ].filter((timeMs): timeMs is number => timeMs !== undefined && timeMs <= readyMs + timeoutsMs);
+    ].filter((timeMs): timeMs is number => timeMs !== undefined && timeMs <= readyMs + longestTimeoutMs);
     // If the kubelet reports nothing about the pods, they have survived.
     if (signsMs.length === 0 && nowMs > readyMs + expiryMs) return [];
     const success = connections.find(({ succeeded, toMs }) => succeeded > 0 && toMs >= fromMs);

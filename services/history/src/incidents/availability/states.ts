@@ -1,8 +1,8 @@
 import type { Method, StateInterval, Timeline } from '@kubelab/history/availability';
-import { clipped, forever, intervalOf, joined, type Span } from '../model/spans.js';
+import { clipped, forever, intervalOf, mergeSpans, type Span } from '../model/spans.js';
 
 /** One method's finding that a target was up, or down, in these periods. */
-export interface Claim {
+export interface StateObservation {
   readonly state: 'up' | 'down';
   readonly method: Method;
   readonly spans: readonly Span[];
@@ -20,19 +20,19 @@ const notObserved = { state: 'not-observed', evidence: [] } as const;
 /**
  * Returns the states for all times. Any failure means `down`, and no observation at all means `not-observed`.
  */
-export function statesFrom(claims: readonly Claim[]): StateSpan[] {
-  const edges = claims
+export function statesFrom(observations: readonly StateObservation[]): StateSpan[] {
+  const edges = observations
     .flatMap((claim) =>
       // A single connection has no duration, but must not vanish.
-      joined(claim.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) }))).flatMap(
-        (span) => [
-          { claim, atMs: span.fromMs, begins: true },
-          { claim, atMs: span.toMs, begins: false },
-        ],
-      ),
+      mergeSpans(
+        claim.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) })),
+      ).flatMap((span) => [
+        { claim, atMs: span.fromMs, begins: true },
+        { claim, atMs: span.toMs, begins: false },
+      ]),
     )
     .sort((a, b) => a.atMs - b.atMs);
-  const active = new Set<Claim>();
+  const active = new Set<StateObservation>();
   const spans: StateSpan[] = [];
   let fromMs = 0;
   for (const { claim, atMs, begins } of edges) {
@@ -44,9 +44,9 @@ export function statesFrom(claims: readonly Claim[]): StateSpan[] {
   return coalesced(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);
 }
 
-function verdictOf(claims: readonly Claim[]): Omit<StateSpan, keyof Span> {
-  const methodsFor = (wanted: Claim['state']) =>
-    claims.filter(({ state }) => state === wanted).map(({ method }) => method);
+function verdictOf(observations: readonly StateObservation[]): Omit<StateSpan, keyof Span> {
+  const methodsFor = (wanted: StateObservation['state']) =>
+    observations.filter(({ state }) => state === wanted).map(({ method }) => method);
   const down = methodsFor('down');
   const up = methodsFor('up');
   if (down.length === 0) return up.length === 0 ? notObserved : { state: 'up', evidence: up };
@@ -77,8 +77,8 @@ export function during(states: TargetStates, period: Span): TargetStates {
 
 /** Beyond `intervalsMax`, the successes are dropped, and then the last outages are merged into one. */
 export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
-  const forget = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
-  const fewer = spans.length > intervalsMax ? coalesced(spans.map(forget)) : spans;
+  const dropSuccess = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
+  const fewer = spans.length > intervalsMax ? coalesced(spans.map(dropSuccess)) : spans;
   const merge = (span: StateSpan, index: number): StateSpan =>
     index < intervalsMax - 2 || index === fewer.length - 1
       ? span

@@ -4,7 +4,7 @@ import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/e
 import type { Disturbance } from '../model/failures.js';
 import { isOneOf, servesApi } from '../model/names.js';
 import { covers, lengthOf, overlap, type Span, widened } from '../model/spans.js';
-import { aftermathMs, datingMs, expiryMs, inFlightMs, reactionMs } from '../model/tolerances.js';
+import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 
 /** The API outages that one incident has caused. */
@@ -56,21 +56,21 @@ function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['owne
     .filter(
       (event) =>
         Math.min(event.earliestMs, event.timeMs) <= Math.min(toMs, fromMs + inFlightMs) &&
-        event.timeMs >= earliestMs - (isExit(event) ? reactionMs : datingMs),
+        event.timeMs >= earliestMs - (isExit(event) ? reactionMs : timingErrorMs),
     )
     .sort((a, b) => distance(a) - distance(b));
   // An election that finished before the last success belongs to the previous outage.
   const settledMs = suspects.commits.findLast(({ timeMs }) => timeMs <= earliestMs)?.timeMs ?? 0;
   const start = {
     fromMs: Math.max(settledMs, earliestMs - inFlightMs),
-    toMs: Math.min(toMs, fromMs + aftermathMs),
+    toMs: Math.min(toMs, fromMs + lateReportMs),
   };
   const symptom = suspects.symptoms.find(({ timeMs }) => covers(start, timeMs));
   return (
     (symptom && failures.find((failure) => ownerOf?.(failure) === ownerOf?.(symptom))) ??
     failures[0] ??
     symptom ??
-    suspects.lasting.findLast((span) => covers(widened(span, 0, datingMs), fromMs))?.onset
+    suspects.lasting.findLast((span) => covers(widened(span, 0, timingErrorMs), fromMs))?.onset
   );
 }
 
@@ -82,15 +82,20 @@ export function unexplainedStalls(model: ClusterModel): Event[] {
     model,
   );
   const starts = events.filter((event) => is(event, 'component.started') && isOneOf(event.name, 'apiserver'));
-  const about = { kind: 'api.stalled', instance: 'the API', subject: 'api/all', group: 'api/all' } as const;
+  const stallFields = {
+    kind: 'api.stalled',
+    instance: 'the API',
+    subject: 'api/all',
+    group: 'api/all',
+  } as const;
   return api.writes
     .filter(
       (outage) =>
-        lengthOf([outage], evidence.nowMs) >= aftermathMs && triggerOf(outage, suspects) === undefined,
+        lengthOf([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
     )
     .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
-    .filter((outage) => !starts.some(({ timeMs }) => covers(widened(outage, aftermathMs), timeMs)))
-    .map(({ fromMs }) => createEvent({ ...about, timeMs: fromMs }));
+    .filter((outage) => !starts.some(({ timeMs }) => covers(widened(outage, lateReportMs), timeMs)))
+    .map(({ fromMs }) => createEvent({ ...stallFields, timeMs: fromMs }));
 }
 
 /** Assigns each moment of an outage to at most one incident. Returns a function that looks up the result. */
@@ -116,7 +121,7 @@ export function attributeApiOutages(
   const fatal = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
   for (const requests of ['writes', 'reads'] as const) {
     for (const outage of api[requests]) {
-      const shares = sharesOf(outage, triggerOf(outage, suspects, ownerOf), fatal, ownerOf);
+      const shares = splitOutage(outage, triggerOf(outage, suspects, ownerOf), fatal, ownerOf);
       for (const { graph, ...span } of shares) impactOf(graph)[requests].push(span);
     }
   }
@@ -125,11 +130,13 @@ export function attributeApiOutages(
       events.filter((event) => matches(componentsIn(event))),
       model,
     );
-  const ofEtcd = suspectsOf((names) => !names.some((name) => isOneOf(name, 'apiserver')));
+  const etcdSuspects = suspectsOf((names) => !names.some((name) => isOneOf(name, 'apiserver')));
   for (const server of new Set(api.ofServers.map((outage) => outage.server))) {
-    const ofServer = suspectsOf((names) => names.includes(server));
+    const serverSuspects = suspectsOf((names) => names.includes(server));
     for (const outage of api.ofServers.filter((candidate) => candidate.server === server)) {
-      const { writes, ofServers } = impactOf(culpritOf(outage, ofServer) ?? culpritOf(outage, ofEtcd));
+      const { writes, ofServers } = impactOf(
+        culpritOf(outage, serverSuspects) ?? culpritOf(outage, etcdSuspects),
+      );
       // Its clients waited from the start of the common outage, even if none of them sent a request then.
       const common = writes.find((span) => overlap(span, outage)) ?? outage;
       const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, common.fromMs));
@@ -156,7 +163,7 @@ export function fatalConditionsOf({ conditions }: IncidentGraph): IncidentGraph[
 const fatalEventsOf = (graph: IncidentGraph) => fatalConditionsOf(graph).map(({ openedBy }) => openedBy);
 
 /** If a later incident takes away the quorum or the last apiserver, the rest of the outage is its own. */
-function sharesOf(
+function splitOutage(
   outage: Outage,
   trigger: Event | undefined,
   fatal: readonly Event[],

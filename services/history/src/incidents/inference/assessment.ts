@@ -9,8 +9,14 @@ import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
-import { clipped, covers, forever, joined, overlap, type Span } from '../model/spans.js';
-import { detectionMs, reactionMs, sampleGapMs, simultaneousMs, timeoutsMs } from '../model/tolerances.js';
+import { clipped, covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
+import {
+  detectionMs,
+  longestTimeoutMs,
+  reactionMs,
+  sampleGapMs,
+  simultaneousMs,
+} from '../model/tolerances.js';
 import { type ApiImpact, attributeApiOutages, fatalConditionsOf } from './api-impact.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, progressOf, threatensTraffic } from './progress.js';
@@ -133,7 +139,7 @@ function outageEndMs(
   { graph, api, services, failedChecks, proxyOutages, totalFailures }: Impact,
   model: ClusterModel,
 ): number | undefined {
-  const stalls = joined(api.writes, 2 * simultaneousMs)
+  const stalls = mergeSpans(api.writes, 2 * simultaneousMs)
     .slice(0, graph.has('machine.overloaded') ? undefined : 1)
     // A later incident may have taken over the outage.
     .map((stall) => model.api.writes.find((outage) => covers(outage, stall.toMs)) ?? stall);
@@ -165,7 +171,7 @@ function noticedByMs(graph: IncidentGraph): number {
   const isQuiet = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
   const last =
     [...graph.links.keys()].findLast((event) => isQuiet(event) || is(event, 'component.ended')) ?? graph.root;
-  return last.timeMs + (isQuiet(last) ? timeoutsMs : reactionMs);
+  return last.timeMs + (isQuiet(last) ? longestTimeoutMs : reactionMs);
 }
 
 function outcomesOf({ graph, progress, api, services }: Impact, endMs = forever): Event[] {
@@ -213,7 +219,9 @@ function observedService(measured: MeasuredService, period: Span): ObservedServi
     readiness: readinessIn(measured, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
     hasTraffic: samples.some((sample) => overlap(sample, period)),
-    outages: joined(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) => overlap(span, period)),
+    outages: mergeSpans(ports.flatMap((port) => spansIn(port, 'down'))).filter((span) =>
+      overlap(span, period),
+    ),
     retried: connections.reduce(
       (sum, { toMs, retried = 0 }) => sum + (covers(period, toMs) ? retried : 0),
       0,

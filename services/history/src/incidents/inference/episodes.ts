@@ -2,7 +2,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Event, is, isExit, roleOf } from '../model/events.js';
 import { forever } from '../model/spans.js';
-import { expiryMs, recurrenceMs, timeoutsMs } from '../model/tolerances.js';
+import { expiryMs, longestTimeoutMs, recurrenceMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 
 /* Decides which later events an incident accepts. */
@@ -44,7 +44,7 @@ export function closingMs(graph: IncidentGraph): number {
       'api.stalled',
     ) ||
     (is(root, 'command.given') && !promptCommands.includes(root.name));
-  return lastMs + (mayContinue ? recurrenceMs : timeoutsMs);
+  return lastMs + (mayContinue ? recurrenceMs : longestTimeoutMs);
 }
 
 /** Whether a symptom of this overload continues an episode. A lasting shortage has several episodes. */
@@ -52,8 +52,8 @@ export function continuesEpisode(graph: IncidentGraph, overload: Event, { timeMs
   const first = overloadOf(graph);
   if (first === undefined || first.cpuLimit !== overload.cpuLimit) return false;
   if (first.cpuLimit !== undefined)
-    return timeMs - graph.lastMs < timeoutsMs && timeMs - graph.startMs < recurrenceMs;
-  return timeMs - graph.lastMs < expiryMs && timeMs - graph.startMs < 2 * timeoutsMs;
+    return timeMs - graph.lastMs < longestTimeoutMs && timeMs - graph.startMs < recurrenceMs;
+  return timeMs - graph.lastMs < expiryMs && timeMs - graph.startMs < 2 * longestTimeoutMs;
 }
 
 /** A lack of CPU time causes timeouts. It explains no command, exit, pause or changed object. */

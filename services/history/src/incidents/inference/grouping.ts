@@ -5,7 +5,7 @@ import { byTime, canOpenIncident, type Event, is, isAbout, removedBy, roleOf } f
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { covers, widened } from '../model/spans.js';
-import { aftermathMs, expiryMs, reactionMs, recurrenceMs, timeoutsMs } from '../model/tolerances.js';
+import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
 import { unexplainedStalls } from './api-impact.js';
 import { inCausalOrder } from './causal-order.js';
 import { canFollowFromOverload, closingMs, continuesEpisode, overloadOf } from './episodes.js';
@@ -32,12 +32,12 @@ class Grouping {
   /** An event has at most one incident. Only a command that repairs several failures has more. */
   readonly allOwners = new Multimap<Event, IncidentGraph>();
   /** The same for the incidents that still accept events. */
-  readonly #owners = new Multimap<Event, IncidentGraph>();
+  readonly #openIncidentsByEvent = new Multimap<Event, IncidentGraph>();
   readonly #model: ClusterModel;
   readonly #suspects: Suspects;
-  readonly #all: IncidentGraph[] = [];
+  readonly #allGraphs: IncidentGraph[] = [];
   /** The incidents that still accept events. */
-  #graphs: IncidentGraph[] = [];
+  #openGraphs: IncidentGraph[] = [];
   readonly #ledger = new ConditionLedger();
   readonly #byGroup = new Map<string, IncidentGraph>();
   readonly #startedMs = new Map<string, number>();
@@ -59,28 +59,30 @@ class Grouping {
       this.#closeIncidents(event.timeMs);
       if (is(event, 'component.started')) this.#startedMs.set(event.instance, event.timeMs);
       if (this.#model.shutdowns.includes(event)) {
-        const open = this.#graphs.filter(({ conditions }) => conditions.some(({ closedBy }) => !closedBy));
+        const open = this.#openGraphs.filter(({ conditions }) =>
+          conditions.some(({ closedBy }) => !closedBy),
+        );
         for (const graph of open) graph.mention(event, []);
       } else {
         this.#place(event, links);
       }
     }
-    return this.#all;
+    return this.#allGraphs;
   }
 
   #closeIncidents(timeMs: number): void {
     const isOver = (graph: IncidentGraph) =>
-      graph.lastMs + timeoutsMs < timeMs &&
+      graph.lastMs + longestTimeoutMs < timeMs &&
       closingMs(graph) < timeMs &&
       !this.#model.api.writes.some(
         (outage) => outage.fromMs <= graph.lastMs && covers(widened(outage, 0, expiryMs), timeMs),
       );
-    for (const graph of this.#graphs.filter(isOver)) {
-      this.#graphs = this.#graphs.filter((other) => other !== graph);
+    for (const graph of this.#openGraphs.filter(isOver)) {
+      this.#openGraphs = this.#openGraphs.filter((other) => other !== graph);
       for (const event of graph.links.keys()) {
-        this.#owners.set(
+        this.#openIncidentsByEvent.set(
           event,
-          this.#owners.list(event).filter((other) => other !== graph),
+          this.#openIncidentsByEvent.list(event).filter((other) => other !== graph),
         );
       }
     }
@@ -101,64 +103,66 @@ class Grouping {
 
   /** An overload episode never absorbs a real fault. */
   #isPlausible(event: Event, cause: Event, recorded: readonly Link[]): boolean {
-    const isOverload = this.#owners.list(cause).some(overloadOf);
+    const isOverload = this.#openIncidentsByEvent.list(cause).some(overloadOf);
     return !isOverload || canFollowFromOverload(event, cause, this.#hasOwnCause(recorded));
   }
 
-  #place(event: Event, named: readonly Link[]): void {
-    const recorded = named.filter(({ cause }) => this.#isPlausible(event, cause, named));
+  #place(event: Event, reported: readonly Link[]): void {
+    const recorded = reported.filter(({ cause }) => this.#isPlausible(event, cause, reported));
     const repairedKeys = [...this.#ledger.repairedBy(event), ...this.#totalFailuresEndedBy(event)];
     const repaired = this.#ledger.find(...repairedKeys);
     const links = [...recorded, ...this.#infer(event, recorded)];
-    const homes = this.#homesOf(event, links, repaired);
+    const incidents = this.#incidentsFor(event, links, repaired);
     const waiting = new Map(
       repaired.flatMap((condition) =>
-        this.#owners.list(condition.openedBy).map((graph) => [graph, condition] as const),
+        this.#openIncidentsByEvent.list(condition.openedBy).map((graph) => [graph, condition] as const),
       ),
     );
     this.#ledger.close(event, repairedKeys);
-    for (const graph of homes) this.#add(graph, event, links);
+    for (const graph of incidents) this.#add(graph, event, links);
     for (const [graph, condition] of [...waiting].reverse()) {
-      if (homes.includes(graph)) continue;
+      if (incidents.includes(graph)) continue;
       const repairs = inferLinks((rule) => rule.ofRepair?.(condition));
-      if (this.#owners.has(event)) graph.mention(event, repairs);
+      if (this.#openIncidentsByEvent.has(event)) graph.mention(event, repairs);
       else this.#add(graph, event, [...repairs, ...links]);
     }
   }
 
   /** Rules fill in where no recorded cause belongs to an incident. An election may serve a newer one. */
   #infer(event: Event, recorded: readonly Link[]): Link[] {
-    const known = recorded.flatMap(({ cause }) => this.#owners.list(cause));
+    const known = recorded.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
     if (known.length > 0 && !isElection(event)) return [];
     const context: RuleContext = {
       model: this.#model,
-      graphs: this.#graphs,
+      graphs: this.#openGraphs,
       hasOwnCause: this.#hasOwnCause(recorded),
       openerOf: (...keys) => {
         const openers = this.#ledger.find(...keys).map(({ openedBy }) => openedBy);
-        const graph = newest(openers.flatMap((opener) => this.#owners.list(opener)));
-        return graph && openers.findLast((opener) => this.#owners.list(opener).includes(graph));
+        const graph = newest(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
+        return graph && openers.findLast((opener) => this.#openIncidentsByEvent.list(opener).includes(graph));
       },
     };
     const links = inferLinks(({ appliesTo, causeOf }) => {
       const cause = appliesTo?.(event, context) ? causeOf?.(event, context) : undefined;
       return cause !== undefined && this.#isPlausible(event, cause, recorded) ? cause : undefined;
     });
-    return links.filter(({ cause }) => !this.#owners.list(cause).some((graph) => known.includes(graph)));
+    return links.filter(
+      ({ cause }) => !this.#openIncidentsByEvent.list(cause).some((graph) => known.includes(graph)),
+    );
   }
 
   /** Among the incidents of its causes, an event prefers one that waits for it, and then the newest. */
-  #homesOf(event: Event, links: readonly Link[], repaired: readonly Condition[]): IncidentGraph[] {
-    const candidates = [...new Set(links.flatMap(({ cause }) => this.#owners.list(cause)))];
+  #incidentsFor(event: Event, links: readonly Link[], repaired: readonly Condition[]): IncidentGraph[] {
+    const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
     if (is(event, 'command.mended') || candidates.length === 1) return candidates;
     const waiting = this.#conditionsConcerning(event, repaired).flatMap(({ openedBy }) =>
-      this.#owners.list(openedBy),
+      this.#openIncidentsByEvent.list(openedBy),
     );
-    const home =
+    const incident =
       newest(candidates.filter((graph) => waiting.includes(graph))) ??
       newest(candidates) ??
       this.#incidentForRoot(event, links);
-    return home === undefined ? [] : [home];
+    return incident === undefined ? [] : [incident];
   }
 
   #conditionsConcerning(event: Event, repaired: readonly Condition[]): readonly Condition[] {
@@ -175,26 +179,26 @@ class Grouping {
     const existing = this.#incidentToJoin(event, links);
     if (existing !== undefined) return existing;
     const graph = new IncidentGraph(pause ?? event, this.#model.evidence.omissions);
-    this.#graphs.push(graph);
-    this.#all.push(graph);
+    this.#openGraphs.push(graph);
+    this.#allGraphs.push(graph);
     return graph;
   }
 
   #incidentToJoin(event: Event, links: readonly Link[]): IncidentGraph | undefined {
     const overload = links.find(({ cause }) => is(cause, 'machine.overloaded'))?.cause;
     if (overload !== undefined)
-      return this.#graphs.findLast((graph) => continuesEpisode(graph, overload, event));
+      return this.#openGraphs.findLast((graph) => continuesEpisode(graph, overload, event));
     const recurring = event.group === undefined ? undefined : this.#byGroup.get(event.group);
     if (recurring !== undefined && event.timeMs - recurring.lastMs < recurrenceMs) return recurring;
-    const candidates = this.#graphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
+    const candidates = this.#openGraphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
     return (
-      this.#contextOf(links).flatMap((cause) => this.#owners.list(cause))[0] ??
+      this.#contextOf(links).flatMap((cause) => this.#openIncidentsByEvent.list(cause))[0] ??
       simultaneousIncident(event, candidates, this.#model)
     );
   }
 
   #assign(event: Event, graph: IncidentGraph): void {
-    this.#owners.add(event, graph);
+    this.#openIncidentsByEvent.add(event, graph);
     this.allOwners.add(event, graph);
   }
 
@@ -203,9 +207,9 @@ class Grouping {
       candidates.filter(({ cause }) => graph.links.has(cause));
     const origins = within(links);
     for (const context of this.#contextOf(links)) {
-      if (this.#owners.list(context).length > 0) continue;
-      const own = within(this.#links.get(context));
-      graph.add(context, own.length === 0 && is(context, 'app.affected') ? origins : own);
+      if (this.#openIncidentsByEvent.list(context).length > 0) continue;
+      const contextLinks = within(this.#links.get(context));
+      graph.add(context, contextLinks.length === 0 && is(context, 'app.affected') ? origins : contextLinks);
       this.#assign(context, graph);
     }
     const causes = [...new Set([...origins, ...within(links)])];
@@ -217,7 +221,7 @@ class Grouping {
       .filter(({ onset }) => onset === event)
       .map(({ componentKind }): ConditionKey => ['noInstance', componentKind]);
     const keys = keysOpenedBy(event).filter(
-      (key) => matters(key, event, graph) && !this.#pausesOnlyPods(key, event, graph),
+      (key) => affectsCluster(key, event, graph) && !this.#pausesOnlyPods(key, event, graph),
     );
     graph.conditions.push(...this.#ledger.open(event, [...keys, ...totals]));
   }
@@ -263,13 +267,13 @@ class Grouping {
 }
 
 /** Whether the rest of the cluster has to wait for a condition that a component reports about itself. */
-function matters([type]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
+function affectsCluster([type]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
   if (!is(event, 'connection.lost', 'raft.leaderLost', 'raft.steppedDown')) return true;
   if (graph.events('component.ended', 'component.silent').some(({ name }) => name === event.instance))
     return false;
   // A leader that is cut off may step down after its successor's first commit.
   if (type === 'noLeader')
-    return graph.events('raft.committed').every(({ timeMs }) => event.timeMs - timeMs >= aftermathMs);
+    return graph.events('raft.committed').every(({ timeMs }) => event.timeMs - timeMs >= lateReportMs);
   if (type !== 'disconnected') return true;
   // A client that was idle or paused notices the loss late, and nothing has waited for it.
   const timeoutMs = event.wait === undefined ? 0 : limits.quietMs + limits.silenceMaxMs;

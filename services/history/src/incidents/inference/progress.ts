@@ -2,7 +2,7 @@ import type { Condition } from '../model/conditions.js';
 import { type Event, is } from '../model/events.js';
 import { carriesTraffic } from '../model/names.js';
 import { forever, type Span } from '../model/spans.js';
-import { aftermathMs, simultaneousMs } from '../model/tolerances.js';
+import { lateReportMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 
 /** How far the cluster has got with an incident. It follows from the conditions alone. */
@@ -50,11 +50,11 @@ function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Ev
 function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[]): Condition[] {
   const isRecurring = graph.root.group !== undefined || graph.has('machine.overloaded');
   // After a fault, the events of pods and proxies show when the application is back.
-  const isOfApplication = is(graph.root, 'app.failing') || graph.has('app.changed');
+  const isAppIncident = is(graph.root, 'app.failing') || graph.has('app.changed');
   const blocking: Condition[] = [];
   let recoveredMs: number | undefined;
   for (const condition of graph.conditions) {
-    if (!condition.blocks || (condition.type === 'appFailing' && !isOfApplication)) continue;
+    if (!condition.blocks || (condition.type === 'appFailing' && !isAppIncident)) continue;
     const calmFromMs = (recoveredMs ?? forever) + simultaneousMs;
     const { timeMs } = condition.openedBy;
     const isBetween = ({ startMs }: IncidentGraph) => calmFromMs < startMs && startMs <= timeMs;
@@ -76,7 +76,7 @@ function withRouting(graph: IncidentGraph, ready: Event | undefined): Event | un
   }
   const routes = graph
     .events('endpoint.added', 'proxy.added')
-    .filter(({ timeMs }) => ready.timeMs <= timeMs && timeMs < ready.timeMs + aftermathMs);
+    .filter(({ timeMs }) => ready.timeMs <= timeMs && timeMs < ready.timeMs + lateReportMs);
   return routes.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? ready;
 }
 

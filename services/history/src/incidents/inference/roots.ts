@@ -3,12 +3,12 @@ import { type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import { machineNameOf } from '../model/names.js';
 import { covers } from '../model/spans.js';
 import {
-  datingMs,
   detectionMs,
   expiryMs,
   inFlightMs,
   sampleGapMs,
   simultaneousMs,
+  timingErrorMs,
 } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 import { progressOf } from './progress.js';
@@ -74,13 +74,13 @@ function coincide(earlier: Event, later: Event): boolean {
   const both = [earlier, later];
   const apartMs = later.timeMs - earlier.timeMs;
   if (apartMs > expiryMs) return false;
-  if (both.every((event) => roleOf(event) === 'symptom')) return apartMs < datingMs;
+  if (both.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
   if (both.every((event) => is(event, 'command.given'))) return isSameCommand(earlier, later);
   if (!both.every((event) => isAbout(event, 'component'))) return false;
   // All exits that history-0 finds after its own downtime have the same vague time.
   if (both.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
   const machine = machineNameOf(earlier.name);
-  if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < datingMs;
+  if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < timingErrorMs;
   const areUnresponsive = both.every((event) => is(event, 'component.silent'));
   return apartMs < simultaneousMs || (areUnresponsive && later.earliestMs <= earlier.latestMs);
 }

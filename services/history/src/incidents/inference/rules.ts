@@ -5,7 +5,7 @@ import type { Condition, ConditionKey } from '../model/conditions.js';
 import { type Event, is, isAbout, isExit, isPauseCommand, roleOf } from '../model/events.js';
 import { isOneOf, nameOf, servesApi } from '../model/names.js';
 import { covers, widened } from '../model/spans.js';
-import { clockErrorMs, datingMs, detectionMs, expiryMs, reactionMs } from '../model/tolerances.js';
+import { clockErrorMs, detectionMs, expiryMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Link } from './graph.js';
 import { progressOf, threatensTraffic } from './progress.js';
 import type { Suspect, Suspects } from './suspects.js';
@@ -115,7 +115,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       model.actions.findLast(
         (action) =>
           is(action.onset, 'fault.injected') &&
-          covers(widened(action, clockErrorMs, datingMs), event.timeMs) &&
+          covers(widened(action, clockErrorMs, timingErrorMs), event.timeMs) &&
           (action.onset.pods?.includes(event.name) ||
             (action.onset.includesPods &&
               action.targets.includes(isExit(event) ? event.name : event.instance))),
@@ -179,7 +179,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
     appliesTo: isUnexplainedOutage,
     causeOf: ({ timeMs }, { graphs }) =>
       graphs.findLast(
-        (graph) => threatensTraffic(graph) && timeMs <= progressOf(graph, graphs).exposure.toMs + datingMs,
+        (graph) =>
+          threatensTraffic(graph) && timeMs <= progressOf(graph, graphs).exposure.toMs + timingErrorMs,
       )?.root,
   },
   'api-outage': {
@@ -187,11 +188,11 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       is(event, 'lease.lost', 'lease.holderLost', 'node.lost') && !hasOwnCause,
     causeOf: ({ timeMs }, { model, graphs }) => {
       const outage = model.api.writes.findLast(
-        (span) => span.toMs - span.fromMs >= datingMs && covers(widened(span, 0, expiryMs), timeMs),
+        (span) => span.toMs - span.fromMs >= timingErrorMs && covers(widened(span, 0, expiryMs), timeMs),
       );
       if (outage === undefined) return undefined;
       return graphs.findLast(
-        (graph) => covers(widened(outage, datingMs, 0), graph.startMs) && threatensApi(graph),
+        (graph) => covers(widened(outage, timingErrorMs, 0), graph.startMs) && threatensApi(graph),
       )?.root;
     },
   },

@@ -6,7 +6,7 @@ import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
 import { failedPeriod, runsOf } from '../model/samples.js';
-import { covers, forever, joined, type Span, widened, without } from '../model/spans.js';
+import { covers, forever, mergeSpans, type Span, widened, without } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, threatensTraffic } from './progress.js';
@@ -41,7 +41,7 @@ interface Context extends Incidents {
   readonly nowMs: number;
 }
 
-type Owned = Span & { readonly graph: IncidentGraph | undefined };
+type AttributedSpan = Span & { readonly graph: IncidentGraph | undefined };
 
 const touch = (a: Span, b: Span) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
 
@@ -54,24 +54,27 @@ export function attributeServiceOutages(
   for (const measured of services) {
     const failures = measured.samples.filter(({ failed }) => failed > 0);
     const podless = [...measured.stopped, ...measured.empty].map((span) =>
-      withOwner(span, measured, context),
+      attributeSpan(span, measured, context),
     );
     const threats = failures.length === 0 ? [] : threatsTo(measured, failures, context);
-    const runs = joined(failures.map(failedPeriod), sampleGapMs);
+    const runs = mergeSpans(failures.map(failedPeriod), sampleGapMs);
     const byOwner = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
       const run = runs.find((span) => touch(span, period)) ?? period;
       // Proxies follow a new endpoint with a delay, and a pod without a probe is ready before it listens.
-      const owned =
+      const attributed =
         podless.find((span) => touch(span, period)) ??
         threats.findLast((span) => touch(span, period)) ??
         podless.findLast((span) => span.fromMs <= period.toMs && touch(widened(span, 0, sampleGapMs), run));
-      return [owned?.graph];
+      return [attributed?.graph];
     });
     for (const graph of new Set([...byOwner.keys(), ...podless.map((span) => span.graph)])) {
       if (graph === undefined) continue;
-      const own = { podless: podless.filter((span) => span.graph === graph), failures: byOwner.list(graph) };
-      impacts.add(graph, impactOn(measured, graph, { ...context, ...own }));
+      const outages = {
+        podless: podless.filter((span) => span.graph === graph),
+        failures: byOwner.list(graph),
+      };
+      impacts.add(graph, impactOn(measured, graph, { ...context, ...outages }));
     }
   }
   return impacts;
@@ -81,7 +84,7 @@ export function attributeServiceOutages(
  * Attributes the span to the incident that disturbed the last pod, removed its endpoint, or reported the
  * outage.
  */
-function withOwner(span: Span, measured: MeasuredService, { graphs, ownerOf }: Context): Owned {
+function attributeSpan(span: Span, measured: MeasuredService, { graphs, ownerOf }: Context): AttributedSpan {
   const distance = ({ timeMs }: Event) => Math.abs(timeMs - span.fromMs);
   const [report] = graphs
     .flatMap((graph) => graph.eventsAbout(measured.service))
@@ -116,9 +119,9 @@ function threatsTo(
   { service, disturbed }: MeasuredService,
   failures: readonly ConnectionCount[],
   { progress, ownerOf }: Context,
-): Owned[] {
-  const general: Owned[] = [];
-  const specific: Owned[] = [];
+): AttributedSpan[] {
+  const general: AttributedSpan[] = [];
+  const specific: AttributedSpan[] = [];
   for (const [graph, { open, exposure }] of progress) {
     const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
     const fromMs = Math.min(graph.startMs, graph.root.earliestMs) - leadMs;
@@ -132,8 +135,8 @@ function threatsTo(
       general.push({ graph, fromMs, toMs: exposure.toMs + sampleGapMs });
     }
   }
-  const ofPods = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
-  return [...general, ...ofPods, ...specific];
+  const podThreats = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
+  return [...general, ...podThreats, ...specific];
 }
 
 function impactOn(
@@ -155,7 +158,7 @@ function impactOn(
     successes.filter(({ fromMs, toMs }) => covers(span, fromMs) && covers(span, toMs));
   const isConnection = ({ method }: ConnectionCount) => method === undefined;
   // Dead pods count as ready until their node is declared lost.
-  const noPod = joined(
+  const noPod = mergeSpans(
     podless.map((span) => {
       const lead = {
         fromMs: (failing.find((run) => covers(run, span.fromMs)) ?? span).fromMs,
@@ -164,7 +167,7 @@ function impactOn(
       return successesIn(lead).length > 0 ? span : { fromMs: lead.fromMs, toMs: span.toMs };
     }),
   );
-  const down = joined([...noPod, ...failing], simultaneousMs);
+  const down = mergeSpans([...noPod, ...failing], simultaneousMs);
   const endMs = Math.max(...down.map(({ toMs }) => toMs));
   const leads = measured.unprobed.filter((lead) =>
     down.some((span) => touch(widened(lead, 0, simultaneousMs), span)),

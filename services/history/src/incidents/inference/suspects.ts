@@ -3,7 +3,7 @@ import { type Event, is, isAbout } from '../model/events.js';
 import type { Action, Disturbance, Failure } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
-import { aftermathMs, clockErrorMs, detectionMs, inFlightMs } from '../model/tolerances.js';
+import { clockErrorMs, detectionMs, inFlightMs, lateReportMs } from '../model/tolerances.js';
 import type { Link } from './graph.js';
 import { EventIndex } from './references.js';
 
@@ -76,5 +76,5 @@ export class Suspects {
 /** Starts, exits and commands are never delayed reactions to a failure that is over. */
 function lastsUntil({ onset, toMs }: Disturbance, effect: Event): boolean {
   const isPrompt = isAbout(effect, 'component', 'command') && !is(onset, 'fault.injected');
-  return effect.timeMs <= toMs + (isPrompt ? 0 : aftermathMs);
+  return effect.timeMs <= toMs + (isPrompt ? 0 : lateReportMs);
 }

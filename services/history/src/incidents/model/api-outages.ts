@@ -3,7 +3,7 @@ import type { Evidence } from './evidence.js';
 import { type Failure, outOfService } from './failures.js';
 import { membershipsOf, perMembership } from './membership.js';
 import { failedPeriod } from './samples.js';
-import { covers, forever, joined, overlap, type Span, sharedBy, without } from './spans.js';
+import { covers, forever, mergeSpans, overlap, type Span, sharedBy, without } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 /** The first request that waited began at `fromMs`, and the last one before it succeeded at `earliestMs`. */
@@ -25,7 +25,7 @@ export interface ApiOutages {
   readonly slow: readonly (Span & { readonly request: 'write' | 'list' })[];
 }
 
-const exactly = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
+const exactOutage = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
 
 /** A request needs the API endpoint, a ready apiserver and etcd. The API is down while any of them is. */
 export function apiOutagesIn(
@@ -44,13 +44,13 @@ export function apiOutagesIn(
     conclusive
       .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
       .flatMap(outOfService)
-      .map(exactly);
+      .map(exactOutage);
   const noEndpoint = perMembership(membershipsOf('endpoint', events, components), (names) =>
     sharedBy(names.map((name) => absences(name))),
   );
   const refused = without(
-    joined(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
-    joined(
+    mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
+    mergeSpans(
       apiConnections.filter(({ failed }) => failed === 0),
       sampleGapMs,
     ),
@@ -63,16 +63,16 @@ export function apiOutagesIn(
     absences(name, 'unresponsive').flatMap(({ toMs: resumedMs }) =>
       waits
         .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
-        .map(({ toMs }) => exactly({ fromMs: resumedMs, toMs })),
+        .map(({ toMs }) => exactOutage({ fromMs: resumedMs, toMs })),
     );
   const outages = (requests: 'writes' | 'reads') =>
-    merged([
+    mergeOutages([
       ...perMembership(memberships, (names) =>
-        commonTo(
+        commonOutages(
           names.map((name) => [...stallsOf(events, name, requests), ...absences(name), ...backlogsOf(name)]),
         ),
       ),
-      ...[...noEndpoint, ...refused].map(exactly),
+      ...[...noEndpoint, ...refused].map(exactOutage),
     ]);
   return {
     writes: outages('writes'),
@@ -80,10 +80,12 @@ export function apiOutagesIn(
     refused,
     backlogs: servers.flatMap(backlogsOf),
     ofServers: servers.flatMap((server) =>
-      merged([...stallsOf(events, server, 'writes'), ...absences(server, 'unresponsive')]).map((outage) => ({
-        ...outage,
-        server,
-      })),
+      mergeOutages([...stallsOf(events, server, 'writes'), ...absences(server, 'unresponsive')]).map(
+        (outage) => ({
+          ...outage,
+          server,
+        }),
+      ),
     ),
     slow: waits
       .filter(({ meter }) => !meter.endsWith('/handshakes'))
@@ -109,7 +111,7 @@ function stallsOf(events: readonly Event[], server: string, requests: string): O
 }
 
 /** Returns the periods in which no server had a success, from the moment at which a request waited. */
-function commonTo(servers: readonly (readonly Outage[])[]): Outage[] {
+function commonOutages(servers: readonly (readonly Outage[])[]): Outage[] {
   // A stall begins after the last success, so that a single success keeps two stalls apart.
   const possible = servers.map((list) =>
     list.map(({ earliestMs, fromMs, toMs }) => ({ fromMs: Math.min(fromMs, earliestMs + 1), toMs })),
@@ -123,7 +125,10 @@ function commonTo(servers: readonly (readonly Outage[])[]): Outage[] {
   });
 }
 
-function merged(outages: readonly Outage[]): Outage[] {
+function mergeOutages(outages: readonly Outage[]): Outage[] {
   const earliest = new Map(outages.map(({ fromMs, earliestMs }) => [fromMs, earliestMs]));
-  return joined(outages).map((span) => ({ ...span, earliestMs: earliest.get(span.fromMs) ?? span.fromMs }));
+  return mergeSpans(outages).map((span) => ({
+    ...span,
+    earliestMs: earliest.get(span.fromMs) ?? span.fromMs,
+  }));
 }

@@ -14,7 +14,7 @@ import { componentKindOf, isObserver, isOneOf } from './names.js';
 import { quorumEvents } from './quorum.js';
 import { shutdownsIn, withClusterCrashes, withMachineFailures } from './shared-fate.js';
 import { datedByRequests, mergeSightings } from './sightings.js';
-import { covers, joined, type Span, sharedBy, widened } from './spans.js';
+import { covers, mergeSpans, type Span, sharedBy, widened } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 
 /** A period in which every instance of a component kind had failed. Its onset is that of the last one. */
@@ -77,10 +77,12 @@ function totalFailuresIn(
     const absences = failures
       .filter(({ component }) => isOneOf(component, componentKind))
       .flatMap(outOfService);
-    return joined(perMembership(memberships, (names) => sharedBy(names.map(absencesOf)))).flatMap((span) => {
-      const last = absences.findLast(({ fromMs }) => fromMs === span.fromMs);
-      return last === undefined ? [] : { ...span, componentKind, onset: last.onset };
-    });
+    return mergeSpans(perMembership(memberships, (names) => sharedBy(names.map(absencesOf)))).flatMap(
+      (span) => {
+        const last = absences.findLast(({ fromMs }) => fromMs === span.fromMs);
+        return last === undefined ? [] : { ...span, componentKind, onset: last.onset };
+      },
+    );
   });
 }
 

@@ -37,16 +37,16 @@ export interface Condition {
   closedBy?: Event;
 }
 
-type Keys = (event: Event) => ConditionKey[];
+type KeysOfEvent = (event: Event) => ConditionKey[];
 
 const keysFor =
   (namesOf: (event: Event) => readonly string[]) =>
-  (...types: readonly ConditionType[]): Keys =>
+  (...types: readonly ConditionType[]): KeysOfEvent =>
   (event) =>
     namesOf(event).flatMap((name) => types.map((type) => [type, name] as const));
-const named = keysFor(({ name }) => [name]);
-const ofSubject = keysFor(({ subject }) => [subject]);
-const ofReporter = keysFor(({ instance }) => [instance]);
+const keyedByName = keysFor(({ name }) => [name]);
+const keyedBySubject = keysFor(({ subject }) => [subject]);
+const keyedByReporter = keysFor(({ instance }) => [instance]);
 const ofEtcd = keysFor(() => ['etcd']);
 const ofKubelet = keysFor(({ name }) => (isOneOf(name, 'kubelet') ? [name] : []));
 const ofPaused = keysFor((event) => (isPauseCommand(event) ? event.targets : []));
@@ -56,41 +56,46 @@ const ofCutNodes = keysFor(({ includesPods, sendsSignals, targets }) =>
 const ofResumed = keysFor(({ name, targets }) => (name === 'resume' ? targets : []));
 const ofReplacedPod = keysFor(({ causes }) => causes.slice(0, 1).map(({ subject }) => nameOf(subject)));
 
-const down = { opens: [named('down')] };
-const exited = { opens: [named('down'), ofKubelet('nodeUndetected')] };
-const responds = named('unresponsive', 'paused', 'nodeUndetected');
-const hasLeader = { closes: [ofReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
-const nodeSettled = { closes: [named('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
-const pod = [named('podUnavailable')];
+const down = { opens: [keyedByName('down')] };
+const exited = { opens: [keyedByName('down'), ofKubelet('nodeUndetected')] };
+const responds = keyedByName('unresponsive', 'paused', 'nodeUndetected');
+const hasLeader = { closes: [keyedByReporter('leaderUnknown', 'deposed'), ofEtcd('noLeader')] };
+const nodeSettled = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
+const pod = [keyedByName('podUnavailable')];
 
 /** What each kind of event opens and closes. */
-const table: Readonly<Partial<Record<StepKind, { readonly opens?: Keys[]; readonly closes?: Keys[] }>>> = {
-  'fault.injected': { opens: [named('faultActive'), ofCutNodes('nodeCutOff')] },
-  'fault.healed': { closes: [named('faultActive')] },
+const table: Readonly<
+  Partial<Record<StepKind, { readonly opens?: KeysOfEvent[]; readonly closes?: KeysOfEvent[] }>>
+> = {
+  'fault.injected': { opens: [keyedByName('faultActive'), ofCutNodes('nodeCutOff')] },
+  'fault.healed': { closes: [keyedByName('faultActive')] },
   'command.given': { opens: [ofPaused('paused')] },
   'command.mended': { closes: [ofResumed('paused')] },
   'component.stopping': down,
   'component.failed': down,
   'component.ended': exited,
   'component.exited': exited,
-  'component.silent': { opens: [named('unresponsive'), ofKubelet('nodeUndetected')] },
+  'component.silent': { opens: [keyedByName('unresponsive'), ofKubelet('nodeUndetected')] },
   'component.answering': { closes: [responds] },
-  'component.ready': { closes: [named('down'), responds] },
-  'connection.lost': { opens: [named('disconnected')] },
-  'connection.moved': { closes: [named('disconnected')] },
-  'raft.leaderLost': { opens: [ofReporter('leaderUnknown')] },
-  'raft.steppedDown': { opens: [ofReporter('deposed'), ofEtcd('noLeader')] },
-  'raft.elected': { opens: [ofReporter('leaderUnknown')] },
+  'component.ready': { closes: [keyedByName('down'), responds] },
+  'connection.lost': { opens: [keyedByName('disconnected')] },
+  'connection.moved': { closes: [keyedByName('disconnected')] },
+  'raft.leaderLost': { opens: [keyedByReporter('leaderUnknown')] },
+  'raft.steppedDown': { opens: [keyedByReporter('deposed'), ofEtcd('noLeader')] },
+  'raft.elected': { opens: [keyedByReporter('leaderUnknown')] },
   'raft.committed': hasLeader,
   'raft.followed': hasLeader,
   'raft.majorityLost': { opens: [ofEtcd('noQuorum')] },
   'raft.majorityBack': { closes: [ofEtcd('noQuorum')] },
-  'lease.holderLost': { opens: [named('leaseVacant')] },
-  'lease.acquired': { closes: [named('leaseVacant')] },
+  'lease.holderLost': { opens: [keyedByName('leaseVacant')] },
+  'lease.acquired': { closes: [keyedByName('leaseVacant')] },
   'node.missed': { opens: [ofKubelet('nodeUndetected')] },
-  'node.lost': { opens: [named('evictionPending')], closes: [named('nodeUndetected', 'nodeCutOff')] },
-  'node.notReady': { opens: [named('nodeNotReady')] },
-  'node.tainted': { closes: [named('evictionPending')] },
+  'node.lost': {
+    opens: [keyedByName('evictionPending')],
+    closes: [keyedByName('nodeUndetected', 'nodeCutOff')],
+  },
+  'node.notReady': { opens: [keyedByName('nodeNotReady')] },
+  'node.tainted': { closes: [keyedByName('evictionPending')] },
   'node.ready': nodeSettled,
   'node.removed': nodeSettled,
   'container.crashed': { opens: pod },
@@ -101,18 +106,18 @@ const table: Readonly<Partial<Record<StepKind, { readonly opens?: Keys[]; readon
   'pod.bound': { opens: pod },
   'pod.ready': { closes: pod },
   'pod.removed': { closes: pod },
-  'app.failing': { opens: [ofSubject('appFailing')] },
-  'app.recovered': { closes: [ofSubject('appFailing')] },
+  'app.failing': { opens: [keyedBySubject('appFailing')] },
+  'app.recovered': { closes: [keyedBySubject('appFailing')] },
 };
 
 /** These conditions are states of a process, and vanish with it. */
-const ofProcess = (name: string): ConditionKey[] => [
+const processKeys = (name: string): ConditionKey[] => [
   ['leaderUnknown', name],
   ['deposed', name],
   ['disconnected', `${name}/apiserver`],
 ];
 
-function ofComponent(name: string): ConditionKey[] {
+function componentKeys(name: string): ConditionKey[] {
   const types = [
     'down',
     'unresponsive',
@@ -121,7 +126,7 @@ function ofComponent(name: string): ConditionKey[] {
     'evictionPending',
     'nodeNotReady',
   ] as const;
-  return [...types.map((type) => [type, name] as const), ...ofProcess(name)];
+  return [...types.map((type) => [type, name] as const), ...processKeys(name)];
 }
 
 /** Applies the table to events in the order of their times. */
@@ -149,19 +154,19 @@ export class ConditionLedger {
         ),
       );
     }
-    return [...keys, ...removedBy(event).flatMap(ofComponent)];
+    return [...keys, ...removedBy(event).flatMap(componentKeys)];
   }
 
   /** Call it for every event, before open(). */
   close(event: Event, repaired: readonly ConditionKey[]): void {
     const isNewProcess = event.kind === 'component.started';
-    const vanished = isNewProcess || event.kind === 'component.ended' ? ofProcess(event.name) : [];
+    const vanished = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];
     for (const key of [...repaired, ...vanished]) {
       for (const condition of this.find(key)) condition.closedBy = event;
       this.#open.delete(key.join());
     }
-    for (const key of removedBy(event).flatMap(ofComponent)) this.#retired.add(key.join());
-    for (const key of isNewProcess ? ofComponent(event.name) : []) this.#retired.delete(key.join());
+    for (const key of removedBy(event).flatMap(componentKeys)) this.#retired.add(key.join());
+    for (const key of isNewProcess ? componentKeys(event.name) : []) this.#retired.delete(key.join());
   }
 
   open(event: Event, keys: readonly ConditionKey[]): Condition[] {

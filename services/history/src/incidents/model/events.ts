@@ -3,10 +3,10 @@ import { isObserver, nameOf } from './names.js';
 import { clockErrorMs, reactionMs } from './tolerances.js';
 
 type Wording = Pick<StepRecord, 'text' | 'title' | 'remedy'>;
-type Facts = StepWithout<keyof Wording | 'targets', StepRecord>;
+type EventFields = StepWithout<keyof Wording | 'targets', StepRecord>;
 
 /** An immutable fact. It happened between `earliestMs` and `latestMs`, most likely at `timeMs`. */
-export type Event = Facts & {
+export type Event = EventFields & {
   /** The subject without its type: a component, a Raft term, a fault ID, or `NAMESPACE/NAME`. */
   readonly name: string;
   readonly earliestMs: number;
@@ -53,24 +53,25 @@ const roles: Readonly<Partial<Record<StepKind, Role>>> = {
   'machine.overloaded': 'context',
 };
 
-export function roleOf({ kind, endsHere, isJobAttempt }: Facts): Role {
+export function roleOf({ kind, endsHere, isJobAttempt }: EventFields): Role {
   if (isJobAttempt) return 'context';
   const role = roles[kind] ?? 'reaction';
   return role === 'symptom' && endsHere === true ? 'reaction' : role;
 }
 
-export const canOpenIncident = (facts: Facts): boolean => !['context', 'reaction'].includes(roleOf(facts));
+export const canOpenIncident = (fields: EventFields): boolean =>
+  !['context', 'reaction'].includes(roleOf(fields));
 
-export const is = (event: Facts, ...kinds: readonly StepKind[]): boolean => kinds.includes(event.kind);
+export const is = (event: EventFields, ...kinds: readonly StepKind[]): boolean => kinds.includes(event.kind);
 
 type Family<Kind = StepKind> = Kind extends `${infer Prefix}.${string}` ? Prefix : never;
 
-export const isAbout = (event: Facts, ...families: readonly Family[]): boolean =>
+export const isAbout = (event: EventFields, ...families: readonly Family[]): boolean =>
   families.some((family) => event.kind.startsWith(family));
 
-export const isExit = (event: Facts): boolean => is(event, 'component.ended', 'component.exited');
+export const isExit = (event: EventFields): boolean => is(event, 'component.ended', 'component.exited');
 
-export const isPauseCommand = ({ subject }: Facts): boolean => subject === 'command/pause';
+export const isPauseCommand = ({ subject }: EventFields): boolean => subject === 'command/pause';
 
 export const byTime = (events: readonly Event[]): Event[] => events.toSorted((a, b) => a.timeMs - b.timeMs);
 
@@ -82,28 +83,28 @@ export function removedBy({ kind, subject, name, targets }: Event): readonly str
 
 /** Returns `NAMESPACE/NAME` if the event is about a Service or one of its endpoints. */
 export function serviceIn({ subject, name }: Event): string | undefined {
-  const isOfService = subject.startsWith('service/') || subject.startsWith('endpoint/');
-  return isOfService ? name.split('/', 2).join('/') : undefined;
+  const isAboutService = subject.startsWith('service/') || subject.startsWith('endpoint/');
+  return isAboutService ? name.split('/', 2).join('/') : undefined;
 }
 
 export function createEvent(
-  facts: Facts & Pick<StepRecord, 'targets'>,
+  fields: EventFields & Pick<StepRecord, 'targets'>,
   arrival = -1,
   wording?: Wording,
 ): Event {
-  const { timeMs, earliestMs = timeMs, latestMs = timeMs, targets = [], causes = [] } = facts;
-  return { ...facts, name: nameOf(facts.subject), earliestMs, latestMs, targets, causes, arrival, wording };
+  const { timeMs, earliestMs = timeMs, latestMs = timeMs, targets = [], causes = [] } = fields;
+  return { ...fields, name: nameOf(fields.subject), earliestMs, latestMs, targets, causes, arrival, wording };
 }
 
-export function datedAt(event: Event, timeMs: number): Event {
+export function withExactTime(event: Event, timeMs: number): Event {
   return { ...event, timeMs, earliestMs: timeMs, latestMs: timeMs };
 }
 
 /** Returns the exit that a sighting of a component has turned out to be. */
 export function asExit(sighting: Event, machine = sighting.machine): Event {
   const { instance, name, timeMs, earliestMs, latestMs, causes, inferred, arrival } = sighting;
-  const facts = { instance, timeMs, earliestMs, latestMs, causes, inferred, machine };
-  return createEvent({ kind: 'component.ended', subject: `component/${name}`, ...facts }, arrival);
+  const fields = { instance, timeMs, earliestMs, latestMs, causes, inferred, machine };
+  return createEvent({ kind: 'component.ended', subject: `component/${name}`, ...fields }, arrival);
 }
 
 /** Converts stored records to events, sorted by time and without duplicates. */
@@ -119,8 +120,8 @@ export function readEvents(records: readonly StepRecord[]): Event[] {
   };
   return byTime(
     records.flatMap((record, arrival) => {
-      const { text, title, remedy, ...facts } = record;
-      return isDuplicate(record) ? [] : createEvent(facts, arrival, { text, title, remedy });
+      const { text, title, remedy, ...fields } = record;
+      return isDuplicate(record) ? [] : createEvent(fields, arrival, { text, title, remedy });
     }),
   );
 }

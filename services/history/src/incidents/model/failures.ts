@@ -26,18 +26,18 @@ const exits = {
   'component.ended': 'down',
   'component.exited': 'down',
 } as const;
-const returns = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
+const recoveries = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
 
 /** An event that is not listed leaves the state as it is. */
 const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>> = {
   serving: { ...exits, 'component.silent': 'unresponsive' },
   unresponsive: {
     ...exits,
-    ...returns,
+    ...recoveries,
     'component.silent': 'unresponsive',
     'component.answering': 'serving',
   },
-  down: { ...exits, ...returns },
+  down: { ...exits, ...recoveries },
 };
 
 /** Runs the state machine of each component. Returns the failures by their onsets. */

@@ -1,5 +1,5 @@
 import type { StepCause, Subject } from '@kubelab/telemetry';
-import { datingMs } from './tolerances.js';
+import { timingErrorMs } from './tolerances.js';
 
 /** Returns an inferred cause that counts only if no earlier cause in its list is found. */
 export function guess(kind: StepCause['kind'], subject: Subject, withinMs?: number): StepCause {
@@ -9,7 +9,7 @@ export function guess(kind: StepCause['kind'], subject: Subject, withinMs?: numb
 /** Returns the commands and faults that may have killed or paused a process. */
 export function signalsTo(name: string): StepCause[] {
   return [
-    guess('command.given', `component/${name}`, datingMs),
-    guess('fault.injected', `process/${name}`, datingMs),
+    guess('command.given', `component/${name}`, timingErrorMs),
+    guess('fault.injected', `process/${name}`, timingErrorMs),
   ];
 }

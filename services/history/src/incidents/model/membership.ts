@@ -1,7 +1,7 @@
 import { type Event, is, removedBy } from './events.js';
 import { componentKindOf } from './names.js';
 import { clipped, type Span } from './spans.js';
-import { timeoutsMs } from './tolerances.js';
+import { longestTimeoutMs } from './tolerances.js';
 
 /** A period in which a kind of component had the same instances. */
 export interface Membership extends Span {
@@ -40,7 +40,7 @@ export function membershipsOf(
 function effectiveMs(change: Event, events: readonly Event[]): number {
   const { kind, subject, timeMs, inferred } = change;
   if (inferred === true) return timeMs;
-  const recent = events.filter((event) => event.timeMs > timeMs - timeoutsMs);
+  const recent = events.filter((event) => event.timeMs > timeMs - longestTimeoutMs);
   const isRemoval = (event: Event) => removedBy(event).includes(change.name);
   if (kind === 'component.removed')
     return (

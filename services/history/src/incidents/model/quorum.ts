@@ -1,8 +1,8 @@
 import { createEvent, type Event, is } from './events.js';
 import { type Disturbance, type Failure, outOfService } from './failures.js';
 import { type Membership, perMembership } from './membership.js';
-import { covers, joined, overlap, type Span, sharedBy } from './spans.js';
-import { datingMs, sampleGapMs } from './tolerances.js';
+import { covers, mergeSpans, overlap, type Span, sharedBy } from './spans.js';
+import { sampleGapMs, timingErrorMs } from './tolerances.js';
 
 interface QuorumInput {
   readonly events: readonly Event[];
@@ -17,32 +17,35 @@ export function quorumEvents({ events, failures, memberships, noWrites }: Quorum
   const absencesOf = (member: string) =>
     failures
       .filter(({ component }) => component === member)
-      .flatMap((failure) => notVoting(failure, contacts));
+      .flatMap((failure) => nonVotingPeriods(failure, contacts));
   const spans = perMembership(memberships, (members) =>
     sharedBy(members.map(absencesOf), Math.ceil(members.length / 2)),
   );
-  const about = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
+  const quorumFields = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
   const reference = ({ kind, subject }: Event) => ({ kind, subject });
-  return joined(spans).flatMap((span) => {
+  return mergeSpans(spans).flatMap((span) => {
     const outage = noWrites.findLast((candidate) => overlap(candidate, span));
     // If writes succeeded for a part of the time, the members were only out of history-0's reach.
-    if (outage === undefined || outage.earliestMs > span.fromMs + datingMs) return [];
+    if (outage === undefined || outage.earliestMs > span.fromMs + timingErrorMs) return [];
     const members = memberships.findLast((period) => covers(period, span.fromMs))?.names ?? [];
     const absences = members.flatMap(absencesOf).sort((a, b) => b.fromMs - a.fromMs);
     const causes = absences
       .filter((absence) => covers(absence, span.fromMs))
       .map(({ onset }) => reference(onset));
-    const lost = createEvent({ ...about, kind: 'raft.majorityLost', timeMs: span.fromMs, causes });
+    const lost = createEvent({ ...quorumFields, kind: 'raft.majorityLost', timeMs: span.fromMs, causes });
     const timeMs = Math.min(span.toMs, outage.toMs);
     if (!Number.isFinite(timeMs)) return [lost];
-    const back = absences.find(({ toMs }) => toMs === timeMs)?.end ?? [];
-    const reasons = [lost, back].flat().map(reference);
-    return [lost, createEvent({ ...about, kind: 'raft.majorityBack', timeMs, causes: reasons })];
+    const recovery = absences.find(({ toMs }) => toMs === timeMs)?.end ?? [];
+    const reasons = [lost, recovery].flat().map(reference);
+    return [lost, createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: reasons })];
   });
 }
 
 /** A member votes as soon as it has started. After a partition, it may vote before history-0 reaches it. */
-function notVoting(failure: Failure, contacts: readonly Event[]): (Disturbance & Pick<Failure, 'end'>)[] {
+function nonVotingPeriods(
+  failure: Failure,
+  contacts: readonly Event[],
+): (Disturbance & Pick<Failure, 'end'>)[] {
   const { component, mode, onset, toMs } = failure;
   const unresponsive = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
   const contact = contacts.find(

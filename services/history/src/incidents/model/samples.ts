@@ -1,5 +1,5 @@
 import type { ConnectionCount } from '@kubelab/history/availability';
-import { forever, joined, type Span } from './spans.js';
+import { forever, mergeSpans, type Span } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 export function failedPeriod(sample: ConnectionCount): Span {
@@ -8,7 +8,7 @@ export function failedPeriod(sample: ConnectionCount): Span {
 
 /** Joins neighbouring samples into runs. A run stays open as long as its next sample may still arrive. */
 export function runsOf(samples: readonly Span[], nowMs: number): Span[] {
-  return joined(samples, sampleGapMs).map((run) =>
+  return mergeSpans(samples, sampleGapMs).map((run) =>
     nowMs - run.toMs < sampleGapMs ? { ...run, toMs: forever } : run,
   );
 }

@@ -1,8 +1,8 @@
-import { asExit, byTime, createEvent, datedAt, type Event, is, isAbout, isExit } from './events.js';
+import { asExit, byTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
 import { guess } from './guesses.js';
 import { isOneOf, machineNameOf } from './names.js';
 import { covers } from './spans.js';
-import { datingMs } from './tolerances.js';
+import { timingErrorMs } from './tolerances.js';
 
 /* Components that fail together because they share a machine, or because the whole cluster went down. */
 
@@ -26,9 +26,12 @@ function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
     .filter((event) => event !== crash && !(is(event, 'history.stopped') && covers(period, event.timeMs)))
     .map((event) => {
       if (!isPart(event)) return event;
-      return asPartOf(crash, event.inferred ? asExit(datedAt(event, crash.timeMs)) : event);
+      return asPartOf(crash, event.inferred ? asExit(withExactTime(event, crash.timeMs)) : event);
     });
-  return byTime([datedAt(crash, Math.min(crash.timeMs, (events.find(isPart) ?? crash).timeMs)), ...rest]);
+  return byTime([
+    withExactTime(crash, Math.min(crash.timeMs, (events.find(isPart) ?? crash).timeMs)),
+    ...rest,
+  ]);
 }
 
 /** Adds an event for each Compose machine that is known to be down, or whose components all fail together. */
@@ -48,7 +51,7 @@ export function withMachineFailures(events: readonly Event[], components: readon
     const machine = machineNameOf(first.name);
     if (machine === undefined || replacements.has(first)) continue;
     const names = allNames.filter((name) => machineNameOf(name) === machine);
-    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - first.timeMs) < datingMs;
+    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - first.timeMs) < timingErrorMs;
     const hitsMachine = (event: Event) =>
       isNear(event) && [event.name, ...event.targets].some((name) => names.includes(name));
     const parts = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
@@ -66,7 +69,7 @@ export function withMachineFailures(events: readonly Event[], components: readon
     });
     for (const part of parts) {
       const hasExited = is(whole, 'machine.ended') && part.untilMs === undefined;
-      const linked = asPartOf(whole, hasExited ? asExit(datedAt(part, whole.timeMs)) : part);
+      const linked = asPartOf(whole, hasExited ? asExit(withExactTime(part, whole.timeMs)) : part);
       replacements.set(part, part === first ? [whole, linked] : [linked]);
     }
   }

@@ -2,18 +2,18 @@ import {
   asExit,
   byTime,
   createEvent,
-  datedAt,
   type Event,
   is,
   isAbout,
   isExit,
   isPauseCommand,
+  withExactTime,
 } from './events.js';
 import { guess, signalsTo } from './guesses.js';
 import { Multimap } from './multimap.js';
 import { isOneOf, nameOf } from './names.js';
 import { covers, type Span, widened } from './spans.js';
-import { clockErrorMs, datingMs, sampleGapMs, simultaneousMs } from './tolerances.js';
+import { clockErrorMs, sampleGapMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
 /**
  * A failure is sighted by history-0, the supervisor, the component's peers and the component itself, each
@@ -21,8 +21,10 @@ import { clockErrorMs, datingMs, sampleGapMs, simultaneousMs } from './tolerance
  */
 export function mergeSightings(events: readonly Event[]): Event[] {
   const witnesses = Multimap.of(events, witnessedComponents);
-  const lives = Multimap.of(events, (event) => (isAbout(event, 'component') ? [event.name] : []));
-  const merged = [...lives].flatMap(([name, life]) => mergeLife(life, witnesses.list(name)));
+  const eventsByComponent = Multimap.of(events, (event) => (isAbout(event, 'component') ? [event.name] : []));
+  const merged = [...eventsByComponent].flatMap(([name, componentEvents]) =>
+    mergeComponentEvents(componentEvents, witnesses.list(name)),
+  );
   const others = events.filter((event) => !isAbout(event, 'component'));
   return byTime([...others, ...merged].sort((a, b) => a.arrival - b.arrival));
 }
@@ -38,21 +40,21 @@ function witnessedComponents(event: Event): readonly string[] {
 
 const provesContact = (event: Event) =>
   is(event, 'raft.vote', 'raft.followed', 'raft.elected', 'raft.committed');
-const suspects = ({ causes: [cause] }: Event) => cause?.kind === 'failure';
+const suspectsFailure = ({ causes: [cause] }: Event) => cause?.kind === 'failure';
 const sawExit = (event: Event) =>
-  is(event, 'component.exited') || (suspects(event) && event.causes[0]?.inferred !== true);
+  is(event, 'component.exited') || (suspectsFailure(event) && event.causes[0]?.inferred !== true);
 const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs, toMs: latestMs });
 
 /** Merges the events of one component. Its state is the last event that was accepted. */
-function mergeLife(life: readonly Event[], witnesses: readonly Event[]): Event[] {
+function mergeComponentEvents(componentEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   const accepted: Event[] = [];
-  for (const event of withOwnPauses(life)) {
+  for (const event of withSelfReportedPauses(componentEvents)) {
     const state = accepted.at(-1);
     if (is(event, 'component.silent')) {
       const isRepeat = state !== undefined && (is(state, 'component.silent') || isExit(state));
       if (!isRepeat || event.untilMs !== undefined) accepted.push(datedUnresponsive(event, witnesses));
     } else if (state !== undefined && revealsExit(state, event, witnesses)) {
-      accepted.splice(-1, 1, asExit(datedAt(state, state.timeMs), event.machine));
+      accepted.splice(-1, 1, asExit(withExactTime(state, state.timeMs), event.machine));
       if (!isExit(event)) accepted.push(event);
     } else if (is(event, 'component.ended')) {
       accepted.push(...datedExit(event, accepted, witnesses));
@@ -64,8 +66,8 @@ function mergeLife(life: readonly Event[], witnesses: readonly Event[]): Event[]
 }
 
 /** A process that resumes reports its own pause, which replaces what history-0 saw from outside. */
-function withOwnPauses(life: readonly Event[]): Event[] {
-  const pauses = life.flatMap((event) =>
+function withSelfReportedPauses(componentEvents: readonly Event[]): Event[] {
+  const pauses = componentEvents.flatMap((event) =>
     is(event, 'component.stalled') ? { fromMs: event.earliestMs, toMs: event.untilMs ?? event.timeMs } : [],
   );
   let isReplaced = false;
@@ -76,12 +78,12 @@ function withOwnPauses(life: readonly Event[]): Event[] {
       is(event, 'component.silent') && pauses.some((pause) => covers(pause, event.timeMs + sampleGapMs));
     return isReplaced || endsReplaced ? [] : [event];
   };
-  return byTime(life.flatMap(replace));
+  return byTime(componentEvents.flatMap(replace));
 }
 
 function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {
   const { instance, subject, arrival, untilMs = stall.timeMs } = stall;
-  const causes = [guess('command.mended', subject, datingMs), guess('component.silent', subject)];
+  const causes = [guess('command.mended', subject, timingErrorMs), guess('component.silent', subject)];
   return [
     { ...stall, kind: 'component.silent', causes: signalsTo(instance), inferred: true },
     createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival),
@@ -99,9 +101,9 @@ function datedUnresponsive(unresponsive: Event, witnesses: readonly Event[]): Ev
   const range = { fromMs: unresponsive.earliestMs - simultaneousMs, toMs: unresponsive.latestMs };
   const near = witnesses.filter(({ timeMs }) => covers(range, timeMs));
   const action = near.find(isPauseCommand) ?? near.find(({ includesPods }) => includesPods === true);
-  if (action !== undefined) return datedAt(unresponsive, action.timeMs);
+  if (action !== undefined) return withExactTime(unresponsive, action.timeMs);
   const earliestMs = Math.max(unresponsive.earliestMs, near.findLast(provesContact)?.timeMs ?? 0);
-  const suspicion = near.find((witness) => suspects(witness) && witness.timeMs >= earliestMs);
+  const suspicion = near.find((witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs);
   const latestMs = suspicion?.timeMs ?? unresponsive.latestMs;
   const middleMs = (earliestMs + latestMs) / 2;
   // history-0 reports the latest possible time, which keeps consecutive failures apart. But the outage of
@@ -120,11 +122,11 @@ function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Ev
     const previous = before.findLast((event) => !is(event, 'component.exited'));
     // Peers leave a component that stops gracefully before it exits.
     const isGraceful = previous?.kind === 'component.stopping';
-    const range = { fromMs: Math.max(exit.timeMs - datingMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
+    const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
     const first = witnesses.find(
       (event) => covers(range, event.timeMs) && (isGraceful ? isExit : sawExit)(event),
     );
-    return [datedAt(exit, (first ?? exit).timeMs)];
+    return [withExactTime(exit, (first ?? exit).timeMs)];
   }
   const last = before.findLast((event) => isExit(event) || is(event, 'component.started'));
   if (last !== undefined) {
@@ -137,7 +139,7 @@ function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Ev
       covers(range, event.timeMs) &&
       (sawExit(event) || (is(event, 'command.given') && !isPauseCommand(event))),
   );
-  return [first === undefined ? exit : { ...datedAt(exit, first.timeMs), wording: undefined }];
+  return [first === undefined ? exit : { ...withExactTime(exit, first.timeMs), wording: undefined }];
 }
 
 /** The first request that waits for an unresponsive etcd member or apiserver is a witness too. */

@@ -10,7 +10,7 @@ export const overlap = (a: Span, b: Span): boolean => a.fromMs < b.toMs && b.fro
 export const covers = ({ fromMs, toMs }: Span, atMs: number): boolean => fromMs <= atMs && atMs <= toMs;
 
 /** Sorts spans, and joins those that are at most `gapMs` apart. */
-export function joined(spans: readonly Span[], gapMs = 0): Span[] {
+export function mergeSpans(spans: readonly Span[], gapMs = 0): Span[] {
   const result: { fromMs: number; toMs: number }[] = [];
   for (const { fromMs, toMs } of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = result.at(-1);
@@ -23,7 +23,7 @@ export function joined(spans: readonly Span[], gapMs = 0): Span[] {
 /** Returns the periods that at least `count` of the lists cover. */
 export function sharedBy(lists: readonly (readonly Span[])[], count = lists.length): Span[] {
   const edges = lists
-    .flatMap((list) => joined(list))
+    .flatMap((list) => mergeSpans(list))
     .flatMap(({ fromMs, toMs }) => [[fromMs, 1] as const, [toMs, -1] as const])
     .sort((a, b) => a[0] - b[0] || a[1] - b[1]);
   const result: Span[] = [];
@@ -63,7 +63,7 @@ export function clipped<Part extends Span>(spans: readonly Part[], period: Span)
 
 /** Returns the parts of the spans that no hole covers. */
 export function without(spans: readonly Span[], holes: readonly Span[]): Span[] {
-  const sorted = joined(holes);
+  const sorted = mergeSpans(holes);
   const between = [...sorted, { fromMs: forever }].map(({ fromMs }, index) => ({
     fromMs: sorted[index - 1]?.toMs ?? 0,
     toMs: fromMs,

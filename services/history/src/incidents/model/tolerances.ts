@@ -11,15 +11,15 @@ export const reactionMs = 1_500;
 /** Two samples with the same result vouch for the time between them if they are this close. */
 export const sampleGapMs = 2_500;
 /** Observers may date one event this far apart. */
-export const datingMs = 3_000;
+export const timingErrorMs = 3_000;
 /** A component may report a failure this long after it is over, for example because it was paused itself. */
-export const aftermathMs = 5_000;
+export const lateReportMs = 5_000;
 /** history-0 detects an unresponsive component within this time. A cluster starts or stops within it. */
 export const detectionMs = 10_000;
 /** Leases expire within this time after their last renewal. */
 export const expiryMs = 30_000;
 /** Every timeout of the cluster, including the grace period of nodes, fires within this time. */
-export const timeoutsMs = 60_000;
+export const longestTimeoutMs = 60_000;
 /** Repeated failures of one workload form one incident if they are this close. */
 export const recurrenceMs = 600_000;
 /** A resolved incident waits this long for a successful connection that confirms its recovery. */

@@ -8,7 +8,7 @@ import { byTime, type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf, machineNameOf, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
-import { aftermathMs, detectionMs, timeoutsMs } from '../model/tolerances.js';
+import { detectionMs, lateReportMs, longestTimeoutMs } from '../model/tolerances.js';
 import { listText, servicesText } from './phrases.js';
 
 const sentencesMax = 5;
@@ -131,14 +131,14 @@ export function notesOf(
     );
   }
   const repair = manualRepair(assessment);
-  if (repair !== undefined && repair.timeMs - startMs > aftermathMs && repair.timeMs <= (recoveredMs ?? 0)) {
+  if (repair !== undefined && repair.timeMs - startMs > lateReportMs && repair.timeMs <= (recoveredMs ?? 0)) {
     const names = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
     notes.push(
       `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${names} to be brought back.`,
     );
   }
-  notes.push(...splitVotes(graph), ...lateReturn(graph, recoveredMs));
-  const period = { fromMs: startMs, toMs: recoveredMs ?? Math.min(lastMs, startMs + timeoutsMs) };
+  notes.push(...splitVoteNotes(graph), ...lateRecoveryNotes(graph, recoveredMs));
+  const period = { fromMs: startMs, toMs: recoveredMs ?? Math.min(lastMs, startMs + longestTimeoutMs) };
   if (!graph.has('machine.overloaded') && cpuShortages.some((shortage) => overlap(shortage, period))) {
     notes.push('The machine was short of CPU time, which slows every step.');
   }
@@ -146,18 +146,18 @@ export function notesOf(
 }
 
 /** Clients can be served again long before the last failed component is back. */
-function lateReturn({ conditions, startMs }: IncidentGraph, recoveredMs = forever): string[] {
+function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredMs = forever): string[] {
   const returns = conditions.flatMap(({ type, closedBy }) =>
     type === 'down' && closedBy !== undefined && is(closedBy, 'component.ready') ? closedBy : [],
   );
   return byTime(returns)
     .slice(-1)
-    .filter(({ timeMs }) => timeMs > recoveredMs + aftermathMs)
+    .filter(({ timeMs }) => timeMs > recoveredMs + lateReportMs)
     .map(({ name, timeMs }) => `${name} was ready again after ${spanText(timeMs - startMs)}.`);
 }
 
 /** A term with several candidates and no leader, which a later term has replaced. */
-function splitVotes(graph: IncidentGraph): string[] {
+function splitVoteNotes(graph: IncidentGraph): string[] {
   const termOf = ({ name }: Event) => Number.parseInt(name, 10);
   const won = graph.events('raft.elected').map(termOf);
   return [...Multimap.of(graph.events('raft.campaign'), (event) => [termOf(event)])]

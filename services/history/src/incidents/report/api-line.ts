@@ -5,7 +5,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
-import { joined, lengthOf, overlap } from '../model/spans.js';
+import { lengthOf, mergeSpans, overlap } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
 import { type ImpactLine, unattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -18,7 +18,7 @@ export function apiLine(assessment: Assessment, model: ClusterModel): ImpactLine
   if (api.writes.length > 0) return outageLine(assessment, model);
   const servers = serverStallText(assessment, model);
   if (servers !== undefined) return { subject, severity: 'degraded', text: servers };
-  const down = joined(spansIn(observed.api, 'down'));
+  const down = mergeSpans(spansIn(observed.api, 'down'));
   if (down.length > 0) {
     const text = unattributed(`API writes stalled for ${durationText(down, nowMs)}`);
     return { subject, severity: 'unattributed', lengthMs: lengthOf(down, nowMs), text };

@@ -4,7 +4,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
-import { joined, lengthOf, type Span } from '../model/spans.js';
+import { lengthOf, mergeSpans, type Span } from '../model/spans.js';
 import { apiCaveats, apiLine } from './api-line.js';
 import { type ImpactLine, worstFirst } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
@@ -61,7 +61,7 @@ export function impactOf(
 }
 
 function withDuration(line: ImpactLine, spans: readonly Span[], nowMs: number): ImpactLine {
-  const periods = joined(spans);
+  const periods = mergeSpans(spans);
   return {
     ...line,
     lengthMs: lengthOf(periods, nowMs),
@@ -80,17 +80,17 @@ function pathLines(
   const servingMs = endsMs.length === 0 ? 0 : Math.min(...endsMs);
   const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > servingMs;
   const byKind = Multimap.of(totalFailures.filter(isNotable), ({ componentKind }) => [componentKind]);
-  const ofKinds = [...byKind].flatMap(([kind, spans]) => {
+  const componentLines = [...byKind].flatMap(([kind, spans]) => {
     const line = isProxyInKernel && kind === 'kube-proxy' ? undefined : totalFailureLines[kind];
     return line === undefined ? [] : withDuration(line, spans, nowMs);
   });
-  const ofNodes = [...Multimap.of(proxyOutages.filter(isNotable), ({ node }) => [node])].map(
+  const nodeLines = [...Multimap.of(proxyOutages.filter(isNotable), ({ node }) => [node])].map(
     ([node, spans]) => {
       const text = `Pods on ${node} could not reach cluster DNS or any Service IP`;
       return withDuration({ subject: `DNS and Services on ${node}`, severity: 'down', text }, spans, nowMs);
     },
   );
-  return [...ofKinds, ...ofNodes];
+  return [...componentLines, ...nodeLines];
 }
 
 /** Describes the failed checks of a scenario, and the broken objects whose traffic is not measured. */
@@ -103,8 +103,8 @@ function symptomLines({ symptoms, services, failedChecks }: Assessment, nowMs: n
     ([title, spans]): ImpactLine => ({
       subject: spans[0]?.onset.subject ?? title,
       severity: 'degraded',
-      lengthMs: lengthOf(joined(spans), nowMs),
-      text: `${title} (${durationText(joined(spans), nowMs)})`,
+      lengthMs: lengthOf(mergeSpans(spans), nowMs),
+      text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
     }),
   );
   const check: ImpactLine = {
@@ -146,7 +146,8 @@ function hopCaveats({ graph, totalFailures, observed }: Assessment, { evidence }
       return `Without ${names}, the nftables rules were not updated, and the number of failed connections is unknown`;
     }
     const afterExit = graph.root.isPowerOff ? 'hung' : 'were cut';
-    const fate = reason === 'down' ? afterExit : `hung for up to ${durationText(joined(spots), nowMs)}`;
-    return `An unknown number of connections through ${names} ${fate}`;
+    const outcome =
+      reason === 'down' ? afterExit : `hung for up to ${durationText(mergeSpans(spots), nowMs)}`;
+    return `An unknown number of connections through ${names} ${outcome}`;
   });
 }

@@ -62,13 +62,13 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
   const retained = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
   const affected = new Set(services.map(({ measured }) => `service/${measured.service}`));
-  const interest = (port: TargetStates) =>
+  const priority = (port: TargetStates) =>
     affected.has(port.target)
       ? 4
       : 2 * Math.sign(spansIn(port, 'down').length) + Math.sign(spansIn(port, 'up').length);
   const ports = observed.services
     .flatMap((service) => service.ports)
-    .sort((a, b) => interest(b) - interest(a));
+    .sort((a, b) => priority(b) - priority(a));
   return {
     ...impactOf(assessment, model),
     noWrites: retained(api.writes),

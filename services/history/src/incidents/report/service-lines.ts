@@ -113,11 +113,11 @@ function unattributedLines(
   const isEmpty = methods.has('endpoints');
   const namespace = isAbout(graph.root, 'app', 'container') ? graph.root.name.split('/')[0] : undefined;
   // An unused Service that had no pod before is only reported if a workload in its namespace is broken.
-  const isNews =
+  const isRelevant =
     methods.size > 1 ||
     service.startsWith(`${namespace}/`) ||
     down.some(({ fromMs }) => fromMs > graph.startMs);
-  if (isEmpty && !isNews) return [];
+  if (isEmpty && !isRelevant) return [];
   const subject = servicesText([service]);
   const outage = `${subject} had ${isEmpty ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
   return [
@@ -171,8 +171,8 @@ function isKnownUp(
 /** Explains the limits of the lines about Services. */
 export function serviceCaveats(assessment: Assessment, nowMs: number): string[] {
   const { services, observed, failedChecks } = assessment;
-  const ofUsers = observed.services.filter(({ service }) => !(service in builtInNames));
-  const unharmed = ofUsers.filter(({ outages }) => outages.length === 0);
+  const userServices = observed.services.filter(({ service }) => !(service in builtInNames));
+  const unharmed = userServices.filter(({ outages }) => outages.length === 0);
   const idle = unharmed.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
   const retried = observed.services.reduce((sum, service) => sum + service.retried, 0);
   const upperBounds = services
@@ -186,7 +186,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
     ...upperBounds,
     retried > 0 && `kube-proxy retried ${counted(retried, 'connection')} that Kubernetes would have failed`,
     idle.length > 0 && `No traffic to ${servicesText(idle)} was observed`,
-    ofUsers.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
+    userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
     unharmed.some(({ hasTraffic }) => hasTraffic) &&
       'A successful connection does not rule out application errors or slow responses',
   ].filter((text) => text !== false);

@@ -1,16 +1,16 @@
 import type { Measurements } from '../availability/measure.js';
-import { type Analysis, analyze, type Explained } from '../explain.js';
+import { type Analysis, analyze, type ExplainedIncident } from '../explain.js';
 import type { Evidence } from '../model/evidence.js';
 import { membershipsOf } from '../model/membership.js';
 import { clipped, forever, type Span } from '../model/spans.js';
-import { timeoutsMs } from '../model/tolerances.js';
+import { longestTimeoutMs } from '../model/tolerances.js';
 import { withShorterCrashLoops } from './crash-loops.js';
 import { type PastStates, pastStatesOf, shortened, withPastStates } from './past-states.js';
 import {
-  type Item,
+  type EvidenceItem,
   itemsBefore,
   neededItems,
-  type Retained,
+  type RetainedEvidence,
   retainedPart,
   withoutItems,
   withRetained,
@@ -26,15 +26,15 @@ export interface Checkpoint {
   readonly originMs: number;
   readonly atMs: number;
   readonly evidenceFromMs: number;
-  readonly retained: Retained;
+  readonly retained: RetainedEvidence;
   /** Retained items that belong to no tracked incident, but whose removal would have changed a report. */
-  readonly pinned: readonly (readonly Item[])[];
+  readonly pinned: readonly (readonly EvidenceItem[])[];
   readonly past?: PastStates;
 }
 
 export function emptyCheckpoint(atMs: number): Checkpoint {
   const retained = { records: [], services: [] };
-  return { originMs: atMs, atMs, evidenceFromMs: atMs - timeoutsMs, retained, pinned: [] };
+  return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retained, pinned: [] };
 }
 
 /** `recent` is the evidence since `evidenceFromMs`. The result omits the incidents that were final. Pure. */
@@ -57,9 +57,9 @@ function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undef
  * and pins it if a conclusion changes. Each call also retries one pinned batch.
  */
 export function advance(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
-  const evidenceFromMs = atMs - timeoutsMs;
+  const evidenceFromMs = atMs - longestTimeoutMs;
   const tracked = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
-  const oldestMs = Math.min(atMs, ...tracked.map(({ incident }) => incident.startMs)) - timeoutsMs;
+  const oldestMs = Math.min(atMs, ...tracked.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
   const expected = conclusionsOf(analysis, tracked, atMs);
   const needed = neededItems(analysis, tracked, evidenceFromMs);
@@ -87,7 +87,7 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
 /** The reports, and the state of the cluster from which later incidents start. */
 function conclusionsOf(
   { model, measurements }: Analysis,
-  tracked: readonly Explained[],
+  tracked: readonly ExplainedIncident[],
   atMs: number,
 ): string {
   const { failures, actions, api, events, evidence } = model;

@@ -2,7 +2,7 @@ import type { Analysis } from '../explain.js';
 import { type Event, is, isAbout } from '../model/events.js';
 import type { Evidence, Omission } from '../model/evidence.js';
 import { covers } from '../model/spans.js';
-import { type Item, withoutItems } from './retention.js';
+import { type EvidenceItem, withoutItems } from './retention.js';
 
 /** A crash loop retains this many events at each end, which is more than its report shows. */
 const edgeCount = 300;
@@ -63,7 +63,7 @@ const isPartOfLoop = (event: Event): boolean =>
 function middleOf(
   { assessment: { graph, progress, services } }: Tracked,
   { records, beforeMs }: Context,
-): { readonly items: readonly Item[]; readonly omission: Omission } | undefined {
+): { readonly items: readonly EvidenceItem[]; readonly omission: Omission } | undefined {
   const inner = [...graph.links.keys()]
     .slice(edgeCount, -edgeCount)
     .filter(({ timeMs }) => timeMs < beforeMs);

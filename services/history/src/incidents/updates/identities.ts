@@ -1,9 +1,9 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type Archive, type Entry, isListed, isOpen } from '../archive.js';
-import type { Explained } from '../explain.js';
+import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
 import { covers, forever, widened } from '../model/spans.js';
-import { datingMs } from '../model/tolerances.js';
+import { timingErrorMs } from '../model/tolerances.js';
 import type { Update } from './tracker.js';
 
 const withdrawalNote =
@@ -20,7 +20,7 @@ export async function applyUpdate(archive: Archive, { incidents, originMs, atMs 
   );
   const recent = incidents.filter(({ incident }) => incident.startMs >= originMs);
   const matches = match(recent, candidates);
-  const ids = new Map<Explained, number>();
+  const ids = new Map<ExplainedIncident, number>();
   for (const explained of recent) {
     const { incident, marks, finalMs } = explained;
     const entry = matches.get(explained);
@@ -55,23 +55,26 @@ export async function applyUpdate(archive: Archive, { incidents, originMs, atMs 
 }
 
 /** Listed entries have priority. An unlisted entry is used again if a merge or a withdrawal is undone. */
-function match(incidents: readonly Explained[], candidates: readonly Entry[]): Map<Explained, Entry> {
-  const matches = new Map<Explained, Entry>();
+function match(
+  incidents: readonly ExplainedIncident[],
+  candidates: readonly Entry[],
+): Map<ExplainedIncident, Entry> {
+  const matches = new Map<ExplainedIncident, Entry>();
   for (const entries of [candidates.filter(isListed), candidates.filter((entry) => !isListed(entry))]) {
-    const free = new Set(entries);
-    const claim = (find: (explained: Explained) => readonly Entry[]) => {
+    const unmatched = new Set(entries);
+    const matchBy = (find: (explained: ExplainedIncident) => readonly Entry[]) => {
       for (const explained of incidents.filter((other) => !matches.has(other))) {
-        const entry = find(explained).find((candidate) => free.delete(candidate));
+        const entry = find(explained).find((candidate) => unmatched.delete(candidate));
         if (entry !== undefined) matches.set(explained, entry);
       }
     };
     // After a split, the ID stays with the first failure.
     for (const count of [1, forever]) {
-      const byMark = Multimap.of(free, ({ marks }) => marks.slice(0, count));
-      claim(({ marks }) => marks.flatMap((mark) => byMark.list(mark)));
+      const byMark = Multimap.of(unmatched, ({ marks }) => marks.slice(0, count));
+      matchBy(({ marks }) => marks.flatMap((mark) => byMark.list(mark)));
     }
-    claim(({ incident }) =>
-      [...free].filter(({ summary }) =>
+    matchBy(({ incident }) =>
+      [...unmatched].filter(({ summary }) =>
         incident.subjects.some((subject) => beginsWith(summary, subject, incident.startMs)),
       ),
     );
@@ -80,10 +83,10 @@ function match(incidents: readonly Explained[], candidates: readonly Entry[]): M
 }
 
 function beginsWith({ startMs, subjects }: IncidentSummary, subject: string, timeMs: number): boolean {
-  return Math.abs(startMs - timeMs) < datingMs && subjects.includes(subject);
+  return Math.abs(startMs - timeMs) < timingErrorMs && subjects.includes(subject);
 }
 
-function successorOf(entry: Entry, incidents: readonly Explained[]): Explained | undefined {
+function successorOf(entry: Entry, incidents: readonly ExplainedIncident[]): ExplainedIncident | undefined {
   const {
     summary,
     marks: [first = ''],
@@ -91,10 +94,10 @@ function successorOf(entry: Entry, incidents: readonly Explained[]): Explained |
   const exact = incidents.find(({ marks }) => marks.includes(first));
   if (exact !== undefined || !isListed(entry)) return exact;
   // The event of an unexplained API stall disappears when its cause is found.
-  const ownsStall = ({ incident }: Explained) =>
+  const ownsStall = ({ incident }: ExplainedIncident) =>
     summary.subjects.includes('api/all') &&
     incident.effect?.noWrites.some(({ fromMs, toMs = forever }) =>
-      covers(widened({ fromMs, toMs }, datingMs), summary.startMs),
+      covers(widened({ fromMs, toMs }, timingErrorMs), summary.startMs),
     );
   return (
     incidents.find(({ incident }) =>

@@ -4,8 +4,8 @@ import type { Analysis } from '../explain.js';
 import { isAbout, roleOf } from '../model/events.js';
 import type { Evidence } from '../model/evidence.js';
 import { Multimap } from '../model/multimap.js';
-import { covers, forever, joined, overlap, type Span, widened } from '../model/spans.js';
-import { datingMs, recurrenceMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
+import { covers, forever, mergeSpans, overlap, type Span, widened } from '../model/spans.js';
+import { recurrenceMs, sampleGapMs, simultaneousMs, timingErrorMs } from '../model/tolerances.js';
 
 /* Selects the old evidence that a checkpoint retains. */
 
@@ -13,25 +13,25 @@ import { datingMs, recurrenceMs, sampleGapMs, simultaneousMs } from '../model/to
 const samplesMax = 40_000;
 const pointsMax = 500;
 
-export type Retained = Pick<Evidence, 'records' | 'services' | 'apiConnections' | 'omissions'>;
-export type Item = StepRecord | ConnectionCount;
+export type RetainedEvidence = Pick<Evidence, 'records' | 'services' | 'apiConnections' | 'omissions'>;
+export type EvidenceItem = StepRecord | ConnectionCount;
 
-const timeOf = (item: Item): number => ('kind' in item ? item.timeMs : item.toMs);
+const timeOf = (item: EvidenceItem): number => ('kind' in item ? item.timeMs : item.toMs);
 
-function samplesIn({ services, apiConnections = [] }: Retained): ConnectionCount[] {
+function samplesIn({ services, apiConnections = [] }: RetainedEvidence): ConnectionCount[] {
   return apiConnections.concat(
     services.flatMap(({ connections, observations = [] }) => connections.concat(observations)),
   );
 }
 
-export function itemsBefore(evidence: Retained, timeMs: number): Item[] {
+export function itemsBefore(evidence: RetainedEvidence, timeMs: number): EvidenceItem[] {
   return [...evidence.records, ...samplesIn(evidence)].filter((item) => timeOf(item) < timeMs);
 }
 
 function filtered(
-  { records, services, apiConnections = [] }: Retained,
-  isWanted: (item: Item) => boolean,
-): Retained {
+  { records, services, apiConnections = [] }: RetainedEvidence,
+  isWanted: (item: EvidenceItem) => boolean,
+): RetainedEvidence {
   return {
     records: records.filter(isWanted),
     apiConnections: apiConnections.filter(isWanted),
@@ -43,14 +43,14 @@ function filtered(
   };
 }
 
-export function withoutItems(evidence: Evidence, items: ReadonlySet<Item>): Evidence {
+export function withoutItems(evidence: Evidence, items: ReadonlySet<EvidenceItem>): Evidence {
   return { ...evidence, ...filtered(evidence, (item) => !items.has(item)) };
 }
 
 /** Returns the items before the end of the period, and the endpoints that Services had during it. */
-export function retainedPart(evidence: Evidence, { fromMs, toMs }: Span): Retained {
+export function retainedPart(evidence: Evidence, { fromMs, toMs }: Span): RetainedEvidence {
   const samples = samplesIn(evidence).sort((a, b) => a.toMs - b.toMs);
-  const excess = new Set<Item>(samples.slice(0, -samplesMax));
+  const excess = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
   const old = filtered(evidence, (item) => timeOf(item) < toMs && !excess.has(item));
   const within = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
     points
@@ -66,7 +66,7 @@ export function retainedPart(evidence: Evidence, { fromMs, toMs }: Span): Retain
   return { ...old, services, omissions: evidence.omissions };
 }
 
-export function withRetained(retained: Retained, recent: Evidence): Evidence {
+export function withRetained(retained: RetainedEvidence, recent: Evidence): Evidence {
   const services = new Map(recent.services.map((service) => [service.service, service]));
   for (const old of retained.services) {
     const current = services.get(old.service);
@@ -103,14 +103,18 @@ function joinedService(old: ServiceAvailability, recent: ServiceAvailability): S
 }
 
 /** Returns the items that the tracked incidents consist of, and those that later events may refer to. */
-export function neededItems(analysis: Analysis, tracked: Analysis['incidents'], beforeMs: number): Set<Item> {
+export function neededItems(
+  analysis: Analysis,
+  tracked: Analysis['incidents'],
+  beforeMs: number,
+): Set<EvidenceItem> {
   const { records, apiConnections = [] } = analysis.model.evidence;
-  const apiOutages = joined(
+  const apiOutages = mergeSpans(
     tracked
       .flatMap(({ assessment: { api } }) => [...api.writes, ...api.reads, ...api.ofServers, ...api.slow])
       .map((span) => widened(span, simultaneousMs)),
   );
-  return new Set<Item>([
+  return new Set<EvidenceItem>([
     ...neededRecords(analysis, tracked, beforeMs),
     ...records.filter(
       (record) => isAbout(record, 'api') && apiOutages.some((span) => covers(span, record.timeMs)),
@@ -126,24 +130,26 @@ function neededRecords(
   beforeMs: number,
 ): StepRecord[] {
   const { records } = model.evidence;
-  const own = new Set(tracked.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
+  const trackedEvents = new Set(tracked.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
   const unowned = model.events.filter((event) => ownerOf(event) === undefined);
   // A reference resolves to the latest event, and must not fall back to an older one in a tracked incident.
   const latest = new Map(unowned.map((event) => [`${event.kind} ${event.subject}`, event]));
-  const successors = [...own].flatMap((event) =>
+  const successors = [...trackedEvents].flatMap((event) =>
     roleOf(event) === 'reaction' ? (latest.get(`${event.kind} ${event.subject}`) ?? []) : [],
   );
   const attempts = unowned.filter(
     ({ isJobAttempt, timeMs }) => isJobAttempt && timeMs > beforeMs - recurrenceMs,
   );
   // The model merges several records of one failure into one event.
-  const failures = Multimap.of(model.failures, ({ onset }) => (own.has(onset) ? [onset.subject] : []));
+  const failures = Multimap.of(model.failures, ({ onset }) =>
+    trackedEvents.has(onset) ? [onset.subject] : [],
+  );
   const sightings = records.filter(
     (record) =>
       isAbout(record, 'component') &&
       failures.list(record.subject).some((failure) => covers(failure, record.timeMs)),
   );
-  return [...own, ...successors, ...attempts]
+  return [...trackedEvents, ...successors, ...attempts]
     .flatMap(({ arrival }) => records[arrival] ?? [])
     .concat(sightings);
 }
@@ -157,17 +163,19 @@ function neededSamples(
     tracked.flatMap(({ assessment }) => assessment.services),
     ({ measured }) => [measured.service],
   );
-  const exposures = joined(
-    tracked.map(({ assessment }) => widened(assessment.progress.exposure, 0, datingMs)),
+  const exposures = mergeSpans(
+    tracked.map(({ assessment }) => widened(assessment.progress.exposure, 0, timingErrorMs)),
   );
   return measurements.services.flatMap(({ service, samples }) => {
-    const own = impacts.list(service);
-    const outages = joined(own.flatMap(({ down }) => down.map((span) => widened(span, sampleGapMs))));
+    const serviceImpacts = impacts.list(service);
+    const outages = mergeSpans(
+      serviceImpacts.flatMap(({ down }) => down.map((span) => widened(span, sampleGapMs))),
+    );
     const successes = samples.filter(({ failed, toMs }) => failed === 0 && toMs < beforeMs);
     // The latest success of each port shows that earlier outages are over.
     const latest = new Map(successes.map((sample) => [`${sample.port} ${sample.method}`, sample]));
     return [
-      ...own.flatMap(({ failures }) => failures),
+      ...serviceImpacts.flatMap(({ failures }) => failures),
       ...successes.filter((sample) => outages.some((span) => overlap(span, sample))),
       ...samples.filter(({ retried, toMs }) => retried && exposures.some((span) => covers(span, toMs))),
       ...latest.values(),

@@ -1,5 +1,5 @@
 import type { StepRecord } from '@kubelab/telemetry';
-import { takingTurns } from '@kubelab/world/helpers';
+import { createSerialQueue } from '@kubelab/world/helpers';
 import { type Cursor, parseLines } from '../../storage/block.js';
 import type { DataFolder } from '../../storage/data-folder.js';
 import type { SegmentLog } from '../../storage/segment-log.js';
@@ -14,7 +14,7 @@ export class StepStore {
   readonly #unsaved: StepRecord[] = [];
   #cache: { readonly sinceMs: number; readonly records: StepRecord[] } | undefined;
   /** A record that is appended during a read must appear exactly once. */
-  readonly #inTurn = takingTurns();
+  readonly #serialize = createSerialQueue();
 
   constructor(log: SegmentLog, folder: DataFolder) {
     this.#log = log;
@@ -23,13 +23,13 @@ export class StepStore {
 
   /** Rejects with DiskError. */
   append(cursor: Cursor, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
-    return this.#inTurn(() => this.#write(cursor, records, body));
+    return this.#serialize(() => this.#write(cursor, records, body));
   }
 
   /** Adds observations of history-0 itself, and retries those that the disk has refused. */
   appendLocal(...added: readonly StepRecord[]): Promise<void> {
     this.#unsaved.push(...added.slice(0, unsavedMax - this.#unsaved.length));
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const records = [...this.#unsaved];
       if (records.length === 0) return;
       const body = Buffer.from(records.map((record) => `${JSON.stringify(record)}\n`).join(''));
@@ -41,7 +41,7 @@ export class StepStore {
   /** Returns the records since a time in the order of their arrival. With `cache`, they become the cache. */
   read(sinceMs: number, { cache }: { readonly cache: boolean }): Promise<StepRecord[]> {
     const isWanted = ({ timeMs }: StepRecord) => timeMs >= sinceMs;
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const cached =
         this.#cache !== undefined && this.#cache.sinceMs <= sinceMs ? this.#cache.records : undefined;
       const records = (cached ?? (await this.#load(sinceMs))).filter(isWanted);

@@ -1,5 +1,5 @@
 import type { StepRecord } from '@kubelab/telemetry';
-import type { Explained } from '../explain.js';
+import type { ExplainedIncident } from '../explain.js';
 import type { Evidence } from '../model/evidence.js';
 import { forever } from '../model/spans.js';
 import { detectionMs } from '../model/tolerances.js';
@@ -25,7 +25,7 @@ export interface EvidenceSource {
 
 /** All incidents that began since `originMs` and were not final at `atMs`. The others have not changed. */
 export interface Update extends Pick<Checkpoint, 'originMs' | 'atMs'> {
-  readonly incidents: readonly Explained[];
+  readonly incidents: readonly ExplainedIncident[];
   /** The number of records that were analyzed. */
   readonly recordCount: number;
 }
@@ -73,7 +73,7 @@ export class IncidentTracker {
   async update({ nowMs, ...change }: Change & { readonly nowMs: number }): Promise<Update> {
     const first = this.startingPoint(change);
     this.#checkpoints = this.#checkpoints.slice(0, this.#checkpoints.indexOf(first) + 1);
-    const incidents: Explained[] = [];
+    const incidents: ExplainedIncident[] = [];
     let records = await this.#source.records(first.evidenceFromMs);
     const times = records.map(({ timeMs }) => timeMs).sort((a, b) => a - b);
     let recordCount = 0;

@@ -21,16 +21,16 @@ export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>
       writeEach(writer, 1, resourceLogs, writeResourceLogs);
       return writer.finish();
     },
-    rejected: (reply) => rejectedIn(() => response.decode(reply)),
+    rejected: (reply) => parseRejectedCount(() => response.decode(reply)),
   },
   'http/json': {
     contentType: 'application/json',
     request: (resourceLogs) => JSON.stringify({ resourceLogs }),
-    rejected: (response) => rejectedIn(() => JSON.parse(new TextDecoder().decode(response))),
+    rejected: (response) => parseRejectedCount(() => JSON.parse(new TextDecoder().decode(response))),
   },
 };
 
-function rejectedIn(decode: () => unknown): number {
+function parseRejectedCount(decode: () => unknown): number {
   try {
     const response = decode();
     const { rejectedLogRecords } =

@@ -1,17 +1,17 @@
 import { type Counter, exportSettings, type OtlpPost, otlpClient } from '@kubelab/telemetry';
 import { aborted, DiskError } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
-import { type Followed, follow, placesOf, positionOf } from '../follow.js';
+import { type FollowResult, follow, formatPosition, parsePosition } from '../follow.js';
 import { Pace } from '../pace.js';
 import { Scanner } from '../scanner.js';
-import { everything } from '../selection.js';
-import type { LogStore, Place } from '../store.js';
+import { selectAll } from '../selection.js';
+import type { LogOffset, LogStore } from '../store.js';
 import { type Encoding, encodings } from './encodings.js';
 import { resourceLogsOf } from './records.js';
 
 const batchLimits = { linesMax: 4_096, bytesMax: 2 ** 20 };
 /** Lines are gathered for this long. */
-const gatherMs = 1_000;
+const batchDelayMs = 1_000;
 /** OpenTelemetry's default timeout. */
 const deadlineMs = 10_000;
 const backoffMinMs = 1_000;
@@ -47,7 +47,7 @@ export async function startExport(
   const encoding = encodings[protocol];
   const post = connect({ url, headers, contentType: encoding.contentType, deadlineMs, log });
   const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(path)) : '';
-  const places = placesOf(store, saved) ?? store.ends();
+  const places = parsePosition(store, saved) ?? store.ends();
   return { ended: new Exporter({ ...context, store, post, encoding, path }, places).run() };
 }
 
@@ -62,12 +62,12 @@ interface ExporterDependencies extends Context {
 class Exporter {
   readonly #dependencies: ExporterDependencies;
   readonly #exported: Counter;
-  #places: readonly Place[];
+  #places: readonly LogOffset[];
   #savedMs = 0;
   #isFailing = false;
   #overrunQuietUntilMs = 0;
 
-  constructor(dependencies: ExporterDependencies, places: readonly Place[]) {
+  constructor(dependencies: ExporterDependencies, places: readonly LogOffset[]) {
     this.#dependencies = dependencies;
     this.#places = places;
     // The name that OpenTelemetry's SDKs use for their own metric.
@@ -90,7 +90,7 @@ class Exporter {
       });
       if (await this.#exportBatch()) continue;
       await appended;
-      await this.#sleep(gatherMs);
+      await this.#sleep(batchDelayMs);
     }
     await this.#save();
   }
@@ -98,17 +98,17 @@ class Exporter {
   /** Returns true if more lines wait. */
   async #exportBatch(): Promise<boolean> {
     const { world, store, telemetry } = this.#dependencies;
-    const ends = positionOf(store.ends());
+    const ends = formatPosition(store.ends());
     const isBehind = ({ log }: LogStore['parts'][number], index: number) =>
       (log.segments()[0]?.number ?? 0) > (this.#places[index]?.segment ?? 0) + 1;
     if (store.parts.some(isBehind)) this.#reportOverrun();
     try {
-      const scanner = new Scanner(everything, new Pace(world, new AbortController().signal));
+      const scanner = new Scanner(selectAll, new Pace(world, new AbortController().signal));
       const { lines, places } = await follow(store, scanner, this.#places, batchLimits);
       if (lines.length > 0 && !(await this.#deliver(lines))) return false;
       this.#places = places;
       if (world.clock.monotonicMs() - this.#savedMs >= saveEveryMs) await this.#save();
-      return lines.length > 0 && positionOf(places) !== ends;
+      return lines.length > 0 && formatPosition(places) !== ends;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       telemetry.log.warn({ error }, 'the logs could not be read for export; retrying');
@@ -118,7 +118,7 @@ class Exporter {
   }
 
   /** Repeats the request until the receiver takes or rejects it. Returns false if history-0 stops first. */
-  async #deliver(lines: Followed['lines']): Promise<boolean> {
+  async #deliver(lines: FollowResult['lines']): Promise<boolean> {
     const { world, post, encoding, stopping } = this.#dependencies;
     const request = encoding.request(resourceLogsOf(lines));
     for (let backoffMs = backoffMinMs; !stopping.aborted; backoffMs = Math.min(2 * backoffMs, backoffMaxMs)) {
@@ -130,12 +130,12 @@ class Exporter {
         if (rejected === 0) this.#isFailing = false;
         else {
           this.#exported.add({ error_type: 'rejected' }, rejected);
-          this.#fail(response.problem, 'the OTLP receiver rejects log lines; they are not sent again');
+          this.#warnOnce(response.problem, 'the OTLP receiver rejects log lines; they are not sent again');
         }
         return true;
       }
       if (!stopping.aborted)
-        this.#fail(response.problem, 'the OTLP receiver is not accepting logs; retrying');
+        this.#warnOnce(response.problem, 'the OTLP receiver is not accepting logs; retrying');
       const jitteredMs = backoffMs * (0.5 + world.random.next() / 2);
       await this.#sleep(Math.min(retryAfterMaxMs, response.retryAfterMs ?? jitteredMs));
     }
@@ -153,7 +153,7 @@ class Exporter {
   }
 
   /** Only the first of several failures is logged, because the warning is itself a line to export. */
-  #fail(error: unknown, message: string): void {
+  #warnOnce(error: unknown, message: string): void {
     if (!this.#isFailing) this.#dependencies.telemetry.log.warn({ error }, message);
     this.#isFailing = true;
   }
@@ -161,7 +161,7 @@ class Exporter {
   async #save(): Promise<void> {
     const { world, folder, path } = this.#dependencies;
     this.#savedMs = world.clock.monotonicMs();
-    await folder.attempt(() => world.disk.writeFileAtomic(path, positionOf(this.#places)));
+    await folder.attempt(() => world.disk.writeFileAtomic(path, formatPosition(this.#places)));
   }
 
   #sleep(delayMs: number): Promise<void> {

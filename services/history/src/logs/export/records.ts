@@ -1,5 +1,5 @@
 import type { LogLine } from '@kubelab/history/logs';
-import type { Followed } from '../follow.js';
+import type { FollowResult } from '../follow.js';
 import { kindOf, type Origin, type PodOrigin } from '../lines.js';
 
 /* The messages of opentelemetry/proto/logs/v1 with the fields that are sent, in their JSON encoding. */
@@ -37,7 +37,7 @@ const levelField = /(?:^|[\s{,])"?(?:level|severity)"? ?[=:] ?"?([a-z]+)\b/i;
 const workloadKinds = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'job'];
 
 /** Groups lines by their origins, each of which is a resource. */
-export function resourceLogsOf(lines: Followed['lines']): ResourceLogs[] {
+export function resourceLogsOf(lines: FollowResult['lines']): ResourceLogs[] {
   const groups = new Map<Origin, LogRecord[]>();
   for (const { origin, line } of lines) {
     const records = groups.get(origin) ?? [];

@@ -11,7 +11,7 @@ import { streamingHandlers } from '../../streaming/service.js';
 import { hollowLogs } from '../hollow-logs.js';
 import { HollowNodes } from '../hollow-nodes.js';
 import { hollowUsage } from '../hollow-usage.js';
-import { onlyApiservers } from '../only-apiservers.js';
+import { requireApiserver } from '../only-apiservers.js';
 import type { SimulatedMachine } from './contract.js';
 import { memoryLogShipment } from './log-shipment.js';
 import { sampleUsage } from './usage.js';
@@ -98,6 +98,6 @@ function kubeletService(
       'kubelet.containerLogs': hollowLogs(world, () => node),
       ...streamingHandlers({ world, runtime }),
     },
-    authorize: onlyApiservers,
+    authorize: requireApiserver,
   };
 }

@@ -10,10 +10,10 @@ import type { Client, EventRecorder } from '@kubelab/client';
 import type { ContainerRuntime } from '../../runtime/cri.js';
 import type { PodMemory } from '../memory.js';
 import type { Allocatable } from '../sources/env.js';
-import { isFromFile } from '../spec.js';
+import { isStaticPod } from '../spec.js';
 import { shutdownMessages } from '../status/shutdown-messages.js';
 import { isCritical } from './priority.js';
-import { type Allocations, amountIn, type Use, useOf } from './resize.js';
+import { type Allocations, allocatableAmount, type PodRequests, podRequestsOf } from './resize.js';
 
 export interface AdmissionDependencies {
   readonly client: Client;
@@ -28,12 +28,12 @@ export interface AdmissionDependencies {
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
-interface Problem {
+interface Rejection {
   readonly reason: string;
   readonly message: string;
 }
 
-const predicateFailed = (name: string): Problem => ({ reason: name, message: `Predicate ${name} failed` });
+const predicateFailed = (name: string): Rejection => ({ reason: name, message: `Predicate ${name} failed` });
 
 /**
  * Decides whether the node runs a new pod, like Kubernetes' kubelet. The scheduler checks the same before it
@@ -49,7 +49,7 @@ export class Admission {
   /** Allocates the resources of a pod that has no sandbox yet, or sets `memory.failed`. Idempotent. */
   async admit(pod: Pod, memory: PodMemory): Promise<void> {
     if (memory.failed !== undefined) return;
-    const problem = await this.#problem(pod);
+    const problem = await this.#tryAllocate(pod);
     // The pod may have been evicted in the meantime.
     if (problem === undefined || memory.failed !== undefined) return;
     const { reason, message } = problem;
@@ -57,7 +57,7 @@ export class Admission {
     memory.failed = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
   }
 
-  async #problem(pod: Pod): Promise<Problem | undefined> {
+  async #tryAllocate(pod: Pod): Promise<Rejection | undefined> {
     const { runtime, allocations, rejects } = this.#dependencies;
     if (rejects?.() === true) return { reason: 'NodeShutdown', message: shutdownMessages.rejected };
     if (allocations.has(pod)) return undefined;
@@ -69,7 +69,7 @@ export class Admission {
     const matches = await this.#matchesNode(pod);
     // Count the pods that a previous kubelet started: they run, but have no allocation yet.
     for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
-      const known = this.#active(`${namespace}/${name}`, uid);
+      const known = this.#activePod(`${namespace}/${name}`, uid);
       if (known !== undefined) allocations.adopt(known);
     }
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
@@ -85,18 +85,18 @@ export class Admission {
   async #matchesNode(pod: Pod): Promise<boolean> {
     const { client, nodeName } = this.#dependencies;
     const matches = requiredNodeAffinity(pod);
-    if (matches === undefined || nodeName === undefined || isFromFile(pod)) return true;
+    if (matches === undefined || nodeName === undefined || isStaticPod(pod)) return true;
     return matches(await client.for<Node>(nodeKind).get(undefined, nodeName));
   }
 
-  #shortage(pod: Pod): Problem | undefined {
+  #shortage(pod: Pod): Rejection | undefined {
     const { allocations, allocatable } = this.#dependencies;
-    const wanted = useOf(pod);
+    const wanted = podRequestsOf(pod);
     const all = [...allocations.pods()];
     if (shortageOf(wanted, all, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
-    const active = all.filter(({ key, uid }) => this.#active(key, uid) !== undefined);
+    const active = all.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
     return shortageOf(wanted, active, allocatable);
   }
 
@@ -104,12 +104,12 @@ export class Admission {
     const wanted = hostPortsOf(pod);
     if (wanted.length === 0) return true;
     return ![...this.#dependencies.allocations.pods()].some(({ key, uid }) => {
-      const other = this.#active(key, uid);
+      const other = this.#activePod(key, uid);
       return other !== undefined && hostPortsConflict(wanted, hostPortsOf(other));
     });
   }
 
-  #active(key: string, uid: string): Pod | undefined {
+  #activePod(key: string, uid: string): Pod | undefined {
     const pod = this.#dependencies.pods.get(key);
     const phase = pod?.status?.phase;
     return pod?.metadata.uid === uid && phase !== 'Succeeded' && phase !== 'Failed' ? pod : undefined;
@@ -117,18 +117,19 @@ export class Admission {
 }
 
 function shortageOf(
-  wanted: Use,
-  others: readonly { readonly used: Use }[],
+  wanted: PodRequests,
+  others: readonly { readonly used: PodRequests }[],
   allocatable: Allocatable,
-): Problem | undefined {
-  const sum = (of: (use: Use) => number) => others.reduce((total, { used }) => total + of(used), 0);
+): Rejection | undefined {
+  const sum = (amountOf: (use: PodRequests) => number) =>
+    others.reduce((total, { used }) => total + amountOf(used), 0);
   const rows = [
     { name: 'pods', requested: 1, used: others.length },
     { name: 'cpu', requested: wanted.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
     { name: 'memory', requested: wanted.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
   ];
   for (const { name, requested, used } of rows) {
-    const capacity = amountIn(allocatable, name);
+    const capacity = allocatableAmount(allocatable, name);
     if (requested === 0 || requested + used <= capacity) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
     return { reason: `OutOf${name}`, message };

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { withPodLimits } from '../containers/unsupported.js';
 import type { Allocatable } from '../sources/env.js';
-import { isFromFile } from '../spec.js';
+import { isStaticPod } from '../spec.js';
 
 /**
  * The node's part of in-place resize (KEP-1287). A pod has three sets of resource amounts: *desired* in its
@@ -22,22 +22,22 @@ export interface ResizeProblem {
   readonly message: string;
 }
 
-type Amounts = Pick<ResourceRequirements, 'limits' | 'requests'>;
+type Resources = Pick<ResourceRequirements, 'limits' | 'requests'>;
 
 interface Allocation {
   /** `namespace/name`. */
   readonly key: string;
-  readonly containers: ReadonlyMap<string, Amounts>;
-  readonly used: Use;
+  readonly containers: ReadonlyMap<string, Resources>;
+  readonly used: PodRequests;
   readonly pending: ResizeProblem | undefined;
 }
 
-export interface Use {
+export interface PodRequests {
   readonly milliCpu: number;
   readonly memoryBytes: number;
 }
 
-const restarting = 'RestartContainer';
+const restartContainerPolicy = 'RestartContainer';
 
 /**
  * The amounts that the node has allocated to each pod. A restarted kubelet reads them from the pods'
@@ -61,21 +61,21 @@ export class Allocations {
     const known = this.#pods.get(uid) ?? this.#initialAllocation(pod, key);
     const differs = ({ name: of, resources = {} }: Container) =>
       !deepEqual(known.containers.get(of) ?? {}, resources);
-    if (!resizable(pod).some(differs)) {
+    if (!resizableContainers(pod).some(differs)) {
       this.#pods.set(uid, known.pending === undefined ? known : { ...known, pending: undefined });
       return pod;
     }
     const others = [...this.#pods]
       .filter(([other]) => other !== uid)
       .map(([, allocation]) => allocation.used);
-    const pending = isFromFile(pod)
+    const pending = isStaticPod(pod)
       ? infeasible('In-place resize of static-pods is not supported')
-      : resizeProblem(useOf(pod), { others, allocatable: this.#allocatable });
+      : resizeProblem(podRequestsOf(pod), { others, allocatable: this.#allocatable });
     if (pending !== undefined) {
       this.#pods.set(uid, { ...known, pending });
       return withAmounts(pod, known.containers);
     }
-    this.#pods.set(uid, { key, containers: amountsOf(pod), used: useOf(pod), pending: undefined });
+    this.#pods.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pending: undefined });
     this.#retryWaiting(uid);
     return pod;
   }
@@ -91,7 +91,7 @@ export class Allocations {
   }
 
   /** The pods that have an allocation, with their requests. */
-  *pods(): Iterable<{ readonly uid: string; readonly key: string; readonly used: Use }> {
+  *pods(): Iterable<{ readonly uid: string; readonly key: string; readonly used: PodRequests }> {
     for (const [uid, { key, used }] of this.#pods) yield { uid, key, used };
   }
 
@@ -106,7 +106,7 @@ export class Allocations {
 
   #initialAllocation(pod: Pod, key: string): Allocation {
     const containers = reportedAmounts(pod);
-    return { key, containers, used: useOf(withAmounts(pod, containers)), pending: undefined };
+    return { key, containers, used: podRequestsOf(withAmounts(pod, containers)), pending: undefined };
   }
 
   #retryWaiting(except: string): void {
@@ -116,24 +116,29 @@ export class Allocations {
 }
 
 /** Returns an amount, for cpu in thousandths. Resources that are not listed are unlimited. */
-export function amountIn(allocatable: Allocatable, name: string): number {
+export function allocatableAmount(allocatable: Allocatable, name: string): number {
   const text = allocatable[name];
   return text === undefined ? Number.POSITIVE_INFINITY : quantityValue(text) * (name === 'cpu' ? 1000 : 1);
 }
 
 /** Returns undefined if the node has room. Resources that are not in `allocatable` are unlimited. */
 export function resizeProblem(
-  wanted: Use,
-  node: { readonly others: readonly Use[]; readonly allocatable: Allocatable },
+  wanted: PodRequests,
+  node: { readonly others: readonly PodRequests[]; readonly allocatable: Allocatable },
 ): ResizeProblem | undefined {
-  const bound = (name: string) => amountIn(node.allocatable, name);
+  const capacityOf = (name: string) => allocatableAmount(node.allocatable, name);
   const rows = [
-    { name: 'cpu', requested: wanted.milliCpu, of: (use: Use) => use.milliCpu, capacity: bound('cpu') },
+    {
+      name: 'cpu',
+      requested: wanted.milliCpu,
+      of: (use: PodRequests) => use.milliCpu,
+      capacity: capacityOf('cpu'),
+    },
     {
       name: 'memory',
       requested: wanted.memoryBytes,
-      of: (use: Use) => use.memoryBytes,
-      capacity: bound('memory'),
+      of: (use: PodRequests) => use.memoryBytes,
+      capacity: capacityOf('memory'),
     },
   ];
   // If both cpu and memory are too large, Kubernetes names memory for Infeasible, but cpu for Deferred.
@@ -158,7 +163,7 @@ function infeasible(message: string): ResizeProblem {
 }
 
 /** Returns the requests of a pod. */
-export function useOf({ spec }: Pod): Use {
+export function podRequestsOf({ spec }: Pod): PodRequests {
   if (spec === undefined) return { milliCpu: 0, memoryBytes: 0 };
   const { cpu, memory } = podResources(spec, 'requests');
   return { milliCpu: Math.ceil(quantityValue(cpu) * 1000), memoryBytes: quantityValue(memory) };
@@ -167,20 +172,20 @@ export function useOf({ spec }: Pod): Use {
 /** The pod's own resources are allocated like those of a container with this name (KEP-5419). */
 const wholePod = '';
 
-const resizable = ({ spec }: Pod): Container[] => [
+const resizableContainers = ({ spec }: Pod): Container[] => [
   ...(spec?.containers ?? []),
   ...(spec?.initContainers ?? []),
   ...(spec?.resources === undefined ? [] : [{ name: wholePod, resources: spec.resources }]),
 ];
 
-function amountsOf(pod: Pod): ReadonlyMap<string, Amounts> {
-  return new Map(resizable(pod).map(({ name, resources }) => [name, resources ?? {}]));
+function amountsOf(pod: Pod): ReadonlyMap<string, Resources> {
+  return new Map(resizableContainers(pod).map(({ name, resources }) => [name, resources ?? {}]));
 }
 
 /**
  * Returns the amounts in the pod's status. Containers without amounts in the status have those of the spec.
  */
-function reportedAmounts(pod: Pod): ReadonlyMap<string, Amounts> {
+function reportedAmounts(pod: Pod): ReadonlyMap<string, Resources> {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const reported = new Map(
     [...initContainerStatuses, ...containerStatuses].map((containerStatus) => [
@@ -189,7 +194,7 @@ function reportedAmounts(pod: Pod): ReadonlyMap<string, Amounts> {
     ]),
   );
   return new Map(
-    resizable(pod).map(({ name, resources = {} }) => {
+    resizableContainers(pod).map(({ name, resources = {} }) => {
       if (name === wholePod) return [name, pod.status?.resources ?? resources];
       const { allocatedResources, resources: actuated } = reported.get(name) ?? {};
       if (allocatedResources === undefined || actuated === undefined) return [name, resources];
@@ -200,20 +205,25 @@ function reportedAmounts(pod: Pod): ReadonlyMap<string, Amounts> {
   );
 }
 
-function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Amounts>): Pod {
+function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Resources>): Pod {
   const { spec } = pod;
   if (spec === undefined) return pod;
-  const given = <T extends Container>(container: T): T => {
+  const withAllocated = <T extends Container>(container: T): T => {
     const containerAmounts = amounts.get(container.name);
     return containerAmounts === undefined || deepEqual(containerAmounts, container.resources ?? {})
       ? container
       : { ...container, resources: containerAmounts };
   };
   const { initContainers } = spec;
-  const init = initContainers === undefined ? {} : { initContainers: initContainers.map(given) };
+  const init = initContainers === undefined ? {} : { initContainers: initContainers.map(withAllocated) };
   return {
     ...pod,
-    spec: { ...spec, resources: amounts.get(wholePod), containers: spec.containers.map(given), ...init },
+    spec: {
+      ...spec,
+      resources: amounts.get(wholePod),
+      containers: spec.containers.map(withAllocated),
+      ...init,
+    },
   };
 }
 
@@ -221,7 +231,7 @@ function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Amounts>): Pod {
  * Returns the resources that a running container has according to its status. For a container that another
  * kubelet started, this is the only source.
  */
-export function actuatedBefore(pod: Pod, container: Container): Amounts {
+export function actuatedFromStatus(pod: Pod, container: Container): Resources {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
   const reported = [...initContainerStatuses, ...containerStatuses].find(
     ({ name }) => name === container.name,
@@ -233,7 +243,7 @@ export function actuatedBefore(pod: Pod, container: Container): Amounts {
  * Returns how a container gets its allocated amounts: by an update while it runs, or by a
  * restart if its resizePolicy says so.
  */
-export function resizeStep(container: Container, actuated: Amounts): 'none' | 'update' | 'restart' {
+export function resizeStep(container: Container, actuated: Resources): 'none' | 'update' | 'restart' {
   const changed = ['cpu', 'memory'].filter((name) =>
     (['limits', 'requests'] as const).some((kind) => {
       const [now, before] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
@@ -243,7 +253,7 @@ export function resizeStep(container: Container, actuated: Amounts): 'none' | 'u
   if (changed.length === 0) return 'none';
   const policies = container.resizePolicy ?? [];
   const restarts = policies.some(
-    (policy) => policy.restartPolicy === restarting && changed.includes(policy.resourceName),
+    (policy) => policy.restartPolicy === restartContainerPolicy && changed.includes(policy.resourceName),
   );
   return restarts ? 'restart' : 'update';
 }
@@ -252,7 +262,7 @@ export function resizeStep(container: Container, actuated: Amounts): 'none' | 'u
 export function resizeStepInPod(
   pod: Pod,
   container: Container,
-  actuated: { readonly container: Amounts; readonly pod: Amounts },
+  actuated: { readonly container: Resources; readonly pod: Resources },
 ): ReturnType<typeof resizeStep> {
   const limits = { ...actuated.pod.limits, ...actuated.container.limits };
   const step = resizeStep(withPodLimits(pod, container), { ...actuated.container, limits });

@@ -33,9 +33,9 @@ export class Backoff {
   /** Records another attempt, which doubles the delay. */
   next(key: string, nowMs: number): void {
     const entry = this.#entries.get(key);
-    const fresh = entry === undefined || nowMs - entry.atMs > resetAfterMs + entry.delayMs;
+    const startsOver = entry === undefined || nowMs - entry.atMs > resetAfterMs + entry.delayMs;
     this.#entries.set(key, {
-      delayMs: fresh ? this.#baseMs : Math.min(Math.max(backoffMaxMs, this.#baseMs), entry.delayMs * 2),
+      delayMs: startsOver ? this.#baseMs : Math.min(Math.max(backoffMaxMs, this.#baseMs), entry.delayMs * 2),
       atMs: nowMs,
     });
   }

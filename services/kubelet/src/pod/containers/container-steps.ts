@@ -6,7 +6,7 @@ import type { ContainerStatus } from '../../runtime/cri.js';
 import type { ContainerMemory, PodMemory } from '../memory.js';
 
 /** After this long without a crash, the back-off is reset and the next crash begins a new incident. */
-const loopMs = 600_000;
+const crashLoopWindowMs = 600_000;
 
 const reasons: Readonly<Record<string, string>> = {
   OOMKilled: ', because it exceeded its memory limit',
@@ -36,7 +36,7 @@ export class ContainerSteps {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
     own.unhealthyRun = run.id;
     const subject = podSubject(pod);
-    const isLoop = own.hasCrashLoop === true;
+    const isCrashLoop = own.hasCrashLoop === true;
     const wait = {
       setting: `failureThreshold times periodSeconds of the ${kind}Probe`,
       value: `${failureThreshold} times ${periodSeconds} s`,
@@ -46,10 +46,10 @@ export class ContainerSteps {
       kind: 'container.unhealthy',
       subject,
       text: `stops container ${container.name} of pod ${keyOf(pod)}: its ${kind} probe has failed ${failureThreshold} times in a row`,
-      causes: isLoop ? [{ kind: 'container.restarted', subject, withinMs: loopMs }] : [],
-      wait: isLoop ? wait : undefined,
-      isJobAttempt: isOfJob(pod) || undefined,
-      group: groupOf(pod),
+      causes: isCrashLoop ? [{ kind: 'container.restarted', subject, withinMs: crashLoopWindowMs }] : [],
+      wait: isCrashLoop ? wait : undefined,
+      isJobAttempt: isJobPod(pod) || undefined,
+      group: incidentGroupOf(pod),
     });
   }
 
@@ -65,7 +65,7 @@ export class ContainerSteps {
     span?.set('k8s.object', keyOf(pod));
     span?.end();
     memory.trace = trace;
-    memory.traceUntilMs = this.#clock.monotonicMs() + loopMs;
+    memory.traceUntilMs = this.#clock.monotonicMs() + crashLoopWindowMs;
     const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
     // A fault may have skewed the kubelet's clock, but not the tracer's, so use a relative time.
     const agoMs = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
@@ -74,10 +74,10 @@ export class ContainerSteps {
       container: container.name,
       subject,
       text: `finds that container ${container.name} of pod ${keyOf(pod)} exited with code ${run.exitCode}${reason}`,
-      causes: causesOfEnd(target, run, isFinal),
+      causes: exitCauses(target, run, isFinal),
       timeMs: Math.max(tracer.nowMs() - agoMs, own.startMs ?? 0),
-      group: groupOf(pod),
-      isJobAttempt: isOfJob(pod) || undefined,
+      group: incidentGroupOf(pod),
+      isJobAttempt: isJobPod(pod) || undefined,
       endsHere: isFinal ? true : undefined,
       trace,
     });
@@ -152,12 +152,13 @@ function lastPassMs(
     : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...times));
 }
 
-function causesOfEnd({ pod, own }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
+function exitCauses({ pod, own }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
   const subject = podSubject(pod);
   if (own.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
-  if (own.hasCrashLoop === true) return [{ kind: 'container.restarted', subject, withinMs: loopMs }];
+  if (own.hasCrashLoop === true)
+    return [{ kind: 'container.restarted', subject, withinMs: crashLoopWindowMs }];
   // Link the failed pods of one Job into one chain of causes.
-  return isFinal ? [{ kind: 'pod.started', subject, withinMs: loopMs }] : [];
+  return isFinal ? [{ kind: 'pod.started', subject, withinMs: crashLoopWindowMs }] : [];
 }
 
 function isReady(status: PodStatus | undefined): boolean {
@@ -188,11 +189,11 @@ function backOffWait(delayMs: number): StepWait {
   };
 }
 
-function isOfJob({ metadata }: Pod): boolean {
+function isJobPod({ metadata }: Pod): boolean {
   return metadata.ownerReferences?.find(({ controller }) => controller === true)?.kind === 'Job';
 }
 
 /** The pods of one owner crash for the same reason, so they share an incident. */
-function groupOf({ metadata }: Pod): string | undefined {
+function incidentGroupOf({ metadata }: Pod): string | undefined {
   return metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? metadata.uid;
 }

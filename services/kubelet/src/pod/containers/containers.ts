@@ -18,13 +18,13 @@ import {
   sandboxAttemptAnnotation,
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
-import { actuatedBefore, resizeStepInPod } from '../admission/resize.js';
+import { actuatedFromStatus, resizeStepInPod } from '../admission/resize.js';
 import type { ContainerMemory, PodMemory } from '../memory.js';
 import type { PodAction } from '../plan.js';
 import { podSpan } from '../pod-spans.js';
 import { ConfigError, containerEnv, type EnvSources, expandVariables } from '../sources/env.js';
 import { goDuration, graceMsOf, mountsOf } from '../spec.js';
-import type { Starts } from '../starts.js';
+import type { PendingOperations } from '../starts.js';
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogOf } from '../status/termination-message.js';
 import { withMachineLogs } from '../volumes/node-logs.adapter.js';
@@ -37,7 +37,7 @@ import { ensureImages, unmetRetryMs } from './image-puller.js';
 import { linuxContainer } from './linux-config.js';
 import { restarts } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
-import { describeMissingCapabilities, notEnforcedReason, unenforcedOf } from './unsupported.js';
+import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
 export const failureRetryMs = 5 * unmetRetryMs;
@@ -49,7 +49,7 @@ export interface ContainerManagerDependencies {
   readonly probeClient?: ProbeClient;
   readonly queue: WorkQueue;
   readonly backoff: Backoff;
-  readonly starts: Starts;
+  readonly starts: PendingOperations;
   readonly stopper: PodStopper;
   readonly reporter: StatusReporter;
   readonly sources: (pod: Pod, memory: PodMemory, sandbox: PodSandbox) => EnvSources;
@@ -126,8 +126,8 @@ export class ContainerManager {
     const { backoff, world } = this.#dependencies;
     const { pod, container, own, sandbox } = target;
     const key = `${sandbox.uid}/${container.name}`;
-    const heldMs = run.annotations?.[backoffAnnotation];
-    backoff.restore(key, heldMs === undefined ? undefined : Number(heldMs), run.createdAtMs);
+    const savedBackoffMs = run.annotations?.[backoffAnnotation];
+    backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
     // Kubernetes kills and restarts an unhealthy container in one sync, which knows only the previous exit.
     const exitMs = world.isStrict && own.unhealthyRun === run.id ? own.lastExitMs : run.finishedAtMs;
     own.lastExitMs = run.finishedAtMs;
@@ -158,7 +158,7 @@ export class ContainerManager {
   async #applyResize(target: Target, run: ContainerStatus): Promise<boolean> {
     const { runtime, reporter, stopper } = this.#dependencies;
     const { pod, container, own, memory, sandbox } = target;
-    own.actuated ??= actuatedBefore(pod, container);
+    own.actuated ??= actuatedFromStatus(pod, container);
     own.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
     const step = resizeStepInPod(pod, container, { container: own.actuated, pod: own.actuatedOfPod });
     own.resizeError = undefined;
@@ -189,13 +189,13 @@ export class ContainerManager {
       this.#event(target, ...args);
     const imageKey = `${sandbox.uid}/${container.name}/image`;
     const secret = (name: string) => this.#dependencies.sources(pod, target.memory, sandbox).secret(name);
-    const pullAgainMs = await ensureImages(
+    const pullRetryMs = await ensureImages(
       { ...this.#dependencies, event, pod, secret, runtimeHandler: sandbox.runtimeHandler },
       container,
       own,
       imageKey,
     );
-    if (pullAgainMs !== undefined) return pullAgainMs;
+    if (pullRetryMs !== undefined) return pullRetryMs;
     const span = this.#span('container start', target);
     own.startMs = undefined;
     own.run = undefined;
@@ -203,9 +203,9 @@ export class ContainerManager {
       const config = await this.#config(target, attempt);
       const id = await starts.run(() => runtime.CreateContainer(sandbox.id, config));
       event('Normal', 'Created', `Created container: ${container.name}`);
-      const unlimited = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
+      const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
       const unenforced = [
-        ...unenforcedOf(this.#dependencies.world, pod, container, unlimited),
+        ...unenforcedSettings(this.#dependencies.world, pod, container, unenforcedLimits),
         ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
       ];
       if (unenforced.length > 0)
@@ -241,7 +241,7 @@ export class ContainerManager {
     const envs = await containerEnv(pod, container, this.#dependencies.sources(pod, memory, sandbox));
     const expand = (texts: readonly string[] | undefined) =>
       (texts ?? []).map((text) => expandVariables(text, envs));
-    const heldMs = this.#dependencies.backoff.heldMs(`${sandbox.uid}/${container.name}`);
+    const savedBackoffMs = this.#dependencies.backoff.heldMs(`${sandbox.uid}/${container.name}`);
     return {
       name: container.name,
       attempt,
@@ -255,7 +255,7 @@ export class ContainerManager {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
         ...(memory.round ? { [roundAnnotation]: String(memory.round) } : {}),
-        ...(heldMs === undefined ? {} : { [backoffAnnotation]: String(heldMs) }),
+        ...(savedBackoffMs === undefined ? {} : { [backoffAnnotation]: String(savedBackoffMs) }),
       },
       stdin: container.stdin === true,
       stdinOnce: container.stdinOnce === true,
@@ -288,9 +288,12 @@ export class ContainerManager {
     const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs, handler?.features);
     const hostPath = terminationLogOf(sandbox, container.name, attempt);
     if (hostPath === undefined) return mounts;
-    const made = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);
+    const preparedMounts = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);
     await makeTerminationLog(hostPath);
-    return [...made, { containerPath: container.terminationMessagePath ?? terminationPathDefault, hostPath }];
+    return [
+      ...preparedMounts,
+      { containerPath: container.terminationMessagePath ?? terminationPathDefault, hostPath },
+    ];
   }
 
   /**

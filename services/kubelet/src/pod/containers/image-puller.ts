@@ -59,7 +59,7 @@ export async function ensureImage(
   const { backoff, world, event } = dependencies;
   const { image = '', imagePullPolicy: policy = 'IfNotPresent' } = container;
   if (containerMemory.pull?.image === image)
-    return finish(dependencies, containerMemory.pull, containerMemory, backoffKey);
+    return waitForPull(dependencies, containerMemory.pull, containerMemory, backoffKey);
   const reference = checkName(dependencies, image, containerMemory);
   if (reference === undefined) return neverPullRetryMs;
   const presence = await presenceOf(dependencies, image, containerMemory, policy);
@@ -94,35 +94,35 @@ export async function ensureImage(
     containerMemory.waiting = { reason: 'ImagePullBackOff', message: why };
     return leftMs;
   }
-  containerMemory.pull = await start(dependencies, image, reference);
-  return finish(dependencies, containerMemory.pull, containerMemory, backoffKey);
+  containerMemory.pull = await startPull(dependencies, image, reference);
+  return waitForPull(dependencies, containerMemory.pull, containerMemory, backoffKey);
 }
 
 /** Like ensureImage(), for the container's image volumes and then for its own image. */
 export async function ensureImages(
   dependencies: ImagePullerDependencies,
   container: Container,
-  podCredentials: ContainerMemory,
+  containerMemory: ContainerMemory,
   backoffKey: string,
 ): Promise<number | undefined> {
   for (const { name, image } of dependencies.pod.spec?.volumes ?? []) {
-    if (image === undefined || podCredentials.pulledVolumes?.includes(name)) continue;
+    if (image === undefined || containerMemory.pulledVolumes?.includes(name)) continue;
     if (!container.volumeMounts?.some((mount) => mount.name === name)) continue;
     const wanted = { image: image.reference, imagePullPolicy: image.pullPolicy };
-    const againMs = await ensureImage(dependencies, wanted, podCredentials, `${backoffKey}/${name}`);
-    if (againMs !== undefined) return againMs;
-    podCredentials.pulledVolumes = [...(podCredentials.pulledVolumes ?? []), name];
+    const retryMs = await ensureImage(dependencies, wanted, containerMemory, `${backoffKey}/${name}`);
+    if (retryMs !== undefined) return retryMs;
+    containerMemory.pulledVolumes = [...(containerMemory.pulledVolumes ?? []), name];
   }
-  const againMs = await ensureImage(dependencies, container, podCredentials, backoffKey);
-  if (againMs === undefined) podCredentials.pulledVolumes = undefined;
-  return againMs;
+  const retryMs = await ensureImage(dependencies, container, containerMemory, backoffKey);
+  if (retryMs === undefined) containerMemory.pulledVolumes = undefined;
+  return retryMs;
 }
 
 /** Returns undefined if the text is not a valid image name. */
 function checkName(
   { event }: ImagePullerDependencies,
   image: string,
-  podCredentials: ContainerMemory,
+  containerMemory: ContainerMemory,
 ): ImageReference | undefined {
   try {
     return parseReference(image);
@@ -130,11 +130,11 @@ function checkName(
     if (!(error instanceof ImageNameError)) throw error;
     const why = `couldn't parse image name "${image}": ${error.message}`;
     const message = `Failed to apply default image tag "${image}": ${why}`;
-    if (podCredentials.waiting?.reason !== 'InvalidImageName') {
+    if (containerMemory.waiting?.reason !== 'InvalidImageName') {
       event('Warning', 'InspectFailed', message);
       event('Warning', 'Failed', 'Error: InvalidImageName');
     }
-    podCredentials.waiting = { reason: 'InvalidImageName', message };
+    containerMemory.waiting = { reason: 'InvalidImageName', message };
     return undefined;
   }
 }
@@ -142,24 +142,24 @@ function checkName(
 async function presenceOf(
   dependencies: ImagePullerDependencies,
   image: string,
-  podCredentials: ContainerMemory,
+  containerMemory: ContainerMemory,
   policy: string,
 ): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
   const { event } = dependencies;
   try {
-    const found = await inspect(dependencies, image, podCredentials);
+    const found = await inspect(dependencies, image, containerMemory);
     if (found === 'unpacking') return found;
     if (found === undefined) return 'absent';
-    if (policy !== 'Always' && !(await mayUse(dependencies, image, found))) return 'absent';
+    if (policy !== 'Always' && !(await mayUseCachedImage(dependencies, image, found))) return 'absent';
     return found.isStandIn === true ? 'standIn' : 'present';
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     const message = `Failed to inspect image "${image}": ${error.message}`;
-    if (podCredentials.waiting?.message !== message) {
+    if (containerMemory.waiting?.message !== message) {
       event('Warning', 'InspectFailed', message);
       event('Warning', 'Failed', 'Error: ImageInspectError');
     }
-    podCredentials.waiting = { reason: 'ImageInspectError', message };
+    containerMemory.waiting = { reason: 'ImageInspectError', message };
     return 'damaged';
   }
 }
@@ -171,30 +171,30 @@ async function presenceOf(
 async function inspect(
   dependencies: ImagePullerDependencies,
   image: string,
-  podCredentials: ContainerMemory,
+  containerMemory: ContainerMemory,
 ): Promise<Image | undefined | 'unpacking'> {
   const { world, runtime, runtimeHandler, event } = dependencies;
   const { result, waits } =
-    podCredentials.inspection?.image === image
-      ? podCredentials.inspection
+    containerMemory.inspection?.image === image
+      ? containerMemory.inspection
       : { result: runtime.ImageStatus(image, runtimeHandler), waits: 0 };
-  podCredentials.inspection = undefined;
+  containerMemory.inspection = undefined;
   const found = await new Promise<Image | undefined | 'unpacking'>((resolve, reject) => {
     const timer = world.timers.setTimeout(() => resolve('unpacking'), unpackWaitMs);
     result.then(resolve, reject).finally(() => timer.cancel());
   });
   if (found !== 'unpacking') return found;
-  podCredentials.inspection = { image, result, waits: waits + 1 };
+  containerMemory.inspection = { image, result, waits: waits + 1 };
   if (waits === silentUnpackWaits) {
     const message = `Unpacking image "${image}"`;
-    podCredentials.waiting = { reason: 'ContainerCreating', message };
+    containerMemory.waiting = { reason: 'ContainerCreating', message };
     event('Normal', 'Unpacking', message);
   }
   return found;
 }
 
 /** Without the credentials of an earlier pull, a pod has to prove its access at the registry (KEP-2535). */
-async function mayUse(
+async function mayUseCachedImage(
   dependencies: ImagePullerDependencies,
   name: string,
   { pulledWith }: Image,
@@ -214,7 +214,7 @@ async function mayUse(
   return true;
 }
 
-async function start(
+async function startPull(
   dependencies: ImagePullerDependencies,
   image: string,
   reference: ImageReference,
@@ -223,7 +223,7 @@ async function start(
   const secrets = await pullSecrets(dependencies);
   event('Normal', 'Pulling', `Pulling image "${image}"`);
   const startedMs = world.clock.monotonicMs();
-  const ended = pullWithAny(dependencies, { image, reference, secrets }).then(
+  const ended = pullWithSecrets(dependencies, { image, reference, secrets }).then(
     (pulled) => {
       pull.outcome = { image: pulled, endedMs: world.clock.monotonicMs() };
     },
@@ -252,16 +252,16 @@ async function pullSecrets({ pod, secret, event }: ImagePullerDependencies): Pro
   return found.filter((data) => data !== undefined);
 }
 
-interface Wanted {
+interface PullInput {
   readonly image: string;
   readonly reference: ImageReference;
   readonly secrets: readonly PullSecretData[];
 }
 
 /** Tries all credentials that match the image. Without any, the pull is anonymous. */
-async function pullWithAny(
+async function pullWithSecrets(
   { runtime, runtimeHandler, pod }: ImagePullerDependencies,
-  { image, reference, secrets }: Wanted,
+  { image, reference, secrets }: PullInput,
 ): Promise<Image> {
   let all: readonly Credentials[];
   try {
@@ -288,10 +288,10 @@ async function pullWithAny(
 }
 
 /** Waits for a pull for at most `pullWaitMs`. */
-async function finish(
+async function waitForPull(
   dependencies: ImagePullerDependencies,
   pull: RunningPull,
-  podCredentials: ContainerMemory,
+  containerMemory: ContainerMemory,
   backoffKey: string,
 ): Promise<number | undefined> {
   const { world, event, backoff } = dependencies;
@@ -301,12 +301,12 @@ async function finish(
   await Promise.race([pull.ended, pause]);
   stopWaiting.abort();
   if (pull.outcome === undefined) {
-    await reportProgress(dependencies, pull, podCredentials);
+    await reportProgress(dependencies, pull, containerMemory);
     return 1;
   }
-  delete podCredentials.pull;
+  delete containerMemory.pull;
   if (!('error' in pull.outcome)) {
-    delete podCredentials.pullFailed;
+    delete containerMemory.pullFailed;
     reportPull(dependencies, image, pull.outcome.image, pull.outcome.endedMs - pull.startedMs);
     return undefined;
   }
@@ -314,8 +314,8 @@ async function finish(
   if (!(error instanceof RuntimeError)) throw error;
   event('Warning', 'Failed', `Failed to pull image "${image}": ${error.message}`);
   event('Warning', 'Failed', 'Error: ErrImagePull');
-  podCredentials.waiting = { reason: 'ErrImagePull', message: error.message };
-  podCredentials.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
+  containerMemory.waiting = { reason: 'ErrImagePull', message: error.message };
+  containerMemory.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
   backoff.next(backoffKey, world.clock.nowMs());
   return unmetRetryMs;
 }
@@ -341,7 +341,7 @@ function reportStandIn({ event }: ImagePullerDependencies, name: string, why: st
 async function reportProgress(
   { world, runtime, event }: ImagePullerDependencies,
   pull: RunningPull,
-  podCredentials: ContainerMemory,
+  containerMemory: ContainerMemory,
 ): Promise<void> {
   const dueMs = progressAtMs[pull.progressEvents];
   if (dueMs === undefined || runtime.PullProgress === undefined) return;
@@ -352,7 +352,7 @@ async function reportProgress(
     progress === undefined
       ? `Unpacking image "${pull.image}"`
       : `Still pulling image "${pull.image}"${progressText(progress)}`;
-  podCredentials.waiting = { reason: 'ContainerCreating', message };
+  containerMemory.waiting = { reason: 'ContainerCreating', message };
   event('Normal', 'Pulling', message);
 }
 

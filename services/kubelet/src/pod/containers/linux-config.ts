@@ -13,7 +13,7 @@ import {
   type LinuxPodSandboxConfig,
   RuntimeError,
 } from '../../runtime/cri.js';
-import { unsupportedOf, withPodLimits } from './unsupported.js';
+import { unsupportedSettings, withPodLimits } from './unsupported.js';
 
 /** The kernel's default period for CPU quotas, which Kubernetes uses too. */
 const cpuPeriodMicros = 100_000;
@@ -79,21 +79,21 @@ function hostNamesOf(
  */
 export function linuxContainer(pod: Pod, container: Container, pidTarget?: string): LinuxContainerConfig {
   const { securityContext: containerContext } = container;
-  const ofPod = pod.spec?.securityContext ?? {};
-  const seccomp = containerContext?.seccompProfile ?? ofPod.seccompProfile;
+  const podContext = pod.spec?.securityContext ?? {};
+  const seccomp = containerContext?.seccompProfile ?? podContext.seccompProfile;
   return {
     resources: linuxResources(withPodLimits(pod, container)),
     podResources: pod.spec && linuxPodResources(pod.spec),
     securityContext: {
       privileged: containerContext?.privileged === true,
-      runAsUser: containerContext?.runAsUser ?? ofPod.runAsUser,
-      runAsGroup: containerContext?.runAsGroup ?? ofPod.runAsGroup,
-      runAsNonRoot: containerContext?.runAsNonRoot ?? ofPod.runAsNonRoot ?? false,
+      runAsUser: containerContext?.runAsUser ?? podContext.runAsUser,
+      runAsGroup: containerContext?.runAsGroup ?? podContext.runAsGroup,
+      runAsNonRoot: containerContext?.runAsNonRoot ?? podContext.runAsNonRoot ?? false,
       supplementalGroups: [
-        ...(ofPod.supplementalGroups ?? []),
-        ...(ofPod.fsGroup === undefined ? [] : [ofPod.fsGroup]),
+        ...(podContext.supplementalGroups ?? []),
+        ...(podContext.fsGroup === undefined ? [] : [podContext.fsGroup]),
       ],
-      ...(ofPod.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
+      ...(podContext.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
       readonlyRootfs: containerContext?.readOnlyRootFilesystem === true,
       noNewPrivs: containerContext?.allowPrivilegeEscalation === false,
       ...(seccomp?.type === 'RuntimeDefault' ? { seccompDefault: true } : {}),
@@ -103,7 +103,7 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
       ...(pidTarget === undefined ? {} : { pidTarget }),
       addCapabilities: containerContext?.capabilities?.add ?? [],
       dropCapabilities: containerContext?.capabilities?.drop ?? [],
-      unsupported: unsupportedOf(container),
+      unsupported: unsupportedSettings(container),
     },
   };
 }

@@ -19,7 +19,7 @@ export interface Round {
 }
 
 const firstRound: Round = { number: 0, outdated: [], isNew: false };
-const numberOf = (run: ContainerStatus) => Number(run.annotations?.[roundAnnotation] ?? 0);
+const roundNumberOf = (run: ContainerStatus) => Number(run.annotations?.[roundAnnotation] ?? 0);
 
 export function restartsAll(container: Container, { state, exitCode }: ContainerStatus): boolean {
   return state === 'CONTAINER_EXITED' && ruleActionOf(container, exitCode) === 'RestartAllContainers';
@@ -27,25 +27,27 @@ export function restartsAll(container: Container, { state, exitCode }: Container
 
 /** Returns the pod's current round. Pure. */
 export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Round {
-  const isEnding = pod.metadata.deletionTimestamp !== undefined || memory.failed !== undefined;
-  if (isEnding || !mayRestartAll(pod)) return firstRound;
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined || memory.failed !== undefined;
+  if (isTerminating || !mayRestartAll(pod)) return firstRound;
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   const all = [...initContainers, ...containers];
   const latest = all.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
-  const known = Math.max(memory.round ?? 0, ...latest.map(numberOf));
+  const currentRound = Math.max(memory.round ?? 0, ...latest.map(roundNumberOf));
   const exitOf = ({ name }: Container) =>
-    latest.find((run) => run.name === name && run.state === 'CONTAINER_EXITED' && numberOf(run) === known);
+    latest.find(
+      (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === currentRound,
+    );
   // The kubelet stops the sidecars of a completed pod, which must not restart it.
   const wasCompleteAt = (timeMs: number) =>
     containers.every((container) => {
       const run = exitOf(container);
       return run !== undefined && run.finishedAtMs <= timeMs && !restarts(pod, container, run);
     });
-  const isOver = all.some((container) => {
+  const needsNewRound = all.some((container) => {
     const run = exitOf(container);
     return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });
-  const number = isOver ? known + 1 : known;
-  const outdated = latest.filter((run) => numberOf(run) < number);
+  const number = needsNewRound ? currentRound + 1 : currentRound;
+  const outdated = latest.filter((run) => roundNumberOf(run) < number);
   return { number, outdated, isNew: number > 0 && outdated.length === latest.length };
 }

@@ -44,8 +44,8 @@ export class PodStopper {
     const leftMs = () =>
       graceMs === 0 ? 0 : Math.max(graceLeftMinMs, deadlineMs - world.clock.monotonicMs());
     const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
-    const others = [...running.values()].filter(({ name }) => !sidecars.includes(name));
-    await Promise.all(others.map((run) => this.stop(pod, run, sandbox, graceMs)));
+    const regular = [...running.values()].filter(({ name }) => !sidecars.includes(name));
+    await Promise.all(regular.map((run) => this.stop(pod, run, sandbox, graceMs)));
     for (const name of sidecars.reverse()) {
       const run = running.get(name);
       if (run !== undefined) await this.stop(pod, run, sandbox, leftMs());
@@ -60,11 +60,11 @@ export class PodStopper {
     const startedMs = world.clock.monotonicMs();
     if (container !== undefined && hook !== undefined && graceMs > 0) {
       const target = { container, containerId: run.id, podIp: sandbox.ip };
-      const wrong = await runHook(this.#dependencies, hook, target, graceMs);
-      if (wrong !== undefined) {
+      const hookError = await runHook(this.#dependencies, hook, target, graceMs);
+      if (hookError !== undefined) {
         event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
         log.warn(
-          { pod: pod.metadata.name, container: run.name, wrong: redactOutput(wrong, { pod }) },
+          { pod: pod.metadata.name, container: run.name, wrong: redactOutput(hookError, { pod }) },
           'preStop hook failed',
         );
       }

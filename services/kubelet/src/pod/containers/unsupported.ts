@@ -7,12 +7,12 @@ import {
   type Versioned,
 } from '@kubelab/api';
 
-const requestedOf = (settings: Readonly<Record<string, boolean>>) =>
+const requestedNames = (settings: Readonly<Record<string, boolean>>) =>
   Object.entries(settings).flatMap(([setting, isRequested]) => (isRequested ? [setting] : []));
 
 /** Returns the settings without which a container cannot do its work, and which all runtimes refuse. Pure. */
-export function unsupportedOf({ volumeDevices = [] }: Container): string[] {
-  return requestedOf({ 'block devices': volumeDevices.length > 0 });
+export function unsupportedSettings({ volumeDevices = [] }: Container): string[] {
+  return requestedNames({ 'block devices': volumeDevices.length > 0 });
 }
 
 /** The reason of the Event for a setting that a pod runs without. */
@@ -22,17 +22,22 @@ export const notEnforcedReason = 'NotEnforced';
  * Returns the settings that a container runs without. `unenforcedLimits` are the resources that its runtime
  * cannot limit for a whole pod. Pure.
  */
-export function unenforcedOf(
+export function unenforcedSettings(
   cluster: Versioned,
   pod: Pod,
   container: Container,
   unenforcedLimits: readonly string[],
 ): string[] {
-  const { securityContext: ofPod, resourceClaims = [], schedulingGroup, resources: shared } = pod.spec ?? {};
+  const {
+    securityContext: podContext,
+    resourceClaims = [],
+    schedulingGroup,
+    resources: shared,
+  } = pod.spec ?? {};
   const { securityContext: containerContext, resources, env = [] } = container;
-  const { user, role, type, level } = containerContext?.seLinuxOptions ?? ofPod?.seLinuxOptions ?? {};
+  const { user, role, type, level } = containerContext?.seLinuxOptions ?? podContext?.seLinuxOptions ?? {};
   const limits = { ...shared?.limits, ...resources?.limits };
-  const settings = requestedOf({
+  const settings = requestedNames({
     // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
     'SELinux options': [user, role, type, level].some(Boolean),
     'huge pages': Object.entries(limits).some(
@@ -41,12 +46,12 @@ export function unenforcedOf(
     'the devices of resource claims': resourceClaims.length + (resources?.claims?.length ?? 0) > 0,
     schedulingGroup: schedulingGroup !== undefined,
     'windowsOptions.hostProcess':
-      (containerContext?.windowsOptions?.hostProcess ?? ofPod?.windowsOptions?.hostProcess) === true,
+      (containerContext?.windowsOptions?.hostProcess ?? podContext?.windowsOptions?.hostProcess) === true,
     'lifecycle.stopSignal': container.lifecycle?.stopSignal !== undefined,
     'env from a fileKeyRef':
       !hasFeature(cluster, 'EnvFiles') && env.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined),
   });
-  const common = unenforcedLimits.filter((name) => needsCommonLimit(pod, name));
+  const common = unenforcedLimits.filter((name) => needsPodLimit(pod, name));
   return [...settings, ...common.map((name) => `the shared ${name} limit of spec.resources`)];
 }
 
@@ -68,7 +73,7 @@ export function withPodLimits({ spec }: Pod, container: Container): Container {
 }
 
 /** Whether the containers' limits add up to more than the pod's limit. */
-function needsCommonLimit(pod: Pod, resource: string): boolean {
+function needsPodLimit(pod: Pod, resource: string): boolean {
   const limit = pod.spec?.resources?.limits?.[resource];
   if (limit === undefined) return false;
   const limited = (containers: readonly Container[] = []) =>

@@ -30,14 +30,14 @@ const searchesMax = 32;
 const searchLengthMax = 2_048;
 
 /**
- * Returns the content of a pod's resolv.conf. `host` is the text of this machine's resolv.conf. Pure; it
- * follows Kubernetes' pkg/kubelet/network/dns.
+ * Returns the content of a pod's resolv.conf. `hostResolvConf` is the text of this machine's resolv.conf.
+ * Pure; it follows Kubernetes' pkg/kubelet/network/dns.
  */
-export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, host: string): PodDns {
+export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvConf: string): PodDns {
   const { dnsPolicy = 'ClusterFirst', dnsConfig = {}, hostNetwork = false } = spec ?? {};
   const usesCluster =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  let base = parseResolvConf(host);
+  let base = parseResolvConf(hostResolvConf);
   if (dnsPolicy === 'None') base = { servers: [], searches: [], options: [] };
   else if (usesCluster && cluster.servers.length > 0) {
     const { domain } = cluster;

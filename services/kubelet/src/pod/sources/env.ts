@@ -69,18 +69,18 @@ export interface EnvSources {
   readonly hostIps?: readonly string[];
 }
 
-const reference = /\$\$|\$\(([^()]*)\)/g;
+const variablePattern = /\$\$|\$\(([^()]*)\)/g;
 
 /** Replaces `$(VAR)` with the value from `env` and `$$` with `$`. Unknown variables stay as they are. */
 export function expandVariables(text: string, env: Readonly<Record<string, string>>): string {
-  return text.replace(reference, (whole, name: string | undefined) =>
+  return text.replace(variablePattern, (whole, name: string | undefined) =>
     name === undefined ? '$' : ((Object.hasOwn(env, name) ? env[name] : undefined) ?? whole),
   );
 }
 
 /** Returns the names that expandVariables looks up. */
 export function variablesIn(text: string): string[] {
-  return [...text.matchAll(reference)].flatMap(([, name]) => name ?? []);
+  return [...text.matchAll(variablePattern)].flatMap(([, name]) => name ?? []);
 }
 
 /**
@@ -96,10 +96,10 @@ export async function containerEnv(
   for (const from of container.envFrom ?? []) {
     const ref = from.configMapRef ?? from.secretRef;
     if (ref === undefined) continue;
-    const isMap = from.configMapRef !== undefined;
-    const data = await (isMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
+    const isConfigMap = from.configMapRef !== undefined;
+    const data = await (isConfigMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
     if (data === undefined && ref.optional !== true)
-      throw new ConfigError(`${isMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
+      throw new ConfigError(`${isConfigMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
     for (const [key, value] of Object.entries(data ?? {})) env[`${from.prefix ?? ''}${key}`] = value;
   }
   for (const item of container.env ?? []) {
@@ -125,16 +125,16 @@ async function resolveValueFrom(
   if (from.fileKeyRef !== undefined) return fileValue(from.fileKeyRef, sources);
   const ref = from.configMapKeyRef ?? from.secretKeyRef;
   if (ref === undefined) return undefined;
-  const isMap = from.configMapKeyRef !== undefined;
-  const data = await (isMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
+  const isConfigMap = from.configMapKeyRef !== undefined;
+  const data = await (isConfigMap ? sources.configMap(ref.name ?? '') : sources.secret(ref.name ?? ''));
   if (data === undefined) {
     if (ref.optional === true) return undefined;
-    throw new ConfigError(`${isMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
+    throw new ConfigError(`${isConfigMap ? 'configmap' : 'secret'} "${ref.name}" not found`);
   }
   const value = data[ref.key];
   if (value === undefined && ref.optional !== true)
     throw new ConfigError(
-      `couldn't find key ${ref.key} in ${isMap ? 'ConfigMap' : 'Secret'} ${pod.metadata.namespace}/${ref.name}`,
+      `couldn't find key ${ref.key} in ${isConfigMap ? 'ConfigMap' : 'Secret'} ${pod.metadata.namespace}/${ref.name}`,
     );
   return value;
 }
@@ -156,13 +156,13 @@ async function fileValue(
 export function fieldValue(
   pod: Pod,
   path: string,
-  at: Pick<EnvSources, 'podIp' | 'podIps' | 'hostIp' | 'hostIps'>,
+  addresses: Pick<EnvSources, 'podIp' | 'podIps' | 'hostIp' | 'hostIps'>,
 ): string {
   const { metadata, spec } = pod;
   const keyed = /^metadata\.(labels|annotations)\['(.+)'\]$/.exec(path);
   if (keyed !== null)
     return metadata[keyed[1] === 'labels' ? 'labels' : 'annotations']?.[keyed[2] ?? ''] ?? '';
-  const listed = (values: Record<string, string> | undefined) =>
+  const formatMap = (values: Record<string, string> | undefined) =>
     Object.entries(values ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
@@ -171,14 +171,14 @@ export function fieldValue(
     'metadata.name': metadata.name,
     'metadata.namespace': metadata.namespace ?? '',
     'metadata.uid': metadata.uid ?? '',
-    'metadata.labels': listed(metadata.labels),
-    'metadata.annotations': listed(metadata.annotations),
+    'metadata.labels': formatMap(metadata.labels),
+    'metadata.annotations': formatMap(metadata.annotations),
     'spec.nodeName': spec?.nodeName ?? '',
     'spec.serviceAccountName': spec?.serviceAccountName ?? '',
-    'status.hostIP': at.hostIp,
-    'status.hostIPs': (at.hostIps ?? [at.hostIp]).join(','),
-    'status.podIP': at.podIp,
-    'status.podIPs': (at.podIps ?? [at.podIp]).join(','),
+    'status.hostIP': addresses.hostIp,
+    'status.hostIPs': (addresses.hostIps ?? [addresses.hostIp]).join(','),
+    'status.podIP': addresses.podIp,
+    'status.podIPs': (addresses.podIps ?? [addresses.podIp]).join(','),
   };
   const value = fields[path];
   if (value === undefined) throw new ConfigError(`unsupported fieldPath: ${path}`);
@@ -214,9 +214,10 @@ export function resourceValue(
 export function serviceEnv(pod: Pod, services: readonly Service[]): Record<string, string> {
   const env: Record<string, string> = {};
   const linked = services.filter(({ metadata }) => {
-    const isMaster = metadata.namespace === 'default' && metadata.name === 'kubernetes';
+    const isApiService = metadata.namespace === 'default' && metadata.name === 'kubernetes';
     return (
-      isMaster || (pod.spec?.enableServiceLinks !== false && metadata.namespace === pod.metadata.namespace)
+      isApiService ||
+      (pod.spec?.enableServiceLinks !== false && metadata.namespace === pod.metadata.namespace)
     );
   });
   for (const { metadata, spec } of linked) {

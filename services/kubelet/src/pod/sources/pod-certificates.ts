@@ -21,7 +21,7 @@ interface Dependencies {
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
-interface Slot {
+interface CertificateState {
   issued?: Credential & { readonly refreshAtMs: number; readonly expiresAtMs: number };
   /** The key for the next certificate. It is kept between attempts, because an RSA key takes seconds. */
   nextKey?: PodKey | undefined;
@@ -37,7 +37,7 @@ interface Slot {
 export class PodCertificates implements CertificateSource {
   readonly #dependencies: Dependencies;
   readonly #requests: KindClient<PodCertificateRequest>;
-  readonly #pods = new Map<string, Map<string, Slot>>();
+  readonly #pods = new Map<string, Map<string, CertificateState>>();
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
@@ -46,14 +46,14 @@ export class PodCertificates implements CertificateSource {
 
   async get(pod: Pod, name: string, source: PodCertificateProjection): Promise<Credential | string> {
     const { uid = '' } = pod.metadata;
-    const slots = this.#pods.get(uid) ?? new Map<string, Slot>();
+    const slots = this.#pods.get(uid) ?? new Map<string, CertificateState>();
     const slot = slots.get(name) ?? {};
     this.#pods.set(uid, slots.set(name, slot));
     const nowMs = this.#dependencies.world.clock.nowMs();
     let problem = 'credential bundle is not issued yet';
     try {
       const isDue = slot.refusal === undefined && nowMs >= (slot.issued?.refreshAtMs ?? 0);
-      if (isDue) await this.#advance(pod, slot, source);
+      if (isDue) await this.#syncRequest(pod, slot, source);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = `while requesting a certificate: ${error.message}`;
@@ -72,10 +72,10 @@ export class PodCertificates implements CertificateSource {
     this.#pods.delete(uid);
   }
 
-  async #advance(pod: Pod, slot: Slot, source: PodCertificateProjection): Promise<void> {
+  async #syncRequest(pod: Pod, slot: CertificateState, source: PodCertificateProjection): Promise<void> {
     slot.nextKey ??= await generatePodKey(source.keyType);
     const { key, stub } = slot.nextKey;
-    const request = (await this.#find(pod, slot)) ?? (await this.#create(pod, source, stub));
+    const request = (await this.#findRequest(pod, slot)) ?? (await this.#createRequest(pod, source, stub));
     slot.requestName = request.metadata.name;
     const {
       conditions = [],
@@ -99,13 +99,20 @@ export class PodCertificates implements CertificateSource {
   }
 
   /** Uses a list, because a node's get is forbidden both for a deleted request and for a very new one. */
-  async #find({ metadata, spec }: Pod, { requestName }: Slot): Promise<PodCertificateRequest | undefined> {
+  async #findRequest(
+    { metadata, spec }: Pod,
+    { requestName }: CertificateState,
+  ): Promise<PodCertificateRequest | undefined> {
     if (requestName === undefined) return undefined;
     const fieldSelector = `spec.nodeName=${spec?.nodeName},metadata.name=${requestName}`;
     return (await this.#requests.list({ namespace: metadata.namespace, fieldSelector })).items[0];
   }
 
-  async #create(pod: Pod, source: PodCertificateProjection, stub: string): Promise<PodCertificateRequest> {
+  async #createRequest(
+    pod: Pod,
+    source: PodCertificateProjection,
+    stub: string,
+  ): Promise<PodCertificateRequest> {
     const { client } = this.#dependencies;
     const { name, namespace, uid = '' } = pod.metadata;
     const { nodeName = '', serviceAccountName = 'default' } = pod.spec ?? {};

@@ -8,7 +8,7 @@ export interface TokenSource {
   readonly expirationSeconds?: number | undefined;
 }
 
-interface Held {
+interface CachedToken {
   readonly token: string;
   /** The time from which a new token is requested. */
   readonly refreshAtMs: number;
@@ -17,7 +17,7 @@ interface Held {
 
 const defaultSeconds = 3_600;
 /** A token is renewed after this share of its lifetime, but at the latest after one day, as in Kubernetes. */
-const usedShare = 0.8;
+const renewAtFraction = 0.8;
 const ageMaxMs = 86_400_000;
 /** The delay after a failed renewal, while the old token is still valid. */
 const retryMs = 10_000;
@@ -30,9 +30,9 @@ const retryMs = 10_000;
 export class ServiceAccountTokens {
   readonly #world: Pick<World, 'clock'>;
   readonly #client: Client;
-  readonly #held = new Map<string, Map<string, Held>>();
+  readonly #cache = new Map<string, Map<string, CachedToken>>();
   /** Running requests, by pod and kind of token. */
-  readonly #pending = new Map<string, Promise<Held>>();
+  readonly #pending = new Map<string, Promise<CachedToken>>();
 
   constructor(world: Pick<World, 'clock'>, client: Client) {
     this.#world = world;
@@ -43,23 +43,23 @@ export class ServiceAccountTokens {
   async get(pod: Pod, source: TokenSource): Promise<string> {
     const { uid = '' } = pod.metadata;
     const key = `${source.audience ?? ''}/${source.expirationSeconds ?? defaultSeconds}`;
-    const ofPod = this.#held.get(uid) ?? new Map<string, Held>();
-    this.#held.set(uid, ofPod);
-    const known = ofPod.get(key);
+    const podTokens = this.#cache.get(uid) ?? new Map<string, CachedToken>();
+    this.#cache.set(uid, podTokens);
+    const cached = podTokens.get(key);
     const nowMs = this.#world.clock.nowMs();
-    if (known !== undefined && nowMs < known.refreshAtMs) return known.token;
+    if (cached !== undefined && nowMs < cached.refreshAtMs) return cached.token;
     try {
-      const held = await this.#once(`${uid}/${key}`, () => this.#request(pod, source));
-      ofPod.set(key, held);
-      return held.token;
+      const fresh = await this.#deduplicate(`${uid}/${key}`, () => this.#request(pod, source));
+      podTokens.set(key, fresh);
+      return fresh.token;
     } catch (error) {
-      if (known === undefined || nowMs >= known.expiresAtMs) throw error;
-      ofPod.set(key, { ...known, refreshAtMs: nowMs + retryMs });
-      return known.token;
+      if (cached === undefined || nowMs >= cached.expiresAtMs) throw error;
+      podTokens.set(key, { ...cached, refreshAtMs: nowMs + retryMs });
+      return cached.token;
     }
   }
 
-  #once(key: string, request: () => Promise<Held>): Promise<Held> {
+  #deduplicate(key: string, request: () => Promise<CachedToken>): Promise<CachedToken> {
     const pending = this.#pending.get(key) ?? request().finally(() => this.#pending.delete(key));
     this.#pending.set(key, pending);
     return pending;
@@ -68,15 +68,15 @@ export class ServiceAccountTokens {
   /** Returns the time until one of the pod's tokens must be renewed, or Infinity if it has none. */
   refreshInMs(uid: string): number {
     const nowMs = this.#world.clock.nowMs();
-    const times = [...(this.#held.get(uid)?.values() ?? [])].map(({ refreshAtMs }) => refreshAtMs - nowMs);
+    const times = [...(this.#cache.get(uid)?.values() ?? [])].map(({ refreshAtMs }) => refreshAtMs - nowMs);
     return Math.max(0, Math.min(...times, Number.POSITIVE_INFINITY));
   }
 
   forget(uid: string): void {
-    this.#held.delete(uid);
+    this.#cache.delete(uid);
   }
 
-  async #request(pod: Pod, source: TokenSource): Promise<Held> {
+  async #request(pod: Pod, source: TokenSource): Promise<CachedToken> {
     const { namespace, name, uid } = pod.metadata;
     const audiences = source.audience === undefined ? [] : [source.audience];
     const startedAtMs = this.#world.clock.nowMs();
@@ -96,7 +96,7 @@ export class ServiceAccountTokens {
     if (typeof token !== 'string' || typeof expirationTimestamp !== 'string')
       throw new Error('the TokenRequest response contains no token');
     const expiresAtMs = Date.parse(expirationTimestamp);
-    const lifeMs = Math.min((expiresAtMs - startedAtMs) * usedShare, ageMaxMs);
+    const lifeMs = Math.min((expiresAtMs - startedAtMs) * renewAtFraction, ageMaxMs);
     return { token, expiresAtMs, refreshAtMs: startedAtMs + lifeMs };
   }
 }

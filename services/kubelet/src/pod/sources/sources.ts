@@ -9,7 +9,7 @@ import type { ServiceAccountTokens } from './service-account-tokens.js';
 
 /** Creates the sources of values for a pod's environment and volumes. */
 export function envSources(
-  from: {
+  dependencies: {
     readonly client: Client;
     readonly services: Pick<Informer<Service>, 'list'>;
     readonly nodeIp: string;
@@ -25,7 +25,7 @@ export function envSources(
   pod: Pod,
   sandbox: PodSandbox,
 ): EnvSources {
-  const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnown, knownSinceMs } = from;
+  const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnown, knownSinceMs } = dependencies;
   const { namespace = 'default' } = pod.metadata;
   const configMap = (name: string) =>
     lastKnown.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
@@ -38,7 +38,7 @@ export function envSources(
     },
     secret: async (name) => {
       const found = await secret(name);
-      return found && decoded(found.data ?? {});
+      return found && decodeSecretData(found.data ?? {});
     },
     files: async (kind, name) => {
       if (kind === 'secret') {
@@ -50,20 +50,20 @@ export function envSources(
     },
     claim: (name) =>
       lastKnown.read(`claim/${name}`, () =>
-        orAbsent(client.for<PersistentVolumeClaim>(claimKind).get(namespace, name)),
+        ignoreNotFound(client.for<PersistentVolumeClaim>(claimKind).get(namespace, name)),
       ),
     persistentVolume: (name) =>
       lastKnown.read(`volume/${name}`, () =>
-        orAbsent(client.for<PersistentVolume>(persistentVolumeKind).get(undefined, name)),
+        ignoreNotFound(client.for<PersistentVolume>(persistentVolumeKind).get(undefined, name)),
       ),
-    allocatable: from.allocatable,
+    allocatable: dependencies.allocatable,
     serviceAccountToken: (source) =>
       lastKnown.read(`token/${source.audience}/${source.expirationSeconds}`, () => tokens.get(pod, source)),
     trustBundles: (fieldSelector) =>
       lastKnown.read(`trustBundles/${fieldSelector}`, () =>
         objects.trustBundles(fieldSelector, knownSinceMs),
       ),
-    certificates: from.certificates,
+    certificates: dependencies.certificates,
     services: services.list(),
     podIp: sandbox.ip,
     podIps: [sandbox.ip, ...(sandbox.additionalIps ?? [])],
@@ -72,7 +72,7 @@ export function envSources(
   };
 }
 
-async function orAbsent<T>(value: Promise<T>): Promise<T | undefined> {
+async function ignoreNotFound<T>(value: Promise<T>): Promise<T | undefined> {
   try {
     return await value;
   } catch (error) {
@@ -81,7 +81,7 @@ async function orAbsent<T>(value: Promise<T>): Promise<T | undefined> {
   }
 }
 
-function decoded(data: Readonly<Record<string, string>>): Record<string, string> {
+function decodeSecretData(data: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
   );

@@ -90,9 +90,9 @@ export class StaticPodFolder {
     const known = this.#files.get(name);
     if (known?.hash === hash) return known;
     const warn = (warning: string) => log.warn({ path, warning }, 'a static pod runs despite a fault');
-    const origin = { world, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
+    const context = { world, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
     try {
-      return { hash, pod: parseUserFile(path, bytes, (text) => parseStaticPod(text, origin)) };
+      return { hash, pod: parseUserFile(path, bytes, (text) => parseStaticPod(text, context)) };
     } catch (error) {
       if (!(error instanceof UserFileError)) throw error;
       return { hash, problem: error.message };
@@ -113,7 +113,7 @@ async function manifestNames({ disk }: World, directory: string): Promise<string
   return all.filter((name) => !name.startsWith('.')).sort((left, right) => rank(left) - rank(right));
 }
 
-interface Origin {
+interface ParseContext {
   readonly world: World;
   readonly warn: (warning: string) => void;
   readonly nodeName: string;
@@ -122,37 +122,40 @@ interface Origin {
 }
 
 /** Checks the pod as the API would, because nothing else validates the file before it reaches the runtime. */
-function parseStaticPod(text: string, origin: Origin): Pod {
-  const { world, warn } = origin;
-  const refuse = (field: string, reason: string) => {
+function parseStaticPod(text: string, context: ParseContext): Pod {
+  const { world, warn } = context;
+  const fileError = (field: string, reason: string) => {
     const [root] = yamlNodes(text);
     return new UserFileError({ line: root && lineOfField(root, field) }, reason);
   };
   const [object, second] = parseManifests(text);
-  if (object === undefined || second !== undefined) throw refuse('', 'the file must hold exactly one Pod');
+  if (object === undefined || second !== undefined) throw fileError('', 'the file must hold exactly one Pod');
   let decoded: KubeObject;
   try {
     decoded = decodeObject(podKind, object, world).object;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    throw refuse(/\b(?:metadata|spec)\.[^\s:]+/.exec(error.message)?.[0] ?? 'kind', error.message);
+    throw fileError(/\b(?:metadata|spec)\.[^\s:]+/.exec(error.message)?.[0] ?? 'kind', error.message);
   }
   applyDefaults(podKind, decoded);
-  const pod = onNode(decoded as Pod, origin);
+  const pod = bindToNode(decoded as Pod, context);
   // For compatibility with earlier releases, pods without image volumes keep the fields that the API would
   // drop.
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [invalid] = validate(podKind, pod, undefined, '', warn, world);
-  if (invalid !== undefined) throw refuse(invalid.field, `${invalid.field}: ${invalid.message}`);
+  if (invalid !== undefined) throw fileError(invalid.field, `${invalid.field}: ${invalid.message}`);
   const referenced = firstReference(pod);
   if (referenced === undefined) return pod;
-  const fault = `static pods may not reference ${referenced}`;
-  if (isEnforced(world, 'PreventStaticPodAPIReferences')) throw refuse('spec', fault);
-  warn(fault);
+  const violation = `static pods may not reference ${referenced}`;
+  if (isEnforced(world, 'PreventStaticPodAPIReferences')) throw fileError('spec', violation);
+  warn(violation);
   return pod;
 }
 
-function onNode({ metadata, spec = { containers: [] } }: Pod, { nodeName, hash, nowIso }: Origin): Pod {
+function bindToNode(
+  { metadata, spec = { containers: [] } }: Pod,
+  { nodeName, hash, nowIso }: ParseContext,
+): Pod {
   const { name, namespace, labels = {}, annotations = {} } = metadata;
   return {
     apiVersion: 'v1',

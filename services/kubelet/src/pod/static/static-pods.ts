@@ -58,10 +58,10 @@ export class StaticPods {
    */
   get(key: string): Pod | undefined {
     const staticPod = this.#pods.get(key);
-    const listed = this.#options.pods.get(key);
+    const apiPod = this.#options.pods.get(key);
     if (staticPod === undefined)
-      return listed?.metadata.annotations?.[mirrorAnnotation] === undefined ? listed : undefined;
-    const status = listed !== undefined && isMirrorOf(listed, staticPod) ? listed.status : undefined;
+      return apiPod?.metadata.annotations?.[mirrorAnnotation] === undefined ? apiPod : undefined;
+    const status = apiPod !== undefined && isMirrorOf(apiPod, staticPod) ? apiPod.status : undefined;
     return status === undefined ? staticPod : { ...staticPod, status };
   }
 
@@ -77,7 +77,7 @@ export class StaticPods {
     this.#checking = true;
     try {
       await this.#readFolder();
-      if (this.#options.pods.synced) await this.#mirror();
+      if (this.#options.pods.synced) await this.#syncMirrorPods();
     } catch (error) {
       if (!(error instanceof ApiError) && !(error instanceof DiskError)) throw error;
       this.#options.log.debug({ error: error.message }, 'the static pods could not be read; will retry');
@@ -99,7 +99,7 @@ export class StaticPods {
   }
 
   /** Creates missing mirrors in the API and deletes outdated ones. */
-  async #mirror(): Promise<void> {
+  async #syncMirrorPods(): Promise<void> {
     const { pods, client, nodeName } = this.#options;
     const api = client.for<Pod>(podKind);
     for (const pod of pods.list()) {
@@ -134,8 +134,8 @@ export class StaticPods {
   }
 }
 
-function isMirrorOf(listed: Pod, staticPod: Pod): boolean {
-  return listed.metadata.annotations?.[mirrorAnnotation] === staticPod.metadata.uid;
+function isMirrorOf(apiPod: Pod, staticPod: Pod): boolean {
+  return apiPod.metadata.annotations?.[mirrorAnnotation] === staticPod.metadata.uid;
 }
 
 function mirrorOf(pod: Pod, node: Node): Pod {

@@ -9,7 +9,7 @@ import { apiWaitMs, completesInTime } from '../api-wait.js';
 import { recordReadiness } from '../containers/container-steps.js';
 import { roundOf } from '../containers/restart-all.js';
 import type { PodMemory, StatusWrite } from '../memory.js';
-import { containersOf, isFromFile } from '../spec.js';
+import { containersOf, isStaticPod } from '../spec.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
 import { type ContainerView, type PodView, podStatus, statusPatch } from './status.js';
 import { isCurrent } from './written-status.js';
@@ -111,7 +111,7 @@ export class StatusReporter {
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
-    const isNewMirror = pod.status?.podIP === undefined && memory.written !== undefined && isFromFile(pod);
+    const isNewMirror = pod.status?.podIP === undefined && memory.written !== undefined && isStaticPod(pod);
     if (memory.written === text && !isNewMirror && isCurrent(pod, status)) return undefined;
     const write = { text, startedMs: nowMs, cancel: new AbortController() };
     return { ...write, done: this.#write(pod, memory, status, write) };
@@ -128,7 +128,7 @@ export class StatusReporter {
     try {
       const target = { namespace, name, subresource: 'status' };
       const patch = { status: statusPatch(status) };
-      const limit = isFromFile(pod) ? { deadlineMs: staticPodReportMsMax } : {};
+      const limit = isStaticPod(pod) ? { deadlineMs: staticPodReportMsMax } : {};
       const timeMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)

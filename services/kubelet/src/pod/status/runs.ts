@@ -15,7 +15,7 @@ export async function listRuns(
   const runs = new Map<string, ContainerStatus[]>();
   for (const run of await runtime.ListContainers(sandbox.id))
     runs.set(run.name, [...(runs.get(run.name) ?? []), run]);
-  for (const ofContainer of runs.values()) ofContainer.sort((a, b) => b.attempt - a.attempt);
+  for (const containerRuns of runs.values()) containerRuns.sort((a, b) => b.attempt - a.attempt);
   return runs;
 }
 

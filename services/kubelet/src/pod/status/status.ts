@@ -62,7 +62,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   const previous = pod.status ?? {};
   const initialized = unfinishedInitContainer(pod, view.containers) === undefined;
   const phase = podPhase(pod, view, initialized);
-  const over = phase === 'Succeeded' || phase === 'Failed';
+  const isTerminal = phase === 'Succeeded' || phase === 'Failed';
   const waitingReason = initialized ? 'ContainerCreating' : 'PodInitializing';
   const statuses = main.map((container) =>
     containerStatus(container, view.containers.get(container.name), waitingReason),
@@ -81,15 +81,15 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     .filter((container) => !isInitialized(container, view.containers.get(container.name)))
     .map((container) => container.name);
   const notReady =
-    over && phase === 'Succeeded'
+    isTerminal && phase === 'Succeeded'
       ? { reason: 'PodCompleted' }
-      : over
+      : isTerminal
         ? { reason: 'PodFailed' }
         : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` };
-  const ready = unready.length === 0 && !over ? undefined : notReady;
-  const podProblem = ready ?? gatesNotReady(pod);
+  const containersProblem = unready.length === 0 && !isTerminal ? undefined : notReady;
+  const podProblem = containersProblem ?? gatesNotReady(pod);
   // Nothing is started in the sandbox of a pod that has terminated (KEP-3085).
-  const hasSandbox = view.podIp !== undefined && !over;
+  const hasSandbox = view.podIp !== undefined && !isTerminal;
   const conditions = [
     condition('PodReadyToStartContainers', hasSandbox ? undefined : {}),
     condition(
@@ -104,17 +104,17 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
           },
     ),
     condition('Ready', podProblem),
-    condition('ContainersReady', ready),
+    condition('ContainersReady', containersProblem),
     condition('PodScheduled', undefined),
     ...disruptionOf(view),
-    ...(mayRestartAll(pod) ? [restartConditionOf(view, over ? notReady : {})] : []),
-    ...(over ? [] : resizeConditionsOf(view)),
+    ...(mayRestartAll(pod) ? [restartConditionOf(view, isTerminal ? notReady : {})] : []),
+    ...(isTerminal ? [] : resizeConditionsOf(view)),
   ];
   return {
-    ...observedOf(pod),
+    ...observedGenerationOf(pod),
     ...(previous.qosClass === undefined ? {} : { qosClass: previous.qosClass }),
     ...(view.failed === undefined ? {} : { reason: view.failed.reason, message: view.failed.message }),
-    ...podAmounts(pod, view),
+    ...podResourceStatus(pod, view),
     phase,
     conditions: withTimes(conditions, pod, view.nowMs),
     hostIP: view.hostIp,
@@ -143,7 +143,7 @@ function restartConditionOf({ isRestartingAll }: PodView, otherwise: { reason?: 
 }
 
 /** Returns the allocated and the actuated amounts of a pod with resources of its own (KEP-5419). */
-function podAmounts({ spec, status }: Pod, { reportsPodResources, containers }: PodView): PodStatus {
+function podResourceStatus({ spec, status }: Pod, { reportsPodResources, containers }: PodView): PodStatus {
   if (!reportsPodResources || spec?.resources === undefined) return {};
   const isResizing = [...containers.values()].some(({ resizing }) => resizing);
   const resources = (isResizing ? status?.resources : undefined) ?? spec.resources;
@@ -151,7 +151,7 @@ function podAmounts({ spec, status }: Pod, { reportsPodResources, containers }: 
 }
 
 /** A status and its conditions name the generation that they describe (KEP-5067). */
-function observedOf({ metadata: { generation } }: Pod): { observedGeneration?: number } {
+function observedGenerationOf({ metadata: { generation } }: Pod): { observedGeneration?: number } {
   return generation === undefined ? {} : { observedGeneration: generation };
 }
 
@@ -165,7 +165,7 @@ function addressList(first: string, others: readonly string[] = []): { ip: strin
  */
 export function statusPatch(status: PodStatus): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
-  const over = resizeConditions.filter((type) => !conditions.some((wanted) => wanted.type === type));
+  const obsoleteTypes = resizeConditions.filter((type) => !conditions.some((wanted) => wanted.type === type));
   const replaceList = { $patch: 'replace' };
   return {
     ...status,
@@ -173,7 +173,7 @@ export function statusPatch(status: PodStatus): object {
     conditions: [
       // Conditions are merged field by field, so a reason that no longer applies must be removed explicitly.
       ...conditions.map((wanted) => ({ reason: null, message: null, ...wanted })),
-      ...over.map((type) => ({ type, $patch: 'delete' })),
+      ...obsoleteTypes.map((type) => ({ type, $patch: 'delete' })),
     ],
     hostIPs: [...hostIPs, replaceList],
     ...(podIPs === undefined ? {} : { podIPs: [...podIPs, replaceList] }),
@@ -181,13 +181,13 @@ export function statusPatch(status: PodStatus): object {
 }
 
 function resizeConditionsOf({ resizePending, containers }: PodView): PodCondition[] {
-  const underWay = [...containers.values()].filter(({ resizing }) => resizing === true);
-  const error = underWay.find(({ resizeError }) => resizeError !== undefined)?.resizeError;
+  const resizingViews = [...containers.values()].filter(({ resizing }) => resizing === true);
+  const error = resizingViews.find(({ resizeError }) => resizeError !== undefined)?.resizeError;
   return [
     ...(resizePending === undefined
       ? []
       : [condition('PodResizePending', { status: 'True', ...resizePending })]),
-    ...(underWay.length === 0
+    ...(resizingViews.length === 0
       ? []
       : [
           condition('PodResizeInProgress', {
@@ -204,7 +204,7 @@ function resizeConditionsOf({ resizePending, containers }: PodView): PodConditio
  */
 function gatesNotReady(pod: Pod): { reason: string; message: string } | undefined {
   const conditions = pod.status?.conditions ?? [];
-  const wrong = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
+  const unmetGates = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
     const found = conditions.find(({ type }) => type === conditionType);
     if (found?.status === 'True') return [];
     if (found === undefined)
@@ -213,7 +213,9 @@ function gatesNotReady(pod: Pod): { reason: string; message: string } | undefine
       `the status of pod readiness gate "${conditionType}" is not "True", but ${found.status ?? 'Unknown'}`,
     ];
   });
-  return wrong.length === 0 ? undefined : { reason: 'ReadinessGatesNotReady', message: wrong.join(', ') };
+  return unmetGates.length === 0
+    ? undefined
+    : { reason: 'ReadinessGatesNotReady', message: unmetGates.join(', ') };
 }
 
 function condition(
@@ -227,7 +229,7 @@ function withTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number)
   return conditions.map((wanted) => {
     const known = pod.status?.conditions?.find(({ type }) => type === wanted.type);
     const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
-    return { ...wanted, ...observedOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
+    return { ...wanted, ...observedGenerationOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
   });
 }
 
@@ -281,12 +283,12 @@ function isInitialized(container: Container, view: ContainerView | undefined): b
 function containerStatus(container: Container, view: ContainerView | undefined, waitingReason: string) {
   const run = view?.runs[0];
   const before = view?.runs[1];
-  const waits =
+  const waitingState =
     view?.waiting ??
     (run === undefined || run.state === 'CONTAINER_CREATED' ? { reason: waitingReason } : undefined);
   const running = run?.state === 'CONTAINER_RUNNING' && view?.waiting === undefined;
-  const last = waits !== undefined && run?.state === 'CONTAINER_EXITED' ? run : before;
-  const ended = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
+  const last = waitingState !== undefined && run?.state === 'CONTAINER_EXITED' ? run : before;
+  const hasSucceeded = run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
   return {
     name: container.name,
     image: container.image ?? '',
@@ -294,11 +296,11 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
     ...(run === undefined ? {} : { containerID: `kubelab://${run.id}` }),
     ready: running
       ? view?.ready === true
-      : ended && waits === undefined && waitingReason === 'PodInitializing',
+      : hasSucceeded && waitingState === undefined && waitingReason === 'PodInitializing',
     started: running && view?.started === true,
     restartCount: run?.attempt ?? 0,
-    ...(run === undefined ? {} : amounts(container, view)),
-    state: waits === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waits } },
+    ...(run === undefined ? {} : containerResourceStatus(container, view)),
+    state: waitingState === undefined && run !== undefined ? stateOf(run) : { waiting: { ...waitingState } },
     lastState: last === undefined || last.state !== 'CONTAINER_EXITED' ? {} : stateOf(last),
   };
 }
@@ -307,7 +309,7 @@ function containerStatus(container: Container, view: ContainerView | undefined, 
  * Returns the allocated resources and those that the container runs with, or nothing for
  * a container without resources.
  */
-function amounts({ resources }: Container, view: ContainerView | undefined): object {
+function containerResourceStatus({ resources }: Container, view: ContainerView | undefined): object {
   const { requests = {}, limits = {} } = resources ?? {};
   if (Object.keys(requests).length + Object.keys(limits).length === 0) return {};
   return { allocatedResources: requests, resources: view?.actuated ?? { requests, limits } };

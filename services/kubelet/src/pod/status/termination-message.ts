@@ -27,14 +27,14 @@ export async function terminationMessage(
   run: ContainerStatus,
   path: string | undefined,
 ): Promise<string> {
-  const written = path === undefined ? '' : await beginningOf(world, path);
+  const written = path === undefined ? '' : await readMessageFile(world, path);
   const fallsBack = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
   if (written !== '' || !fallsBack || run.logPath === '') return written;
   const tail = new TextEncoder().encode(await logTail(world, run.logPath, logLinesMax));
   return new TextDecoder().decode(tail.subarray(-logBytesMax));
 }
 
-async function beginningOf(world: World, path: string): Promise<string> {
+async function readMessageFile(world: World, path: string): Promise<string> {
   try {
     const file = await world.disk.open(path);
     try {

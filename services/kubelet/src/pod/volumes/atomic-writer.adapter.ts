@@ -13,7 +13,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { VolumeFiles } from './volume-files.js';
-import { giveTo, makeFolder, systemCodeOf } from './volume-owner.adapter.js';
+import { changeOwner, makeFolder, systemCodeOf } from './volume-owner.adapter.js';
 
 /**
  * Replaces all files of a volume at once, in the directory layout of Kubernetes' volumes,
@@ -33,49 +33,49 @@ export async function writePayload(
 ): Promise<void> {
   await makeFolder(directory);
   const data = join(directory, '..data');
-  const target = await readlink(data).catch(absent);
+  const target = await readlink(data).catch(ignoreMissing);
   // Accept only a target that this writer could have created, because it is deleted below.
-  const before = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
-  if (before !== undefined && (await isSame(join(directory, before), files, gid))) return;
+  const oldFolder = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
+  if (oldFolder !== undefined && (await hasSameFiles(join(directory, oldFolder), files, gid))) return;
   const folderMode = gid === undefined ? 0o755 : 0o2755;
   // Change the group first: everything below a folder with the setgid bit inherits its group.
-  await giveTo(directory, { uid: undefined, gid });
+  await changeOwner(directory, { uid: undefined, gid });
   await chmod(directory, folderMode);
   const stamp = nowIso.slice(0, 19).replace(/[-T:]/g, '_');
-  const fresh = await mkdtemp(join(directory, `..${stamp}.`));
+  const newFolder = await mkdtemp(join(directory, `..${stamp}.`));
   try {
-    await chmod(fresh, folderMode);
+    await chmod(newFolder, folderMode);
     for (const [path, { data: bytes, mode, uid }] of files) {
-      const file = join(fresh, path);
+      const file = join(newFolder, path);
       if (path.includes('/')) await makeFolder(dirname(file), folderMode);
       await writeFile(file, bytes, { mode });
-      await giveTo(file, { uid, gid });
+      await changeOwner(file, { uid, gid });
       await chmod(file, modeFor(mode, gid)); // writeFile applies the umask.
     }
   } catch (error) {
-    await rm(fresh, { recursive: true, force: true });
+    await rm(newFolder, { recursive: true, force: true });
     throw error;
   }
-  const name = fresh.slice(fresh.lastIndexOf('/') + 1);
+  const name = newFolder.slice(newFolder.lastIndexOf('/') + 1);
   await rm(join(directory, '..data_tmp'), { force: true });
   await symlink(name, join(directory, '..data_tmp'));
   await rename(join(directory, '..data_tmp'), data);
-  await link(directory, files);
-  if (before !== undefined) await rm(join(directory, before), { recursive: true, force: true });
+  await linkVisibleNames(directory, files);
+  if (oldFolder !== undefined) await rm(join(directory, oldFolder), { recursive: true, force: true });
 }
 
 /**
  * Creates the visible names: a link for the first part of each path. Removes links to files that no longer
  * exist, but no directories: other volumes may be mounted there.
  */
-async function link(directory: string, files: VolumeFiles): Promise<void> {
+async function linkVisibleNames(directory: string, files: VolumeFiles): Promise<void> {
   const wanted = new Set([...files.keys()].map((path) => path.split('/')[0] ?? path));
   for (const entry of await readdir(directory, { withFileTypes: true }))
     if (entry.isSymbolicLink() && !entry.name.startsWith('..') && !wanted.has(entry.name))
       await rm(join(directory, entry.name), { force: true });
   for (const name of wanted) {
     const path = join(directory, name);
-    const found = await lstat(path).catch(absent);
+    const found = await lstat(path).catch(ignoreMissing);
     if (found?.isSymbolicLink() === true) continue;
     if (found !== undefined) await rm(path, { recursive: true, force: true });
     await symlink(`..data/${name}`, path);
@@ -84,12 +84,16 @@ async function link(directory: string, files: VolumeFiles): Promise<void> {
 
 const modeFor = (mode: number, gid: number | undefined) => (gid === undefined ? mode : mode | 0o440);
 
-async function isSame(directory: string, files: VolumeFiles, gid: number | undefined): Promise<boolean> {
-  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(absent);
+async function hasSameFiles(
+  directory: string,
+  files: VolumeFiles,
+  gid: number | undefined,
+): Promise<boolean> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(ignoreMissing);
   if (entries === undefined || entries.filter((entry) => entry.isFile()).length !== files.size) return false;
   const folder = await stat(directory);
   for (const [path, { data, mode, uid = folder.uid }] of files) {
-    const found = await stat(join(directory, path)).catch(absent);
+    const found = await stat(join(directory, path)).catch(ignoreMissing);
     if (found?.uid !== uid || found.gid !== (gid ?? found.gid)) return false;
     if ((found.mode & 0o777) !== (modeFor(mode, gid) & 0o777)) return false;
     if (!(await readFile(join(directory, path))).equals(data)) return false;
@@ -97,7 +101,7 @@ async function isSame(directory: string, files: VolumeFiles, gid: number | undef
   return true;
 }
 
-function absent(error: unknown): undefined {
+function ignoreMissing(error: unknown): undefined {
   const code = systemCodeOf(error);
   if (code === 'ENOENT' || code === 'EINVAL' || code === 'ENOTDIR') return undefined;
   throw error;

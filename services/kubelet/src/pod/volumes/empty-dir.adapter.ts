@@ -11,7 +11,7 @@ import type { Allocatable } from '../sources/env.js';
  * emptyDirs of medium Memory are on disk.
  */
 const sharedMemory = '/dev/shm';
-const inMemory = (uid: string) => `${sharedMemory}/kubelab-${uid}`;
+const memoryDirectoryOf = (uid: string) => `${sharedMemory}/kubelab-${uid}`;
 
 /** Returns the directory of a pod's emptyDir, or undefined for an unsupported medium (huge pages). */
 export async function emptyDirOf(
@@ -22,15 +22,15 @@ export async function emptyDirOf(
   const { medium = '' } = emptyDir ?? {};
   if (medium !== '' && medium !== 'Memory') return undefined;
   const isInMemory = medium === 'Memory' && (await disk.exists(sharedMemory));
-  return isInMemory ? `${inMemory(uid)}/${name}` : `${directory}/volumes/${name}`;
+  return isInMemory ? `${memoryDirectoryOf(uid)}/${name}` : `${directory}/volumes/${name}`;
 }
 
 /** Returns the least of the volume's sizeLimit, the pod's memory limit and the node's memory. 0: unknown. */
 export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: Allocatable): number {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   const isLimited = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
-  const ofContainers = spec !== undefined && isLimited ? podResources(spec, 'limits').memory : undefined;
-  const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? ofContainers, node.memory]
+  const containersLimit = spec !== undefined && isLimited ? podResources(spec, 'limits').memory : undefined;
+  const sizes = [emptyDir?.sizeLimit, spec?.resources?.limits?.memory ?? containersLimit, node.memory]
     .map((size) => Math.ceil(quantityValue(size)))
     .filter((bytes) => bytes > 0);
   return sizes.length === 0 ? 0 : Math.min(...sizes);
@@ -41,7 +41,7 @@ export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: All
  * it is on disk, has a tmpfs or files already, or the kubelet may not mount. Rejects with RuntimeError.
  */
 export async function mountMemoryVolume(world: World, directory: string, bytes: number): Promise<boolean> {
-  if (!directory.startsWith(inMemory('')) || process.getuid?.() !== 0) return false;
+  if (!directory.startsWith(memoryDirectoryOf('')) || process.getuid?.() !== 0) return false;
   const [parent, directoryStat] = await Promise.all([lstat(dirname(directory)), stat(directory)]);
   if (!parent.isDirectory() || parent.uid !== 0)
     throw new RuntimeError(`${dirname(directory)} belongs to another user`);
@@ -58,7 +58,7 @@ export async function mountMemoryVolume(world: World, directory: string, bytes: 
 }
 
 export function hasMemoryVolumes({ disk }: Pick<World, 'disk'>, uid: string): Promise<boolean> {
-  return disk.exists(inMemory(uid));
+  return disk.exists(memoryDirectoryOf(uid));
 }
 
 /**
@@ -66,5 +66,5 @@ export function hasMemoryVolumes({ disk }: Pick<World, 'disk'>, uid: string): Pr
  * Idempotent.
  */
 export function removeMemoryVolumes(world: World, uid: string): Promise<void> {
-  return removeWithMounts(world, inMemory(uid));
+  return removeWithMounts(world, memoryDirectoryOf(uid));
 }

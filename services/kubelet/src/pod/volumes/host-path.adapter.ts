@@ -1,6 +1,6 @@
 import { chmod, lstat, readdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { giveTo, makeFolder, systemCodeOf, type VolumeOwner } from './volume-owner.adapter.js';
+import { changeOwner, makeFolder, systemCodeOf, type VolumeOwner } from './volume-owner.adapter.js';
 
 /**
  * Checks the path against hostPath's `type`, and creates it if the type says so. Returns an error in
@@ -8,13 +8,13 @@ import { giveTo, makeFolder, systemCodeOf, type VolumeOwner } from './volume-own
  */
 export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
   if (type === '') return undefined;
-  let found = await stat(path).catch(absent);
+  let found = await stat(path).catch(ignoreMissing);
   if (found === undefined && type === 'DirectoryOrCreate') await makeFolder(path);
   if (found === undefined && type === 'FileOrCreate') {
     await writeFile(path, '', { flag: 'a' });
     await chmod(path, 0o644);
   }
-  found ??= await stat(path).catch(absent);
+  found ??= await stat(path).catch(ignoreMissing);
   const checks: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
     DirectoryOrCreate: ['a directory', found?.isDirectory()],
     Directory: ['a directory', found?.isDirectory()],
@@ -24,8 +24,8 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     CharDevice: ['a character device', found?.isCharacterDevice()],
     BlockDevice: ['a block device', found?.isBlockDevice()],
   };
-  const [what, holds] = checks[type] ?? ['of a known type', false];
-  return holds === true ? undefined : `hostPath type check failed: ${path} is not ${what}`;
+  const [expected, matches] = checks[type] ?? ['of a known type', false];
+  return matches === true ? undefined : `hostPath type check failed: ${path} is not ${expected}`;
 }
 
 /**
@@ -33,7 +33,7 @@ export async function checkHostPath(path: string, type: string): Promise<string 
  * Otherwise nodes on one machine would share it, and a pod would find its data on every node.
  */
 export async function separateHostPath(path: string, type: string, nodeDirectory: string): Promise<string> {
-  if (!['', 'DirectoryOrCreate'].includes(type) || (await stat(path).catch(absent))) return path;
+  if (!['', 'DirectoryOrCreate'].includes(type) || (await stat(path).catch(ignoreMissing))) return path;
   const root = join(nodeDirectory, 'host-paths');
   const separate = join(root, join('/', path));
   await makeFolder(root, 0o700);
@@ -48,12 +48,12 @@ export async function separateHostPath(path: string, type: string, nodeDirectory
  * group.
  */
 export async function makeProvisionedFolder(path: string, owner: VolumeOwner): Promise<void> {
-  if (await closeParent(dirname(path))) await makeFolder(path, 0o777);
-  else if (await makeFolder(path, owner.gid === undefined ? 0o755 : 0o775)) await giveTo(path, owner);
+  if (await makeParentPrivate(dirname(path))) await makeFolder(path, 0o777);
+  else if (await makeFolder(path, owner.gid === undefined ? 0o755 : 0o775)) await changeOwner(path, owner);
 }
 
 /** Sets the folder's mode to 0700 if it holds only volumes. Returns whether the folder is private. */
-async function closeParent(parent: string): Promise<boolean> {
+async function makeParentPrivate(parent: string): Promise<boolean> {
   await makeFolder(parent, 0o700);
   const { mode, uid } = await stat(parent);
   if ((mode & 0o077) === 0) return true;
@@ -65,13 +65,13 @@ async function closeParent(parent: string): Promise<boolean> {
   // Open the volumes of older kubelets to all users of their pods. Such volumes have the parent's former
   // mode; any other mode was set by a pod and is kept.
   for (const name of names) {
-    const volume = await lstat(join(parent, name)).catch(absent);
+    const volume = await lstat(join(parent, name)).catch(ignoreMissing);
     if (volume?.uid === uid && volume.mode === mode) await chmod(join(parent, name), 0o777);
   }
   return true;
 }
 
-function absent(error: unknown): undefined {
+function ignoreMissing(error: unknown): undefined {
   if (systemCodeOf(error) === 'ENOENT' || systemCodeOf(error) === 'ENOTDIR') return undefined;
   throw error;
 }

@@ -16,7 +16,7 @@ import { makeFolder, systemCodeOf } from './volume-owner.adapter.js';
 type LoggedRun = Pick<ContainerStatus, 'id' | 'podSandboxId' | 'name' | 'attempt' | 'logPath'>;
 
 const varLog = '/var/log';
-export const ownFolders = ['pods', 'containers'];
+export const podLogFolders = ['pods', 'containers'];
 
 /** A sandbox's folder is `pods/UID` in the node's data directory. */
 const varLogOf = ({ directory }: PodSandbox) => `${dirname(dirname(directory))}/var/log`;
@@ -33,12 +33,12 @@ export function collectsLogs({ spec }: Pod): boolean {
 
 /** Returns the path of this machine that a hostPath stands for, and creates the node's folders of logs. */
 export async function nodePathOf(path: string, sandbox: PodSandbox): Promise<string> {
-  const below = belowVarLog(path);
-  if (below === undefined) return path;
+  const suffix = belowVarLog(path);
+  if (suffix === undefined) return path;
   const root = varLogOf(sandbox);
   await makeFolder(dirname(root), 0o700);
-  for (const name of ownFolders) await makeFolder(`${root}/${name}`);
-  return `${root}${below}`;
+  for (const name of podLogFolders) await makeFolder(`${root}/${name}`);
+  return `${root}${suffix}`;
 }
 
 /** Adds the machine's own logs, such as its journal, to each mount of the node's whole /var/log. */
@@ -49,7 +49,7 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
     for (const entry of await entriesOf(varLog)) {
       const containerPath = posix.join(mount.containerPath, entry.name);
       const isTaken = mounts.some((other) => posix.resolve(other.containerPath) === containerPath);
-      if (isTaken || ownFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
+      if (isTaken || podLogFolders.includes(entry.name) || !(entry.isDirectory() || entry.isFile())) continue;
       // The mount point must exist, because the volume may be read-only.
       if (entry.isDirectory()) await makeFolder(`${root}/${entry.name}`);
       else await writeFile(`${root}/${entry.name}`, '', { flag: 'a' });
@@ -81,7 +81,7 @@ export class NodeLogs {
     for (const [path, file] of wanted)
       if (before?.get(path) !== file && !(await replaceLink(file, path))) wanted.delete(path);
     if (before === undefined || [...before.keys()].some((path) => !wanted.has(path)))
-      for (const name of ownFolders) await removeOthers(`${this.#root}/${name}`, wanted);
+      for (const name of podLogFolders) await removeStaleLinks(`${this.#root}/${name}`, wanted);
     this.#linked = wanted;
   }
 }
@@ -117,28 +117,28 @@ async function replaceLink(file: string, path: string): Promise<boolean> {
   await makeFolder(dirname(path));
   await rm(temporary, { force: true });
   try {
-    if ((await lstat(file)).ino === (await lstat(path).catch(absent))?.ino) return true;
+    if ((await lstat(file)).ino === (await lstat(path).catch(ignoreMissing))?.ino) return true;
     await link(file, temporary);
   } catch (error) {
-    return absent(error) ?? false;
+    return ignoreMissing(error) ?? false;
   }
   await rename(temporary, path);
   return true;
 }
 
-async function removeOthers(folder: string, wanted: ReadonlyMap<string, string>): Promise<void> {
+async function removeStaleLinks(folder: string, wanted: ReadonlyMap<string, string>): Promise<void> {
   const paths = [...wanted.keys()];
   for (const entry of await entriesOf(folder)) {
     const path = `${folder}/${entry.name}`;
     if (entry.isDirectory() && paths.some((retained) => retained.startsWith(`${path}/`)))
-      await removeOthers(path, wanted);
+      await removeStaleLinks(path, wanted);
     else if (!wanted.has(path)) await rm(path, { recursive: true, force: true });
   }
 }
 
 const entriesOf = async (folder: string) =>
-  (await readdir(folder, { withFileTypes: true }).catch(absent)) ?? [];
+  (await readdir(folder, { withFileTypes: true }).catch(ignoreMissing)) ?? [];
 
-function absent(error: unknown): undefined {
+function ignoreMissing(error: unknown): undefined {
   if (systemCodeOf(error) !== 'ENOENT') throw error;
 }

@@ -18,14 +18,14 @@ export async function makeSubPaths(
   mounts: readonly Mount[],
   directories: ReadonlyMap<string, string>,
 ): Promise<Mount[]> {
-  const made: Mount[] = [];
+  const prepared: Mount[] = [];
   for (const mount of mounts) {
     const { containerPath, hostPath } = mount;
     const { name = '' } =
       volumeMounts.find(({ mountPath }) => absolutePath(mountPath) === containerPath) ?? {};
     const directory = directories.get(name);
     if (directory === undefined || directory === hostPath) {
-      made.push(mount);
+      prepared.push(mount);
       continue;
     }
     const fail = (why: string) =>
@@ -44,9 +44,9 @@ export async function makeSubPaths(
       });
     // Pass the unresolved `directory`, which is resolved again when the container starts. It may be the link
     // to a disk, which breaks if the disk is detached meanwhile.
-    made.push({ ...mount, subPath: { volume: directory, path } });
+    prepared.push({ ...mount, subPath: { volume: directory, path } });
   }
-  return made;
+  return prepared;
 }
 
 /** Resolves the links in the part of the path that exists. */
@@ -78,9 +78,9 @@ async function makeFolders(volume: string, path: string): Promise<void> {
         () => true,
         (error) => (systemCodeOf(error) === 'EEXIST' ? false : Promise.reject(error)),
       );
-      const outer = folder;
+      const parent = folder;
       folder = await open(next, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-      await outer.close();
+      await parent.close();
       if (isNew) await folder.chmod(mode);
     }
   } finally {

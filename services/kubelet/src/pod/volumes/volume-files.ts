@@ -44,16 +44,22 @@ export async function volumeFiles(
   else if (secret !== undefined) {
     const { secretName: name, items, optional } = secret;
     await addObject(files, 'secret', { name, items, optional }, context(secret.defaultMode));
-  } else if (downwardAPI !== undefined) addFields(files, downwardAPI.items, context(downwardAPI.defaultMode));
+  } else if (downwardAPI !== undefined)
+    addDownwardApiFiles(files, downwardAPI.items, context(downwardAPI.defaultMode));
   else if (projected === undefined) return undefined;
   for (const [index, source] of (projected?.sources ?? []).entries()) {
-    const at = context(projected?.defaultMode);
-    if (source.configMap !== undefined) await addObject(files, 'configmap', source.configMap, at);
-    else if (source.secret !== undefined) await addObject(files, 'secret', source.secret, at);
-    else if (source.downwardAPI !== undefined) addFields(files, source.downwardAPI.items, at);
+    const projectedContext = context(projected?.defaultMode);
+    if (source.configMap !== undefined)
+      await addObject(files, 'configmap', source.configMap, projectedContext);
+    else if (source.secret !== undefined) await addObject(files, 'secret', source.secret, projectedContext);
+    else if (source.downwardAPI !== undefined)
+      addDownwardApiFiles(files, source.downwardAPI.items, projectedContext);
     else if (source.serviceAccountToken !== undefined)
-      files.set(source.serviceAccountToken.path, await tokenFile(source.serviceAccountToken, at));
-    else await addCertificates(files, `${volume.name}/${index}`, source, at);
+      files.set(
+        source.serviceAccountToken.path,
+        await tokenFile(source.serviceAccountToken, projectedContext),
+      );
+    else await addCertificates(files, `${volume.name}/${index}`, source, projectedContext);
   }
   return new Map([...files].map(([path, file]) => [cleanPath(path, dependencies.fail), file]));
 }
@@ -90,7 +96,7 @@ async function addObject(
   }
 }
 
-function addFields(
+function addDownwardApiFiles(
   files: VolumeFiles,
   items: NonNullable<Volume['downwardAPI']>['items'],
   { pod, sources, defaultMode }: SourceContext,

@@ -38,7 +38,7 @@ export function effectiveOwner(owner: VolumeOwner): VolumeOwner {
 }
 
 /** Changes the ids that are set. Rejects with advice if the cluster's user namespace lacks one. */
-export async function giveTo(path: string, { uid, gid }: VolumeOwner): Promise<void> {
+export async function changeOwner(path: string, { uid, gid }: VolumeOwner): Promise<void> {
   if (uid === undefined && gid === undefined) return;
   try {
     await chown(path, uid ?? -1, gid ?? -1);
@@ -76,7 +76,7 @@ export async function makeFolder(path: string, mode = 0o755, hasParent = false):
 export async function makeEmptyDir(directory: string, { gid }: VolumeOwner): Promise<void> {
   if (!(await makeFolder(directory, 0o777)) || gid === undefined) return;
   try {
-    await applyGroup(directory, gid, 'Always');
+    await applyFsGroup(directory, gid, 'Always');
   } catch (error) {
     await rmdir(directory);
     throw error;
@@ -95,25 +95,27 @@ export async function makeTerminationLog(path: string): Promise<void> {
  * (SetVolumeOwnership in Kubernetes' pkg/volume). The top folder changes last, so that the policy
  * OnRootMismatch repeats an interrupted change.
  */
-export async function applyGroup(directory: string, gid: number, policy: string): Promise<void> {
+export async function applyFsGroup(directory: string, gid: number, policy: string): Promise<void> {
   const top = await stat(directory);
   if (policy === 'OnRootMismatch' && top.gid === gid && (top.mode & 0o2770) === 0o2770) return;
-  await applyGroupBelow(Buffer.from(`${directory}/.`), gid);
+  await applyFsGroupRecursively(Buffer.from(`${directory}/.`), gid);
 }
 
 /**
  * Each file is reached through the descriptor of its folder, so no link leads out of the volume. Paths are
  * bytes, because names need not be UTF-8.
  */
-async function applyGroupBelow(path: Buffer, gid: number): Promise<void> {
+async function applyFsGroupRecursively(path: Buffer, gid: number): Promise<void> {
   const file = await open(path, pathOnly | constants.O_NOFOLLOW);
   try {
     const fdPath = `/proc/self/fd/${file.fd}`;
     const found = await file.stat();
     if (found.isSymbolicLink()) return await lchown(path, -1, gid).catch(ignoreUnchangeable);
     for (const name of found.isDirectory() ? await readdir(fdPath, { encoding: 'buffer' }) : [])
-      await applyGroupBelow(Buffer.concat([Buffer.from(`${fdPath}/`), name]), gid).catch(ignoreUnchangeable);
-    await giveTo(fdPath, { uid: undefined, gid });
+      await applyFsGroupRecursively(Buffer.concat([Buffer.from(`${fdPath}/`), name]), gid).catch(
+        ignoreUnchangeable,
+      );
+    await changeOwner(fdPath, { uid: undefined, gid });
     await chmod(fdPath, (found.mode & 0o7777) | (found.isDirectory() ? 0o2770 : 0o660));
   } finally {
     await file.close();

@@ -7,15 +7,15 @@ import type { ServiceAccountTokens } from '../sources/service-account-tokens.js'
  * created. Volume setup then finds the responses in the cache. Errors are ignored here, because volume setup
  * repeats failed requests and reports them.
  */
-export function requestVolumeSources(
+export function prefetchVolumeSources(
   pod: Pod,
-  from: {
+  dependencies: {
     readonly objects: ObjectCache;
     readonly tokens: ServiceAccountTokens;
     readonly knownSinceMs: number;
   },
 ): void {
-  const { objects, tokens, knownSinceMs } = from;
+  const { objects, tokens, knownSinceMs } = dependencies;
   const { namespace = 'default' } = pod.metadata;
   const requests = (pod.spec?.volumes ?? []).flatMap(({ configMap, secret, projected }) => [
     ...[configMap, ...(projected?.sources ?? []).map((source) => source.configMap)].map(

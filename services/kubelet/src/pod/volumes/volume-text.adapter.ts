@@ -10,20 +10,21 @@ const bytesMax = 2 ** 20;
  * ConfigError if it is too large, is not a regular file, or if a link leads out of the volume.
  */
 export async function readVolumeText(directory: string, path: string): Promise<string | undefined> {
-  const refusal = (why: string) => new ConfigError(`cannot read the file "${path}": ${why}`);
+  const readError = (why: string) => new ConfigError(`cannot read the file "${path}": ${why}`);
   try {
     const volume = await realpath(directory);
-    const inVolume = (real: string) => {
-      if (!real.startsWith(`${volume}/`)) throw refusal('it points outside the volume');
+    const requireInVolume = (real: string) => {
+      if (!real.startsWith(`${volume}/`)) throw readError('it points outside the volume');
       return real;
     };
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await open(inVolume(await realpath(`${volume}/${path}`)), flags);
+    const file = await open(requireInVolume(await realpath(`${volume}/${path}`)), flags);
     try {
       // A running container may have replaced a folder by a link meanwhile.
-      if (process.platform === 'linux') inVolume(await readlink(`/proc/self/fd/${file.fd}`));
+      if (process.platform === 'linux') requireInVolume(await readlink(`/proc/self/fd/${file.fd}`));
       const stat = await file.stat();
-      if (!stat.isFile() || stat.size > bytesMax) throw refusal('it must be a regular file of at most 1 MiB');
+      if (!stat.isFile() || stat.size > bytesMax)
+        throw readError('it must be a regular file of at most 1 MiB');
       const { buffer, bytesRead } = await file.read(Buffer.alloc(stat.size), 0, stat.size, 0);
       return buffer.toString('utf8', 0, bytesRead);
     } finally {
@@ -32,6 +33,6 @@ export async function readVolumeText(directory: string, path: string): Promise<s
   } catch (error) {
     const code = systemCodeOf(error);
     if (code === 'ENOENT') return undefined;
-    throw code === undefined ? error : refusal(code);
+    throw code === undefined ? error : readError(code);
   }
 }

@@ -20,7 +20,7 @@ import { checkHostPath, makeProvisionedFolder, separateHostPath } from './host-p
 import { nodePathOf } from './node-logs.adapter.js';
 import { volumeFiles } from './volume-files.js';
 import {
-  applyGroup,
+  applyFsGroup,
   effectiveOwner,
   makeEmptyDir,
   makeFolder,
@@ -80,8 +80,8 @@ export async function setUpVolumes(
         await setUpVolume(volume, { world, pod, sandbox, sources, fail, ...options }),
       );
     } catch (error) {
-      const isOfSystem = error instanceof RuntimeError || systemCodeOf(error) !== undefined;
-      throw error instanceof Error && isOfSystem ? fail(error.message) : error;
+      const isSystemError = error instanceof RuntimeError || systemCodeOf(error) !== undefined;
+      throw error instanceof Error && isSystemError ? fail(error.message) : error;
     }
   }
   return directories;
@@ -124,7 +124,7 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
   await makeEmptyDir(path, owner);
   if (medium !== 'Memory' || (await isInUse?.(path))) return path;
   const isNew = await mountMemoryVolume(world, path, memoryVolumeBytes(pod, volume, sources.allocatable));
-  if (isNew && owner.gid !== undefined) await applyGroup(path, owner.gid, 'Always');
+  if (isNew && owner.gid !== undefined) await applyFsGroup(path, owner.gid, 'Always');
   return path;
 }
 
@@ -142,10 +142,15 @@ async function makeNestedMountPoints(
   for (const { volumeMounts = [] } of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])])
     for (const outer of volumeMounts.filter((mount) => mount.name === name && !hasSubPath(mount)))
       for (const inner of volumeMounts) {
-        const top = `${outer.mountPath.replace(/\/+$/, '')}/`;
-        const below = inner.mountPath.slice(top.length);
-        if (!inner.mountPath.startsWith(top) || below === '' || below.split('/').includes('..')) continue;
-        const path = `${directory}/${below}`;
+        const outerPrefix = `${outer.mountPath.replace(/\/+$/, '')}/`;
+        const relativePath = inner.mountPath.slice(outerPrefix.length);
+        if (
+          !inner.mountPath.startsWith(outerPrefix) ||
+          relativePath === '' ||
+          relativePath.split('/').includes('..')
+        )
+          continue;
+        const path = `${directory}/${relativePath}`;
         if (await disk.exists(path)) continue;
         // A subPath of a volume that the kubelet writes is usually one of its files.
         const isFile = hasSubPath(inner) && files.has(inner.name);
@@ -156,12 +161,14 @@ async function makeNestedMountPoints(
 
 const hasSubPath = ({ subPath = '', subPathExpr = '' }: VolumeMount) => subPath + subPathExpr !== '';
 
-async function setUpHostPath(given: string, type: string, context: VolumeContext): Promise<string> {
+async function setUpHostPath(requestedPath: string, type: string, context: VolumeContext): Promise<string> {
   const { world, sandbox, fail } = context;
   // A sandbox's directory is `pods/UID` in the node's data directory.
-  const path = world.isStrict ? await separateHostPath(given, type, `${sandbox.directory}/../..`) : given;
-  const wrong = await checkHostPath(path, type);
-  if (wrong !== undefined) throw fail(wrong);
+  const path = world.isStrict
+    ? await separateHostPath(requestedPath, type, `${sandbox.directory}/../..`)
+    : requestedPath;
+  const problem = await checkHostPath(path, type);
+  if (problem !== undefined) throw fail(problem);
   return path;
 }
 
@@ -179,8 +186,8 @@ export async function boundClaim(
     throw new ConfigError(
       `error getting PVC ${namespace}/${claimName}: persistentvolumeclaim "${claimName}" not found`,
     );
-  const isOwn = claim.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true;
-  if (persistentVolumeClaim === undefined && !isOwn)
+  const isOwnedByPod = claim.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true;
+  if (persistentVolumeClaim === undefined && !isOwnedByPod)
     throw new ConfigError(
       `PVC ${namespace}/${claimName} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`,
     );
@@ -191,18 +198,19 @@ export async function boundClaim(
 }
 
 /** Returns the directory of a PVC's volume, which must be bound, and `local`, `hostPath` or `csi`. */
-async function setUpClaim(ofPod: Volume, context: VolumeContext): Promise<string> {
-  const { persistentVolumeClaim } = ofPod;
+async function setUpClaim(podVolume: Volume, context: VolumeContext): Promise<string> {
+  const { persistentVolumeClaim } = podVolume;
   const { pod, sources, fail, isInUse } = context;
-  const { claim, volumeName } = await boundClaim(ofPod, pod, sources);
+  const { claim, volumeName } = await boundClaim(podVolume, pod, sources);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
-  if (volume?.spec?.csi !== undefined) return setUpCsi({ volume: ofPod, bound: { claim, volume } }, context);
+  if (volume?.spec?.csi !== undefined)
+    return setUpCsi({ volume: podVolume, bound: { claim, volume } }, context);
   // Ignoring the `ro` option would let the pod change read-only data, so reject it.
   if (mountOptions.includes('ro') && persistentVolumeClaim?.readOnly !== true)
     throw fail('the mount option ro is not supported; set readOnly next to claimName');
-  if (mountOptions.length > 0) context.warn?.(`Volume ${ofPod.name} is mounted without its mountOptions`);
+  if (mountOptions.length > 0) context.warn?.(`Volume ${podVolume.name} is mounted without its mountOptions`);
   const owner = effectiveOwner(volumeOwnerOf(pod));
   // fsGroup does not apply to a hostPath, as in Kubernetes.
   if (volume !== undefined && hostPath !== undefined) {
@@ -217,6 +225,6 @@ async function setUpClaim(ofPod: Volume, context: VolumeContext): Promise<string
   // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
   // afterwards.
   if (owner.gid !== undefined && persistentVolumeClaim?.readOnly !== true && !(await isInUse?.(path)))
-    await applyGroup(path, owner.gid, pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
+    await applyFsGroup(path, owner.gid, pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
   return path;
 }

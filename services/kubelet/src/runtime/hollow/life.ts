@@ -19,7 +19,7 @@ import { periodMs } from '@kubelab/world/duration';
  * | `stop-delay`   | from SIGTERM until it ends; SIGKILL still follows after the grace       | 0                                    |
  * | `cpu-usage`, `memory-usage` | the usage that it reports, as quantities (`250m`, `64Mi`)  | 0                                    |
  */
-export interface HollowLife {
+export interface HollowLifecycle {
   /** Infinity: until it is stopped. */
   readonly runMs: number;
   readonly exitCode: number;
@@ -50,7 +50,7 @@ export function readyMsOf(annotations: Annotations, container: string): number {
 }
 
 /** Returns the settings of one run of a container. Invalid annotations are ignored. */
-export function lifeOf(annotations: Annotations, container: string, attempt: number): HollowLife {
+export function lifecycleOf(annotations: Annotations, container: string, attempt: number): HollowLifecycle {
   const setting = (key: string) => hollowSetting(annotations, key, container);
   const duration = (key: string) => periodMs(setting(key) ?? '');
   const count = (key: string) => {

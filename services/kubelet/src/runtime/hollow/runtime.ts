@@ -16,7 +16,7 @@ import type { ContainerStats } from '../cri-stats.js';
 import type { Image } from '../process/images.js';
 import { addressAt, nextAddress } from '../process/network.js';
 import type { SimulatedLog, SimulatedRuntime } from './contract.js';
-import { type Annotations, type HollowLife, lifeOf, missingImagesAnnotation } from './life.js';
+import { type Annotations, type HollowLifecycle, lifecycleOf, missingImagesAnnotation } from './life.js';
 import type { TimingWheel, WheelEntry } from './timing-wheel.js';
 
 export interface HollowRuntimeOptions {
@@ -28,7 +28,7 @@ export interface HollowRuntimeOptions {
 
 interface HollowContainer {
   status: ContainerStatus;
-  life: HollowLife;
+  life: HollowLifecycle;
   startedMs: number;
   /** The scheduled exit. */
   end: WheelEntry | undefined;
@@ -71,9 +71,9 @@ export class HollowRuntime implements SimulatedRuntime {
     for (const container of known.containers.values()) {
       const { status, startedMs } = container;
       if (status.state !== 'CONTAINER_RUNNING') continue;
-      container.life = lifeOf(annotations, status.name, status.attempt);
+      container.life = lifecycleOf(annotations, status.name, status.attempt);
       container.end?.cancel();
-      this.#continueLife(container, status, this.#options.world.clock.monotonicMs() - startedMs);
+      this.#run(container, status, this.#options.world.clock.monotonicMs() - startedMs);
     }
   }
 
@@ -97,7 +97,7 @@ export class HollowRuntime implements SimulatedRuntime {
 
   async StopPodSandbox(podSandboxId: string): Promise<void> {
     for (const container of this.#sandboxes.get(podSandboxId)?.containers.values() ?? [])
-      this.#end(container, 137);
+      this.#markExited(container, 137);
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
@@ -137,7 +137,7 @@ export class HollowRuntime implements SimulatedRuntime {
   #addContainer(status: ContainerStatus): HollowContainer {
     const found = this.#sandboxes.get(status.podSandboxId);
     if (found === undefined) throw new RuntimeError(`sandbox "${status.podSandboxId}" not found`);
-    const life = lifeOf(found.sandbox.annotations, status.name, status.attempt);
+    const life = lifecycleOf(found.sandbox.annotations, status.name, status.attempt);
     const container = { status, life, startedMs: 0, end: undefined };
     found.containers.set(status.id, container);
     return container;
@@ -146,25 +146,25 @@ export class HollowRuntime implements SimulatedRuntime {
   async StartContainer(containerId: string): Promise<void> {
     const container = this.#container(containerId);
     const startedAtMs = this.#options.world.clock.nowMs();
-    this.#continueLife(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
+    this.#run(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
   }
 
   /** Runs the container as if it had started `elapsedMs` ago, and schedules its exit. */
-  #continueLife(container: HollowContainer, status: ContainerStatus, elapsedMs: number): void {
+  #run(container: HollowContainer, status: ContainerStatus, elapsedMs: number): void {
     const { wheel, world } = this.#options;
     container.status = status;
     container.startedMs = world.clock.monotonicMs() - elapsedMs;
     const { runMs, exitCode, isOomKilled } = container.life;
     if (runMs === Number.POSITIVE_INFINITY) return;
     container.end = wheel.schedule(runMs - elapsedMs, () => {
-      if (!this.#end(container, exitCode, isOomKilled ? 'OOMKilled' : undefined)) return;
+      if (!this.#markExited(container, exitCode, isOomKilled ? 'OOMKilled' : undefined)) return;
       const sandbox = this.#sandboxes.get(status.podSandboxId)?.sandbox;
       if (sandbox !== undefined) this.#onExit(sandbox);
     });
   }
 
   /** Returns whether the container was running. */
-  #end(
+  #markExited(
     container: HollowContainer,
     exitCode: number,
     reason = exitCode === 0 ? 'Completed' : 'Error',
@@ -182,13 +182,13 @@ export class HollowRuntime implements SimulatedRuntime {
     const waitMs = Math.min(stopMs, timeoutMs);
     if (container.status.state === 'CONTAINER_RUNNING' && waitMs > 0) await this.#options.wheel.sleep(waitMs);
     // A container that reacts to SIGTERM exits with 0; SIGKILL gives 128 + 9.
-    this.#end(container, stopMs <= timeoutMs && timeoutMs > 0 ? 0 : 137);
+    this.#markExited(container, stopMs <= timeoutMs && timeoutMs > 0 ? 0 : 137);
   }
 
   async RemoveContainer(containerId: string): Promise<void> {
     for (const { containers } of this.#sandboxes.values()) {
       const container = containers.get(containerId);
-      if (container !== undefined) this.#end(container, 137);
+      if (container !== undefined) this.#markExited(container, 137);
       containers.delete(containerId);
     }
   }
@@ -249,19 +249,19 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async Exec(): Promise<CommandStreams> {
-    throw new RuntimeError(noProcess);
+    throw new RuntimeError(noProcessMessage);
   }
 
   async Attach(): Promise<CommandStreams> {
-    throw new RuntimeError(noProcess);
+    throw new RuntimeError(noProcessMessage);
   }
 
   async PortForward(): Promise<TcpStreams> {
-    throw new RuntimeError(noProcess);
+    throw new RuntimeError(noProcessMessage);
   }
 
   async ImageStatus(image: string): Promise<Image | undefined> {
-    return isInvalid(image) ? undefined : noImage;
+    return hasInvalidRegistry(image) ? undefined : emptyImage;
   }
 
   async PullImage(image: string, _auth?: unknown, _handler?: string, podUid = ''): Promise<Image> {
@@ -270,7 +270,7 @@ export class HollowRuntime implements SimulatedRuntime {
       throw new RuntimeError(
         `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`,
       );
-    if (!isInvalid(image)) return noImage;
+    if (!hasInvalidRegistry(image)) return emptyImage;
     const host = image.split('/')[0];
     throw new RuntimeError(
       `failed to pull and unpack image "${image}": failed to resolve reference "${image}": dial tcp: lookup ${host}: no such host`,
@@ -320,7 +320,7 @@ export class HollowRuntime implements SimulatedRuntime {
     if (state?.running !== undefined) {
       const status: ContainerStatus = { ...common, id, attempt, state: 'CONTAINER_RUNNING' };
       const elapsedMs = Math.max(0, this.#options.world.clock.nowMs() - startedAtMs);
-      this.#continueLife(this.#addContainer(status), status, elapsedMs);
+      this.#run(this.#addContainer(status), status, elapsedMs);
     } else if (terminated !== undefined) {
       const finishedAtMs = Date.parse(terminated.finishedAt ?? startedAt);
       const { exitCode = 0, reason = '' } = terminated;
@@ -341,9 +341,9 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 }
 
-export const noProcess = 'the container is hollow: it has no process, because its node is simulated';
+export const noProcessMessage = 'the container is hollow: it has no process, because its node is simulated';
 
-const noImage: Image = { entrypoint: [], env: {}, workingDir: '' };
+const emptyImage: Image = { entrypoint: [], env: {}, workingDir: '' };
 
 const createdStatus = {
   state: 'CONTAINER_CREATED',
@@ -356,6 +356,6 @@ const createdStatus = {
   logPath: '',
 } as const;
 
-function isInvalid(image: string): boolean {
+function hasInvalidRegistry(image: string): boolean {
   return /^[^/]*\.invalid(:\d+)?\//.test(image);
 }

@@ -4,8 +4,8 @@ import { logTail } from '../../log/reader.js';
 import { hasSingleId } from '../../machine/user-ids.adapter.js';
 import { type ContainerFile, interruptedFile } from '../container-file.js';
 import type { Inventory } from '../inventory.js';
-import { logDrained } from '../log-writer.js';
-import { endExecs } from '../process/exec.js';
+import { waitForLogDrain } from '../log-writer.js';
+import { killExecs } from '../process/exec.js';
 import { readText } from '../process/files.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { cgroupNameOf, firstProcessOf, readBundle } from './container.js';
@@ -13,15 +13,15 @@ import { sendStopSignal } from './host/host.adapter.js';
 import { killContainerProcesses } from './host/strays.adapter.js';
 import type { SandboxFile } from './records.js';
 import { killedWaitMs } from './sandbox.js';
-import { endRecorded } from './started.js';
+import { killRecordedProcesses } from './started.js';
 import { singleIdMessage } from './user.js';
 
 const stopPollMs = 20;
 const logLinesMax = 20;
 /** The errors of setuid and chown in a user namespace with a single id. */
-const idRefusal = /invalid argument|operation not permitted/i;
+const idErrorPattern = /invalid argument|operation not permitted/i;
 
-export interface EndDependencies {
+export interface ExitDependencies {
   readonly world: World;
   /** The node's sandboxes and containers. */
   readonly known: Inventory<SandboxFile>;
@@ -30,7 +30,7 @@ export interface EndDependencies {
 
 /** Implements ContainerRuntime.StopContainer. */
 export async function stopContainer(
-  { world, known }: EndDependencies,
+  { world, known }: ExitDependencies,
   id: string,
   timeoutMs: number,
 ): Promise<void> {
@@ -52,7 +52,7 @@ export async function stopContainer(
   // Wait until the shim has recorded the exit.
   while (await running()) {
     await world.timers.sleep(stopPollMs);
-    if (world.clock.monotonicMs() > giveUpMs) await endRecorded(world, directory);
+    if (world.clock.monotonicMs() > giveUpMs) await killRecordedProcesses(world, directory);
   }
 }
 
@@ -61,8 +61,8 @@ export async function stopContainer(
  * killed, by the absence of the shim's process. If so, kills the container's remaining processes and records
  * the exit.
  */
-export async function observeEnd(
-  { world, known, cgroups }: EndDependencies,
+export async function observeExit(
+  { world, known, cgroups }: ExitDependencies,
   id: string,
   file: ContainerFile,
 ): Promise<ContainerFile> {
@@ -72,19 +72,21 @@ export async function observeEnd(
   const text = await readText(world, `${directory}/exit`);
   if (text === undefined && alive) return file;
   // The container's first process still runs if only its monitor was killed.
-  await endRecorded(world, directory, text === undefined ? undefined : [monitorFiles.record]);
+  await killRecordedProcesses(world, directory, text === undefined ? undefined : [monitorFiles.record]);
   // All processes of a pid namespace end with its first one. If the container shares its pid namespace, some
   // may remain.
   const { pid = 'CONTAINER' } = known.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
   if (pid !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
     await killContainerProcesses(directory);
-  await endExecs(world, directory, 'SIGTERM');
-  await logDrained(world, directory);
+  await killExecs(world, directory, 'SIGTERM');
+  await waitForLogDrain(world, directory);
   const interrupted = await world.disk.exists(`${directory}/${interruptedFile}`);
   const kills = (await cgroups?.oomKills(podSandboxId, cgroupNameOf(config))) ?? 0;
   const exitCode = text === undefined || text === '' ? 137 : Number(text);
   const lacksIds =
-    exitCode !== 0 && hasSingleId() && idRefusal.test(await logTail(world, `${directory}/log`, logLinesMax));
+    exitCode !== 0 &&
+    hasSingleId() &&
+    idErrorPattern.test(await logTail(world, `${directory}/log`, logLinesMax));
   const current = known.findContainer(id) ?? file;
   if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
   const exited: ContainerFile = {

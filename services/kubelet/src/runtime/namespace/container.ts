@@ -18,12 +18,12 @@ import { assertMountPoints, folderWithin, resolvedWithin } from './image/within.
 import { type Bundle, type MonitorDependencies, runCommand, runtimeStateName } from './monitor.js';
 import type { SandboxFile } from './records.js';
 import { rootfsName, rootfsOf } from './rootfs.js';
-import { shmOf } from './sandbox.js';
+import { shmPathOf } from './sandbox.js';
 import { seccompProfileOf } from './seccomp.js';
 import { runScriptFile } from './shell.js';
-import { capabilitiesOf, needsOwnUser, ociSpec, userNamespacePath } from './spec.js';
+import { capabilitiesOf, needsNestedUserNamespace, ociSpec, userNamespacePath } from './spec.js';
 import { assertIdsExist, identityOf } from './user.js';
-import { firstIdOf } from './user-namespace.js';
+import { firstHostIdOf } from './user-namespace.js';
 import { podFiles, volumeMounts } from './volume-mounts.js';
 
 /** A timeout that is long enough for the largest image on a slow disk. */
@@ -32,10 +32,10 @@ const copyTimeoutMs = 1_800_000;
  * The files that starting a container creates in its folder. They remain if the kubelet exits during the
  * start.
  */
-export const filesOfStart = [...Object.values(monitorFiles), rootfsName, 'layers', 'stage', runtimeStateName];
+export const startupFiles = [...Object.values(monitorFiles), rootfsName, 'layers', 'stage', runtimeStateName];
 
 /** The parts that all containers of a node share. */
-export interface Containment extends MonitorDependencies {
+export interface NodeContext extends MonitorDependencies {
   readonly host: HostLayout;
   readonly images: NamespaceImages;
   readonly ociRuntime: OciRuntime;
@@ -71,7 +71,7 @@ export const cgroupNameOf = ({ name, attempt }: ContainerConfig) => `${name}_${a
  * image with the digest. Rejects with RuntimeError.
  */
 export async function prepareContainer(
-  node: Containment,
+  node: NodeContext,
   target: Target,
 ): Promise<{ readonly command: string[]; readonly imageRef: string | undefined }> {
   const { world, host } = node;
@@ -82,7 +82,7 @@ export async function prepareContainer(
     await node.images.unpacked.use(image.rootfs, directory);
     await assertMountPoints(image.rootfs);
   }
-  const firstId = firstIdOf(sandbox);
+  const firstId = firstHostIdOf(sandbox);
   const hasOwnUsers = firstId !== undefined;
   if (hasOwnUsers && host.overlayOptions === undefined)
     throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
@@ -126,7 +126,7 @@ export async function readBundle(
 }
 
 /** Finds the files of an image volume, and keeps them as long as the container's `directory` exists. */
-async function withImageFolder({ images }: Containment, mount: Mount, directory: string): Promise<Mount> {
+async function withImageFolder({ images }: NodeContext, mount: Mount, directory: string): Promise<Mount> {
   if (mount.image === undefined) return mount;
   const image = await images.present(mount.image.reference);
   if (image?.rootfs !== undefined) await images.unpacked.use(image.rootfs, directory);
@@ -151,11 +151,11 @@ async function volumesOf(
   ];
   // Without an image, resolve only paths in /etc. The container has the host's symlinks there, and they may
   // dangle.
-  const linked = paths
+  const pathsToResolve = paths
     .map((path) => posix.resolve('/', path))
     .filter((path) => rootfs !== '' || isWithin(path, '/etc'));
   const resolved = await Promise.all(
-    linked.map(async (path) => [path, await resolvedWithin(rootfs, path)] as const),
+    pathsToResolve.map(async (path) => [path, await resolvedWithin(rootfs, path)] as const),
   );
   const hasOwnShm = sandbox.linux?.namespaceOptions.ipc !== 'NODE';
   return volumeMounts({
@@ -164,13 +164,13 @@ async function volumesOf(
     mounts: await Promise.all(mounts),
     resolved: new Map(resolved),
     imageVolumes: await Promise.all(imageVolumes),
-    shm: hasOwnShm ? { source: shmOf(sandbox), namespace: `/proc/${pause.pid}/ns/mnt` } : undefined,
-    hasOwnUsers: firstIdOf(sandbox) !== undefined,
+    shm: hasOwnShm ? { source: shmPathOf(sandbox), namespace: `/proc/${pause.pid}/ns/mnt` } : undefined,
+    hasOwnUsers: firstHostIdOf(sandbox) !== undefined,
   });
 }
 
 async function bundleOf(
-  node: Containment,
+  node: NodeContext,
   { config, directory, sandbox, pause, targetPid }: Target,
   files: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
 ): Promise<Bundle> {
@@ -191,7 +191,8 @@ async function bundleOf(
     !isInUserNamespace();
   // A user namespace also needs the built-in runtime: crun and runc mount from within a user namespace, whose
   // root cannot enter the data directory.
-  const hasUserNamespace = firstIdOf(sandbox) !== undefined || needsOwnUser(identity, hasSingleId());
+  const hasUserNamespace =
+    firstHostIdOf(sandbox) !== undefined || needsNestedUserNamespace(identity, hasSingleId());
   const runtime: OciRuntime = hasUserNamespace || needsNodev ? { name: 'built-in' } : node.ociRuntime;
   const group = [sandbox.id, cgroupNameOf(config)] as const;
   const spec = ociSpec({

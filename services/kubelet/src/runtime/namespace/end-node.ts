@@ -5,15 +5,15 @@ import { Cgroups } from './cgroups/cgroup.adapter.js';
 import { killContainerProcesses } from './host/strays.adapter.js';
 import { removePodNetwork } from './network/pod-network.js';
 import { type NodeFile, nodeFileName, type SandboxFile } from './records.js';
-import { endPause } from './sandbox.js';
-import { endRecorded } from './started.js';
+import { killPauseProcess } from './sandbox.js';
+import { killRecordedProcesses } from './started.js';
 
 /**
  * Removes everything that a namespace runtime created for the node of this data directory: processes (and
  * with them namespaces, mounts and veth pairs), cgroups, the node's interface and routes. For use
  * after the kubelet has stopped permanently. Does nothing for nodes of another runtime. Idempotent.
  */
-export async function endNamespaceNode(
+export async function tearDownNamespaceNode(
   world: World,
   dataDirectory: string,
   { keepsNetwork = false } = {},
@@ -23,7 +23,7 @@ export async function endNamespaceNode(
   if (node === undefined) return;
   const pods = `${dataDirectory}/pods`;
   const uids = (await disk.exists(pods)) ? await disk.list(pods) : [];
-  await Promise.all(uids.map((uid) => endPod(world, `${pods}/${uid}`)));
+  await Promise.all(uids.map((uid) => killPodProcesses(world, `${pods}/${uid}`)));
   const cgroups = await Cgroups.open({
     name: node.cgroup,
     parent: node.cgroupRoot,
@@ -36,13 +36,13 @@ export async function endNamespaceNode(
 }
 
 /** Kills the processes of the pod in this folder without recording exit codes. */
-export async function endPod(world: World, directory: string): Promise<void> {
+export async function killPodProcesses(world: World, directory: string): Promise<void> {
   const { disk } = world;
   const folder = `${directory}/containers`;
   const sandbox = await readSandbox<SandboxFile>(world, directory);
   for (const name of (await disk.exists(folder)) ? await disk.list(folder) : []) {
-    await endRecorded(world, `${folder}/${name}`);
+    await killRecordedProcesses(world, `${folder}/${name}`);
     if (sandbox?.linux?.namespaceOptions.pid === 'NODE') await killContainerProcesses(`${folder}/${name}`);
   }
-  await endPause(world, directory, sandbox?.pause);
+  await killPauseProcess(world, directory, sandbox?.pause);
 }

@@ -19,24 +19,27 @@ const drainMs = 500;
  */
 export async function execIn(
   dependencies: MonitorDependencies,
-  container: string,
+  containerDirectory: string,
   { command, tty }: { readonly command: readonly string[]; readonly tty: boolean },
 ): Promise<CommandStreams> {
   const { world } = dependencies;
-  const [bundle, init] = await Promise.all([readBundle(world, container), firstProcessOf(world, container)]);
+  const [bundle, init] = await Promise.all([
+    readBundle(world, containerDirectory),
+    firstProcessOf(world, containerDirectory),
+  ]);
   if (bundle === undefined || init === undefined) throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;
   const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
   const process = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
-  const directory = `${container}/${commandsFolder}/${world.random.id(8)}`;
+  const directory = `${containerDirectory}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
     const argv = await execCommand(dependencies, bundle, { directory, process, pid: init.pid });
     // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
     // container.
     const options = { argv, env: {}, workingDirectory: '/', tty: false, endSignal: 'SIGTERM' } as const;
-    const streams = await startExec(world, container, options);
-    await untilRunning(world, directory, streams);
+    const streams = await startExec(world, containerDirectory, options);
+    await waitUntilRunning(world, directory, streams);
     return {
       ...streams,
       exited: streams.exited.finally(() => removeFolder(world, directory)),
@@ -55,13 +58,13 @@ async function removeFolder({ disk }: World, directory: string): Promise<void> {
   });
 }
 
-async function untilRunning(world: World, directory: string, streams: CommandStreams): Promise<void> {
+async function waitUntilRunning(world: World, directory: string, streams: CommandStreams): Promise<void> {
   const untilMs = world.clock.monotonicMs() + startWaitMs;
   const exited = streams.exited.then(() => true);
   for (;;) {
-    const isOver = await Promise.race([exited, world.timers.sleep(startPollMs)]);
+    const hasExited = await Promise.race([exited, world.timers.sleep(startPollMs)]);
     if (await hasStarted(world, directory)) return;
-    if (isOver !== true && world.clock.monotonicMs() < untilMs) continue;
+    if (hasExited !== true && world.clock.monotonicMs() < untilMs) continue;
     streams.close();
     throw new RuntimeError((await startError(world, directory)) || 'the command did not start');
   }
@@ -70,13 +73,13 @@ async function untilRunning(world: World, directory: string, streams: CommandStr
 /** Runs the command of a probe or hook until it exits. The time limit begins when it has started. */
 export async function execSyncIn(
   dependencies: MonitorDependencies,
-  container: string,
+  containerDirectory: string,
   { command, timeoutMs }: { readonly command: readonly string[]; readonly timeoutMs: number },
 ): Promise<ExecResult> {
   const { timers } = dependencies.world;
-  const streams = await execIn(dependencies, container, { command, tty: false });
+  const streams = await execIn(dependencies, containerDirectory, { command, tty: false });
   streams.endInput();
-  const [stdout, stderr] = [beginningOf(streams.stdout), beginningOf(streams.stderr)];
+  const [stdout, stderr] = [captureOutput(streams.stdout), captureOutput(streams.stderr)];
   // Processes that the command leaves behind may continue writing, so the outputs are read to their end.
   const finished = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
   finished.catch(() => undefined); // It is awaited after the command's end, and may reject before.
@@ -94,7 +97,7 @@ export async function execSyncIn(
 }
 
 /** Reads the whole stream, and keeps as much as a probe may report. */
-function beginningOf(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
+function captureOutput(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
   let retained = Buffer.alloc(0);
   const read = async () => {
     for await (const chunk of stream)

@@ -15,7 +15,7 @@ import { isWithin, mountTable } from '../../machine/mount-table.adapter.js';
 import { RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
 import type { Launcher } from './host/launcher.js';
-import { installOciRuntime, type OciRuntime } from './host/oci-runtimes.js';
+import { type OciRuntime, ociRuntimeAdvice } from './host/oci-runtimes.js';
 import { systemPath } from './shell.js';
 
 /**
@@ -203,7 +203,7 @@ async function withRuntimeErrors<T>({ linux }: Spec, work: () => Promise<T>): Pr
     if (!(error instanceof UnsupportedFeatureError)) throw error;
     const advice =
       linux.uidMappings === undefined
-        ? installOciRuntime
+        ? ociRuntimeAdvice
         : 'it runs all containers that have a user namespace';
     throw new RuntimeError(`the built-in runtime does not support ${error.message}; ${advice}`, options);
   }

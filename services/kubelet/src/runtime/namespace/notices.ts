@@ -9,14 +9,14 @@ const pollMs = 100;
  */
 export class Notices {
   readonly #world: World;
-  readonly #last: string;
+  readonly #finalWord: string;
   readonly #waiting = new Map<string, () => void>();
   readonly #received = new Set<string>();
 
-  /** `last` is the last word that the process writes. */
-  constructor(world: World, last: string) {
+  /** `finalWord` is the last word that the process writes. */
+  constructor(world: World, finalWord: string) {
     this.#world = world;
-    this.#last = last;
+    this.#finalWord = finalWord;
   }
 
   /** Pass this as the `notice` option of `processes.spawn()`. Returns true after the final word. */
@@ -25,7 +25,7 @@ export class Notices {
       this.#received.add(word);
       this.#waiting.get(word)?.();
     }
-    return this.#received.has(this.#last);
+    return this.#received.has(this.#finalWord);
   };
 
   has(word: string): boolean {

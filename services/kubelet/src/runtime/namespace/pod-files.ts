@@ -13,7 +13,9 @@ export async function podFiles(
 ): Promise<Readonly<Record<'etc-hosts' | 'etc-hostname' | 'resolv.conf', string>>> {
   const hostname = linux?.hostname ?? name.slice(0, 63);
   const readHostFile = async (path: string) => (await readText(world, path)) ?? '';
-  const aliases = (linux?.hostAliases ?? []).map(({ ip: of, hostnames }) => `${of}\t${hostnames.join('\t')}`);
+  const aliases = (linux?.hostAliases ?? []).map(
+    ({ ip: aliasIp, hostnames }) => `${aliasIp}\t${hostnames.join('\t')}`,
+  );
   const hosts = [
     `# Kubernetes-managed hosts file${hostNetwork ? ' (host network)' : ''}.`,
     ...(hostNetwork

@@ -51,7 +51,7 @@ export const rootfsMark = (directory: string) => [...directory.split('/').slice(
 /** Describes how to assemble a container's root filesystem. Pure. */
 export function rootfsOf(options: RootfsOptions): Rootfs {
   const { directory, image, host } = options;
-  if (image === undefined) return ofHost(options);
+  if (image === undefined) return hostRootfs(options);
   if (host.overlayOptions === undefined)
     return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMount(options), layered: [] };
   return {
@@ -61,7 +61,7 @@ export function rootfsOf(options: RootfsOptions): Rootfs {
   };
 }
 
-function ofHost(options: RootfsOptions): Rootfs {
+function hostRootfs(options: RootfsOptions): Rootfs {
   const { parts, secret } = options.host;
   const inRoot = (path: string) => `${rootfsName}${path}`;
   const pathsOf = (kind: string) => parts.filter(({ as }) => as === kind).map(({ path }) => path);
@@ -71,7 +71,7 @@ function ofHost(options: RootfsOptions): Rootfs {
   // Every user must be able to run Node.js, even if it is installed below /root.
   const modeOf = (path: string) =>
     path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : modes[path];
-  const ofPart = ({ path, as, target }: HostLayout['parts'][number], index: number): StageStep[] => {
+  const stepsForPart = ({ path, as, target }: HostLayout['parts'][number], index: number): StageStep[] => {
     const at = inRoot(path);
     if (as === 'overlay') return overlay(options, { lower: path, at, index });
     if (as === 'readOnly')
@@ -88,7 +88,7 @@ function ofHost(options: RootfsOptions): Rootfs {
       ...rootfsMount(options),
       ...[...folders].map((path) => folder(inRoot(path), modeOf(path))),
       { type: 'link', at: inRoot('/var/run'), target: '../run' },
-      ...parts.flatMap(ofPart),
+      ...parts.flatMap(stepsForPart),
       ...secret.files.map((path): StageStep => ({ type: 'bind', at: inRoot(path), source: '/dev/null' })),
       ...secret.directories.map((path): StageStep => ({ type: 'hideFolder', at: inRoot(path) })),
     ],

@@ -21,26 +21,26 @@ import {
 import { type ContainerStats, isRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
 import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
-import { endOverMemoryLimit } from '../memory-limits.js';
+import { killOverMemoryLimit } from '../memory-limits.js';
 import { attachTo } from '../process/attach.js';
-import { endExecs, execPids } from '../process/exec.js';
+import { execPids, killExecs } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { processStats, sharedNetworkPods } from '../process/stats.js';
-import { type SecondFamily, secondAddress } from '../second-family.js';
+import { type NodeIpv6Config, podIpv6Address } from '../second-family.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
-import { Cgroups, unlimited, unlimitedBy } from './cgroups/cgroup.adapter.js';
+import { Cgroups, describeUnenforcedLimits, unlimited } from './cgroups/cgroup.adapter.js';
 import { cgroupStats, sandboxStats } from './cgroups/stats.js';
 import {
-  type Containment,
   cgroupNameOf,
-  filesOfStart,
   firstProcessOf,
+  type NodeContext,
   prepareContainer,
+  startupFiles,
 } from './container.js';
-import { type EndDependencies, observeEnd, stopContainer } from './container-end.js';
-import { endPod } from './end-node.js';
+import { type ExitDependencies, observeExit, stopContainer } from './container-end.js';
+import { killPodProcesses } from './end-node.js';
 import { commandsFolder, execIn, execSyncIn } from './exec.js';
 import { ownCapabilities, resizeTerminal } from './host/host.adapter.js';
 import { hostLayout } from './host/host-layout.js';
@@ -54,10 +54,10 @@ import { forwardTo } from './network/port-forward.js';
 import { Notices } from './notices.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
 import { refusalOfContainer } from './refusals.js';
-import { endPause, pausePlanFile, startPause } from './sandbox.js';
+import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { missingCapabilities } from './spec.js';
-import { endRecorded, untilStarted } from './started.js';
+import { killRecordedProcesses, waitUntilStarted } from './started.js';
 import { refusalOfSysctls } from './sysctls.js';
 import { refusalOfUserNamespace } from './user-namespace.js';
 
@@ -71,7 +71,7 @@ export interface NamespaceRuntimeOptions {
   /** Set if the node has several runtimes. */
   readonly shared?: SharedNode | undefined;
   readonly nodeIp: string;
-  readonly ipv6?: SecondFamily | undefined;
+  readonly ipv6?: NodeIpv6Config | undefined;
   /**
    * The CIDR of Services if kube-proxies listen on this machine's own addresses
    * (network loopback), or '' otherwise.
@@ -107,12 +107,12 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #options: NamespaceRuntimeOptions;
   readonly #images: NamespaceImages;
   readonly #network: PodNetwork;
-  readonly #containment: Containment;
+  readonly #nodeContext: NodeContext;
   readonly #cgroups: Cgroups | undefined;
   /** Names the container limits that have no effect on this machine, and why. Undefined: all limits apply. */
   readonly unlimited: string | undefined;
   readonly ociRuntime: OciRuntimeName;
-  readonly #known: Inventory<SandboxFile>;
+  readonly #inventory: Inventory<SandboxFile>;
   readonly #events = new ContainerEvents();
   readonly #logs: LogWriterProcess;
 
@@ -121,18 +121,18 @@ export class NamespaceRuntime implements ContainerRuntime {
     dependencies: {
       readonly network: PodNetwork;
       readonly cgroups: Cgroups | string;
-      readonly containment: Containment;
+      readonly containment: NodeContext;
     },
   ) {
     this.#options = options;
     this.#logs = options.shared?.logs ?? new LogWriterProcess(options);
-    this.#known = new Inventory(options, (id, file) => this.#observe(id, file));
+    this.#inventory = new Inventory(options, (id, file) => this.#observe(id, file));
     this.#network = dependencies.network;
-    this.#containment = dependencies.containment;
+    this.#nodeContext = dependencies.containment;
     this.#images = dependencies.containment.images;
     this.#cgroups = dependencies.containment.cgroups;
     this.ociRuntime = dependencies.containment.ociRuntime.name;
-    this.unlimited = unlimitedBy(dependencies.cgroups);
+    this.unlimited = describeUnenforcedLimits(dependencies.cgroups);
   }
 
   /**
@@ -177,41 +177,42 @@ export class NamespaceRuntime implements ContainerRuntime {
       profilesDirectory: `${dataDirectory}/seccomp`,
     };
     const runtime = new NamespaceRuntime(options, { network, cgroups, containment });
-    await runtime.#known.takeUp({
+    await runtime.#inventory.loadFromDisk({
       // Pods of earlier versions have no bundles, so they are restarted, as after a restart of the machine.
       sandbox: async ({ directory }) => {
-        if (!(await world.disk.exists(`${directory}/${pausePlanFile}`))) await endPod(world, directory);
+        if (!(await world.disk.exists(`${directory}/${pausePlanFile}`)))
+          await killPodProcesses(world, directory);
       },
       container: async ({ startedAtMs }, directory) => {
         // The previous kubelet exited while starting this container, so the container is killed and started
         // again.
-        if (startedAtMs === 0) await endRecorded(world, directory);
-        await endExecs(world, directory, 'SIGTERM');
+        if (startedAtMs === 0) await killRecordedProcesses(world, directory);
+        await killExecs(world, directory, 'SIGTERM');
         await world.disk.remove(`${directory}/${commandsFolder}`);
       },
     });
     // Remove the per-node folder in which earlier versions unpacked images.
-    if (runtime.#known.running().length === 0) await world.disk.remove(`${dataDirectory}/images/sha256`);
+    if (runtime.#inventory.running().length === 0) await world.disk.remove(`${dataDirectory}/images/sha256`);
     return runtime;
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const { world, nodeIp, log } = this.#options;
-    const known = this.#known.findSandbox(config.uid);
+    const known = this.#inventory.findSandbox(config.uid);
     if (known?.pause !== undefined && (await world.processes.isAlive(known.pause))) return known;
-    const refused = refusalOfSysctls(config, world) ?? refusalOfUserNamespace(config, userIdCount());
-    if (refused !== undefined) throw new RuntimeError(refused);
-    const directory = `${this.#known.pods}/${config.uid}`;
+    const refusal = refusalOfSysctls(config, world) ?? refusalOfUserNamespace(config, userIdCount());
+    if (refusal !== undefined) throw new RuntimeError(refusal);
+    const directory = `${this.#inventory.pods}/${config.uid}`;
     const record = known ?? {
       ...config,
       id: config.uid,
-      ip: config.hostNetwork ? nodeIp : this.#known.freeAddress(),
+      ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
       directory,
       createdAtMs: world.clock.nowMs(),
       pause: undefined,
     };
     const sandbox: SandboxFile = { ...record, additionalIps: this.#additionalIps(record) };
-    this.#known.hold(sandbox); // Reserve the address before the first await.
+    this.#inventory.hold(sandbox); // Reserve the address before the first await.
     if (known?.pause !== undefined) {
       // The process that holds the pod's namespaces was killed. Its containers end too, and the sandbox
       // is recreated (SandboxChanged).
@@ -219,61 +220,61 @@ export class NamespaceRuntime implements ContainerRuntime {
       await this.StopPodSandbox(config.uid);
     }
     await world.disk.makeDirectory(`${directory}/containers`);
-    await this.#known.saveSandbox({ ...sandbox, pause: undefined });
-    await endPause(world, directory, undefined);
-    const pause = await startPause(this.#containment, sandbox, this.#network);
-    return this.#known.saveSandbox({ ...sandbox, pause });
+    await this.#inventory.saveSandbox({ ...sandbox, pause: undefined });
+    await killPauseProcess(world, directory, undefined);
+    const pause = await startPauseProcess(this.#nodeContext, sandbox, this.#network);
+    return this.#inventory.saveSandbox({ ...sandbox, pause });
   }
 
   #additionalIps({ hostNetwork, ip }: Pick<PodSandbox, 'hostNetwork' | 'ip'>): readonly string[] {
     const { ipv6, podCidr } = this.#options;
     if (ipv6 === undefined) return [];
-    const address = hostNetwork ? ipv6.nodeIp : secondAddress(ip, podCidr, ipv6);
+    const address = hostNetwork ? ipv6.nodeIp : podIpv6Address(ip, podCidr, ipv6);
     return address === undefined ? [] : [address];
   }
 
   async StopPodSandbox(podSandboxId: string): Promise<void> {
-    const sandbox = this.#known.findSandbox(podSandboxId);
+    const sandbox = this.#inventory.findSandbox(podSandboxId);
     if (sandbox === undefined) return;
     const containers = await this.ListContainers(podSandboxId);
     await Promise.all(containers.map(({ id }) => this.StopContainer(id, 0)));
     if (sandbox.pause === undefined) return;
-    await endPause(this.#options.world, sandbox.directory, sandbox.pause);
+    await killPauseProcess(this.#options.world, sandbox.directory, sandbox.pause);
     await this.#cgroups?.remove(podSandboxId);
-    await this.#known.saveSandbox({ ...sandbox, pause: undefined });
+    await this.#inventory.saveSandbox({ ...sandbox, pause: undefined });
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
-    const sandbox = this.#known.findSandbox(podSandboxId);
+    const sandbox = this.#inventory.findSandbox(podSandboxId);
     if (sandbox === undefined) return;
     await this.StopPodSandbox(podSandboxId);
-    await endPause(this.#options.world, sandbox.directory, undefined);
+    await killPauseProcess(this.#options.world, sandbox.directory, undefined);
     await this.#cgroups?.remove(podSandboxId);
-    await this.#known.removeSandbox(sandbox);
+    await this.#inventory.removeSandbox(sandbox);
   }
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
-    return this.#known.sandboxes();
+    return this.#inventory.sandboxes();
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    const refused = refusalOfContainer(config);
-    if (refused !== undefined) throw new RuntimeError(refused, { reason: 'CreateContainerError' });
-    return this.#known.create(podSandboxId, config);
+    const refusal = refusalOfContainer(config);
+    if (refusal !== undefined) throw new RuntimeError(refusal, { reason: 'CreateContainerError' });
+    return this.#inventory.create(podSandboxId, config);
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#known.starting(containerId, () => this.#start(containerId));
+    return this.#inventory.starting(containerId, () => this.#start(containerId));
   }
 
   async #start(containerId: string): Promise<void> {
-    const file = this.#known.container(containerId);
+    const file = this.#inventory.container(containerId);
     const { world } = this.#options;
-    const directory = this.#known.directory(containerId);
-    const sandbox = this.#known.sandbox(file.podSandboxId);
+    const directory = this.#inventory.directory(containerId);
+    const sandbox = this.#inventory.sandbox(file.podSandboxId);
     if (sandbox.pause === undefined) throw new RuntimeError(`sandbox "${sandbox.id}" is not running`);
     const { config } = file;
-    const leftovers = [
+    const staleFiles = [
       interruptedFile,
       'exit',
       'shim',
@@ -282,10 +283,10 @@ export class NamespaceRuntime implements ContainerRuntime {
       'stderr',
       'piped',
       'log',
-      ...filesOfStart,
+      ...startupFiles,
     ];
     // Remove the files that a kubelet left when it exited during a start.
-    const found = (await world.disk.list(directory)).filter((name) => leftovers.includes(name));
+    const found = (await world.disk.list(directory)).filter((name) => staleFiles.includes(name));
     await Promise.all(found.map((name) => world.disk.remove(`${directory}/${name}`)));
     const target = {
       config,
@@ -294,7 +295,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       pause: sandbox.pause,
       targetPid: await this.#targetPid(config),
     };
-    const { command, imageRef } = await prepareContainer(this.#containment, target);
+    const { command, imageRef } = await prepareContainer(this.#nodeContext, target);
     const { tty, stdin } = config;
     // A terminal needs an open input even if no client writes to it, because a closed input would be taken
     // for ^D.
@@ -314,8 +315,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     });
     this.#events.started(containerId, child);
     const process = await world.processes.reference(child.pid);
-    await untilStarted(world, { directory, shim: process, change: () => notices.next('ok', child) });
-    await this.#known.save(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
+    await waitUntilStarted(world, { directory, shim: process, change: () => notices.next('ok', child) });
+    await this.#inventory.save(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
   }
 
   async UpdateContainerResources(
@@ -323,11 +324,11 @@ export class NamespaceRuntime implements ContainerRuntime {
     resources: LinuxContainerResources,
     podResources?: LinuxContainerResources,
   ): Promise<void> {
-    const file = this.#known.container(containerId);
+    const file = this.#inventory.container(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
     const changed = { ...file, config: { ...config, linux: { ...config.linux, resources, podResources } } };
-    await this.#known.save(containerId, changed);
+    await this.#inventory.save(containerId, changed);
     await this.#setLimits(changed);
   }
 
@@ -340,7 +341,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
-    const target = await firstProcessOf(this.#options.world, this.#known.directory(pidTarget));
+    const target = await firstProcessOf(this.#options.world, this.#inventory.directory(pidTarget));
     if (target === undefined)
       throw new RuntimeError(`target container "${pidTarget}" is not running`, {
         reason: 'CreateContainerError',
@@ -349,15 +350,15 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   StopContainer(containerId: string, timeoutMs: number): Promise<void> {
-    return stopContainer(this.#endDependencies, containerId, timeoutMs);
+    return stopContainer(this.#exitDependencies, containerId, timeoutMs);
   }
 
   async RemoveContainer(containerId: string): Promise<void> {
-    const file = this.#known.findContainer(containerId);
+    const file = this.#inventory.findContainer(containerId);
     if (file === undefined) return;
     await this.StopContainer(containerId, 0);
     await this.#cgroups?.remove(file.podSandboxId, cgroupNameOf(file.config));
-    await this.#known.removeContainer(containerId);
+    await this.#inventory.removeContainer(containerId);
   }
 
   UnenforcedPodLimits(): readonly string[] {
@@ -365,57 +366,57 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   MissingCapabilities(containerId: string): readonly string[] {
-    const { linux } = this.#known.container(containerId).config;
-    return missingCapabilities(linux?.securityContext, this.#containment.capabilities);
+    const { linux } = this.#inventory.container(containerId).config;
+    return missingCapabilities(linux?.securityContext, this.#nodeContext.capabilities);
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
-    return this.#known.statuses(podSandboxId);
+    return this.#inventory.statuses(podSandboxId);
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const running = this.#known.running().filter(([id]) => isRequested(request, id));
+    const running = this.#inventory.running().filter(([id]) => isRequested(request, id));
     if (this.#cgroups !== undefined) return cgroupStats(this.#cgroups, running, request);
-    return processStats(running, (id, file) => this.#leaders(id, file), request);
+    return processStats(running, (id, file) => this.#rootPids(id, file), request);
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
-    return sandboxStats(this.#known.sandboxes());
+    return sandboxStats(this.#inventory.sandboxes());
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {
-    const running = this.#known.running();
-    return this.#known.sandboxes().flatMap((sandbox): SocketSource[] => {
-      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], running, this.#leaders.bind(this));
+    const running = this.#inventory.running();
+    return this.#inventory.sandboxes().flatMap((sandbox): SocketSource[] => {
+      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], running, this.#rootPids.bind(this));
       return sandbox.pause ? [{ sandbox, namespacePath: `/proc/${sandbox.pause.pid}/ns/net` }] : [];
     });
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {
-    return this.#known.status(containerId);
+    return this.#inventory.status(containerId);
   }
 
   /** Kills containers that exceed their memory limit, if the kernel does not. To be called every second. */
-  async endOverMemoryLimit(): Promise<void> {
+  async enforceMemoryLimits(): Promise<void> {
     if (this.#cgroups !== undefined) return;
-    const leaders = (id: string, file: ContainerFile) => this.#leaders(id, file);
-    await endOverMemoryLimit(this.#known, { leaders, kill: (id) => this.StopContainer(id, 0) });
+    const leaders = (id: string, file: ContainerFile) => this.#rootPids(id, file);
+    await killOverMemoryLimit(this.#inventory, { leaders, kill: (id) => this.StopContainer(id, 0) });
   }
 
   /** Returns the processes from which all processes of a container descend. */
-  async #leaders(id: string, { process: shim }: ContainerFile): Promise<number[]> {
-    const commands = await execPids(this.#options.world, this.#known.directory(id));
+  async #rootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
+    const commands = await execPids(this.#options.world, this.#inventory.directory(id));
     return shim === undefined ? commands : [shim.pid, ...commands];
   }
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#known.running().length > 0) await this.#logs.ensure();
+    if (this.#inventory.running().length > 0) await this.#logs.ensure();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
     this.#events.listen((id) => {
-      const sandbox = this.#known.sandboxOf(id);
+      const sandbox = this.#inventory.sandboxOf(id);
       if (sandbox !== undefined) onExit(sandbox);
     });
   }
@@ -425,15 +426,15 @@ export class NamespaceRuntime implements ContainerRuntime {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
     return file.process !== undefined && this.#events.runs(id)
       ? file
-      : observeEnd(this.#endDependencies, id, file);
+      : observeExit(this.#exitDependencies, id, file);
   }
 
-  get #endDependencies(): EndDependencies {
-    return { world: this.#options.world, known: this.#known, cgroups: this.#cgroups };
+  get #exitDependencies(): ExitDependencies {
+    return { world: this.#options.world, known: this.#inventory, cgroups: this.#cgroups };
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    return execSyncIn(this.#containment, this.#known.directory(containerId), { command, timeoutMs });
+    return execSyncIn(this.#nodeContext, this.#inventory.directory(containerId), { command, timeoutMs });
   }
 
   Exec(
@@ -441,13 +442,13 @@ export class NamespaceRuntime implements ContainerRuntime {
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    return execIn(this.#containment, this.#known.directory(containerId), { command, tty });
+    return execIn(this.#nodeContext, this.#inventory.directory(containerId), { command, tty });
   }
 
   Attach(containerId: string): Promise<CommandStreams> {
-    const directory = this.#known.directory(containerId);
+    const directory = this.#inventory.directory(containerId);
     return attachTo(this.#options.world, {
-      file: this.#known.container(containerId),
+      file: this.#inventory.container(containerId),
       directory,
       status: () => this.ContainerStatus(containerId),
       resize: (size) => resizeTerminal(`${directory}/${monitorFiles.resize}`, size),
@@ -455,7 +456,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    const { pause, ip, hostNetwork } = this.#known.sandbox(podSandboxId);
+    const { pause, ip, hostNetwork } = this.#inventory.sandbox(podSandboxId);
     if (pause === undefined) throw new RuntimeError(`sandbox "${podSandboxId}" is not running`);
     const { world, nodePath } = this.#options;
     return forwardTo(world, { nodePath, ip: hostNetwork ? '127.0.0.1' : ip, pid: pause.pid, port });

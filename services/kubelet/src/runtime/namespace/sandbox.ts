@@ -9,7 +9,7 @@ import { attachPod, type PodNetwork } from './network/pod-network.js';
 import { Notices } from './notices.js';
 import { podFiles } from './pod-files.js';
 import { sysctlsOf } from './sysctls.js';
-import { firstIdOf, idsPerPod } from './user-namespace.js';
+import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /** Kubernetes' size of /dev/shm. */
 const shmBytes = 64 * 1024 * 1024;
@@ -21,10 +21,10 @@ const startWaitMs = 20_000;
 export const killedWaitMs = 10_000;
 
 /** The folder at which the pause process has mounted the pod's /dev/shm. */
-export const shmOf = ({ directory }: PodSandbox) => `${directory}/shm`;
+export const shmPathOf = ({ directory }: PodSandbox) => `${directory}/shm`;
 
 /** Creates a pod's namespaces and sets its address. If it fails, `killPauseProcess` cleans up. */
-export async function startPause(
+export async function startPauseProcess(
   { world, launcher }: MonitorDependencies,
   sandbox: PodSandbox,
   network: PodNetwork,
@@ -35,7 +35,7 @@ export async function startPause(
   const files = Object.entries(await podFiles(world, sandbox));
   const [[command, ...args]] = await Promise.all([
     launcher.command(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
-    disk.makeDirectory(shmOf(sandbox)),
+    disk.makeDirectory(shmPathOf(sandbox)),
     disk.remove(log),
     // Remove each file first, because an existing one would keep its old mode.
     ...files.map(([name, text]) =>
@@ -70,12 +70,12 @@ export async function startPause(
 function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
   const { hostNetwork, linux, name } = sandbox;
   const { pid = 'CONTAINER', ipc = 'POD' } = linux?.namespaceOptions ?? {};
-  const firstId = firstIdOf(sandbox);
+  const firstId = firstHostIdOf(sandbox);
   return pausePlan({
     architecture,
     planFile: pausePlanFile,
     record: 'pause',
-    shm: { path: shmOf(sandbox), sizeBytes: shmBytes },
+    shm: { path: shmPathOf(sandbox), sizeBytes: shmBytes },
     namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipc === 'POD', pid: pid === 'POD' },
     users: firstId === undefined ? undefined : { firstId, count: idsPerPod },
     hostname: linux?.hostname ?? name.slice(0, 63),
@@ -87,7 +87,7 @@ function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
  * Kills the pause process, even if the kubelet exited before it recorded it. The pod's network and mounts
  * disappear with the process.
  */
-export async function endPause(
+export async function killPauseProcess(
   world: World,
   directory: string,
   known: ProcessReference | undefined,

@@ -11,7 +11,7 @@ const errnoNotPermitted = 1;
  * System calls that containerd's default profile refuses, by the capability that allows them. Those without
  * one are always refused.
  */
-const refused: readonly (readonly [capability: string, names: string])[] = [
+const deniedSyscalls: readonly (readonly [capability: string, names: string])[] = [
   ['', '_sysctl add_key afs_syscall bdflush create_module get_kernel_syms getpmsg io_uring_enter'],
   ['', 'io_uring_register io_uring_setup kexec_file_load kexec_load keyctl migrate_pages move_pages'],
   ['', 'nfsservctl pivot_root putpmsg query_module request_key security swapoff swapon sysfs tuxcall'],
@@ -36,7 +36,7 @@ const refused: readonly (readonly [capability: string, names: string])[] = [
 /** CLONE_NEW* of the kernel's `linux/sched.h`: mounts, cgroups, uts, ipc, users, pids, network. */
 const cloneNamespaces = [0x20000, 0x2000000, 0x4000000, 0x8000000, 0x10000000, 0x20000000, 0x40000000];
 /** The refused families of sockets: the kernel's cryptography, and connections to a hypervisor. */
-const families = { alg: 38, vsock: 40 };
+const deniedSocketFamilies = { alg: 38, vsock: 40 };
 /** Allowed arguments of personality(2): PER_LINUX, PER_LINUX32, each of them with UNAME26, and the query. */
 const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
@@ -55,16 +55,16 @@ export async function seccompProfileOf(
     return seccompDefault === true ? defaultProfile(launcher.architecture, capabilities) : undefined;
   const path = `${profilesDirectory}/${name}`;
   const missing = 'no such file or directory';
-  if (name.split('/').includes('..')) throw unloadable(path, missing);
+  if (name.split('/').includes('..')) throw loadError(path, missing);
   const bytes = await readUserBytes(world.disk, path).catch((error: unknown) => {
-    if (error instanceof UserFileError) throw unloadable(path, error.reason, error);
+    if (error instanceof UserFileError) throw loadError(path, error.reason, error);
     if (!(error instanceof DiskError)) throw error;
-    throw unloadable(path, error.code === 'notFound' ? missing : error.message, error);
+    throw loadError(path, error.code === 'notFound' ? missing : error.message, error);
   });
   return parseProfile(path, bytes);
 }
 
-const unloadable = (name: string, why: string, cause?: unknown) =>
+const loadError = (name: string, why: string, cause?: unknown) =>
   new RuntimeError(`cannot load seccomp profile "${name}": ${why}`, {
     cause,
     reason: 'CreateContainerError',
@@ -79,22 +79,22 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
   const known = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
   const has = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
-  const denied = new Set(refused.flatMap(([, names]) => split(names)));
-  for (const [capability, names] of refused)
+  const denied = new Set(deniedSyscalls.flatMap(([, names]) => split(names)));
+  for (const [capability, names] of deniedSyscalls)
     if (capability !== '' && has(capability)) for (const name of split(names)) denied.delete(name);
   const isAdmin = has('sys_admin');
-  const limited = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
+  const filteredByArgument = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
   const withArgument = (name: string, op: string, value: number, valueTwo = 0) => ({
     names: [name],
     args: [{ index: 0, op, value, valueTwo }],
   });
   const allowed = [
-    { names: [...known].filter((name) => !denied.has(name) && !limited.includes(name)) },
+    { names: [...known].filter((name) => !denied.has(name) && !filteredByArgument.includes(name)) },
     // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
     // between and above the two refused ones.
-    withArgument('socket', 'SCMP_CMP_LT', families.alg),
-    withArgument('socket', 'SCMP_CMP_EQ', families.alg + 1),
-    withArgument('socket', 'SCMP_CMP_GT', families.vsock),
+    withArgument('socket', 'SCMP_CMP_LT', deniedSocketFamilies.alg),
+    withArgument('socket', 'SCMP_CMP_EQ', deniedSocketFamilies.alg + 1),
+    withArgument('socket', 'SCMP_CMP_GT', deniedSocketFamilies.vsock),
     ...personalities.map((value) => withArgument('personality', 'SCMP_CMP_EQ', value)),
     ...(isAdmin
       ? []
@@ -108,7 +108,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
   ];
   const forbidden = [
     { names: [...denied] },
-    ...Object.values(families).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
+    ...Object.values(deniedSocketFamilies).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
     ...(isAdmin
       ? []
       : cloneNamespaces.map((flag) => withArgument('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
@@ -129,7 +129,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
 
 /** Reads a localhost profile. Throws RuntimeError if the file is not one. */
 export function parseProfile(name: string, bytes: Uint8Array): SeccompProfile {
-  const fail = (why: string, cause?: unknown) => unloadable(name, why, cause);
+  const fail = (why: string, cause?: unknown) => loadError(name, why, cause);
   let value: unknown;
   try {
     // Programs in Go write `null` for absent fields.

@@ -6,7 +6,7 @@ import { commandOf, type Image } from '../process/images.js';
 import { rootfsName } from './rootfs.js';
 import { systemPath } from './shell.js';
 import type { Identity } from './user.js';
-import { firstIdOf, idsPerPod } from './user-namespace.js';
+import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /**
  * Describes a container as an OCI bundle's `config.json`, in the way of containerd's CRI plugin
@@ -76,7 +76,7 @@ export function ociSpec(input: SpecInput): Spec {
   const isReplaced = ({ destination }: Mount) =>
     isVolume(destination) || (isVolume('/dev') && destination.startsWith('/dev/'));
   const mounts = [...kernelMounts(input, privileged).filter((mount) => !isReplaced(mount)), ...volumes];
-  const { user, ...mappings } = usersOf(input);
+  const { user, ...mappings } = userNamespaceOf(input);
   return {
     ociVersion: '1.0.2',
     root: { path: rootfsName, readonly },
@@ -135,13 +135,13 @@ const capabilityName = (given: string) => given.toUpperCase().replace(/^(CAP_)?/
  * Whether the container needs a nested user namespace. With a single id, that is the only way to run as a
  * non-root user.
  */
-export const needsOwnUser = ({ uid, gid }: Identity, hasSingleId: boolean) =>
+export const needsNestedUserNamespace = ({ uid, gid }: Identity, hasSingleId: boolean) =>
   hasSingleId && (uid !== 0 || gid !== 0);
 
 /** Adds `nodev`, except for terminals and for devices that the pod mounts from the host. */
 function withNodev(mount: Mount): Mount {
-  const isOfDevices = mount.type === 'devpts' || /^\/dev(\/(?!shm)|$)/.test(mount.source);
-  return isOfDevices ? mount : { ...mount, options: [...mount.options, 'nodev'] };
+  const isDeviceMount = mount.type === 'devpts' || /^\/dev(\/(?!shm)|$)/.test(mount.source);
+  return isDeviceMount ? mount : { ...mount, options: [...mount.options, 'nodev'] };
 }
 
 function processOf({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
@@ -172,7 +172,7 @@ function processOf({ config, image, sandbox, identity, capabilities, hasSingleId
 
 function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] {
   const { pid = 'CONTAINER', ipc = 'POD' } = sandbox.linux?.namespaceOptions ?? {};
-  const ofPod = (type: Namespace['type'], name: string): Namespace => ({
+  const podNamespace = (type: Namespace['type'], name: string): Namespace => ({
     type,
     path: `/proc/${pausePid}/ns/${name}`,
   });
@@ -180,23 +180,23 @@ function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] 
     CONTAINER: [
       targetPid === undefined ? { type: 'pid' } : { type: 'pid', path: `/proc/${targetPid}/ns/pid` },
     ],
-    POD: [ofPod('pid', 'pid_for_children')],
+    POD: [podNamespace('pid', 'pid_for_children')],
     NODE: [],
   };
   return [
     { type: 'mount' },
     { type: 'cgroup' },
     ...pids[pid],
-    ...(sandbox.hostNetwork ? [] : [ofPod('network', 'net'), ofPod('uts', 'uts')]),
-    ...(ipc === 'NODE' ? [] : [ofPod('ipc', 'ipc')]),
+    ...(sandbox.hostNetwork ? [] : [podNamespace('network', 'net'), podNamespace('uts', 'uts')]),
+    ...(ipc === 'NODE' ? [] : [podNamespace('ipc', 'ipc')]),
   ];
 }
 
-function usersOf(
+function userNamespaceOf(
   input: SpecInput,
 ): Pick<Spec['linux'], 'uidMappings' | 'gidMappings'> & { readonly user?: Namespace } {
   const { sandbox, pausePid, identity, hasSingleId } = input;
-  const firstId = firstIdOf(sandbox);
+  const firstId = firstHostIdOf(sandbox);
   if (firstId !== undefined) {
     const mappings = [{ containerID: 0, hostID: firstId, size: idsPerPod }];
     return {
@@ -205,16 +205,20 @@ function usersOf(
       gidMappings: mappings,
     };
   }
-  if (!needsOwnUser(identity, hasSingleId)) return {};
-  const only = (containerID: number) => [{ containerID, hostID: 0, size: 1 }];
-  return { user: { type: 'user' }, uidMappings: only(identity.uid), gidMappings: only(identity.gid) };
+  if (!needsNestedUserNamespace(identity, hasSingleId)) return {};
+  const singleMapping = (containerID: number) => [{ containerID, hostID: 0, size: 1 }];
+  return {
+    user: { type: 'user' },
+    uidMappings: singleMapping(identity.uid),
+    gidMappings: singleMapping(identity.gid),
+  };
 }
 
 export const userNamespacePath = (pausePid: number) => `/proc/${pausePid}/fd/${userNamespaceDescriptor}`;
 
 function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
   const { sandbox, devices, cgroups, hasSingleId, writableSysfs } = input;
-  const of = (type: string, destination: string, ...options: string[]) => ({
+  const mountOfType = (type: string, destination: string, ...options: string[]) => ({
     destination,
     type,
     source: type,
@@ -227,18 +231,29 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
     options: ['rbind', 'rprivate', ...options],
   });
   const access = privileged ? 'rw' : 'ro';
-  const group = (firstIdOf(sandbox) ?? 0) + terminalGroup;
+  const group = (firstHostIdOf(sandbox) ?? 0) + terminalGroup;
   const terminals = hasSingleId || group > devptsGroupMax ? [] : [`gid=${group}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
   return [
-    of('proc', '/proc', ...restricted),
-    of('tmpfs', '/dev', 'nosuid', 'strictatime', 'mode=755', 'size=65536k'),
-    of('devpts', '/dev/pts', 'nosuid', 'noexec', 'newinstance', 'ptmxmode=0666', 'mode=0620', ...terminals),
+    mountOfType('proc', '/proc', ...restricted),
+    mountOfType('tmpfs', '/dev', 'nosuid', 'strictatime', 'mode=755', 'size=65536k'),
+    mountOfType(
+      'devpts',
+      '/dev/pts',
+      'nosuid',
+      'noexec',
+      'newinstance',
+      'ptmxmode=0666',
+      'mode=0620',
+      ...terminals,
+    ),
     // An ordinary user cannot mount the host's POSIX message queues.
-    ...(sandbox.linux?.namespaceOptions.ipc === 'NODE' ? [] : [of('mqueue', '/dev/mqueue', ...restricted)]),
+    ...(sandbox.linux?.namespaceOptions.ipc === 'NODE'
+      ? []
+      : [mountOfType('mqueue', '/dev/mqueue', ...restricted)]),
     ...devices.map((path) => bind(path, path)),
-    of('sysfs', '/sys', ...restricted, writableSysfs ? 'rw' : 'ro'),
-    ...(hasHierarchies ? [of('tmpfs', cgroupMountPoint, ...restricted, 'mode=755', 'size=4k')] : []),
+    mountOfType('sysfs', '/sys', ...restricted, writableSysfs ? 'rw' : 'ro'),
+    ...(hasHierarchies ? [mountOfType('tmpfs', cgroupMountPoint, ...restricted, 'mode=755', 'size=4k')] : []),
     // A whole hierarchy is shared with the node, so it is always read-only.
     ...Object.entries(cgroups).map(([path, folder]) =>
       bind(folder, path, ...restricted, folder === path ? 'ro' : access),

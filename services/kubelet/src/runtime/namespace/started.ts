@@ -2,7 +2,7 @@ import { monitorFiles } from '@kubelab/launcher';
 import type { ProcessReference, World } from '@kubelab/world';
 import { logTail } from '../../log/reader.js';
 import { RuntimeError } from '../cri.js';
-import { logDrained } from '../log-writer.js';
+import { waitForLogDrain } from '../log-writer.js';
 import { recordedProcess } from '../recorded.js';
 import { hasStarted, startError } from './monitor.js';
 import { killGroup } from './sandbox.js';
@@ -15,15 +15,15 @@ const logLinesMax = 10;
  * Waits until a container runs its command. Rejects with RuntimeError if it exits before that. `change`
  * resolves when the state may have changed.
  */
-export async function untilStarted(
+export async function waitUntilStarted(
   world: World,
-  of: {
+  container: {
     readonly directory: string;
     readonly shim: ProcessReference | undefined;
     readonly change: () => Promise<void>;
   },
 ): Promise<void> {
-  const { directory, shim, change } = of;
+  const { directory, shim, change } = container;
   const startedMs = world.clock.monotonicMs();
   for (;;) {
     await change();
@@ -34,8 +34,8 @@ export async function untilStarted(
     if (await hasStarted(world, directory)) return;
     const timedOut = world.clock.monotonicMs() - startedMs > startWaitMs;
     if (!hasExited && !timedOut) continue;
-    await endRecorded(world, directory);
-    await logDrained(world, directory);
+    await killRecordedProcesses(world, directory);
+    await waitForLogDrain(world, directory);
     const reason =
       (await startError(world, directory)) || (await logTail(world, `${directory}/log`, logLinesMax)).trim();
     throw new RuntimeError(
@@ -48,7 +48,7 @@ export async function untilStarted(
  * Kills the processes that are recorded in the container's folder. The shim is killed first, so it writes no
  * exit code.
  */
-export async function endRecorded(
+export async function killRecordedProcesses(
   world: World,
   directory: string,
   names: readonly string[] = ['shim', monitorFiles.record],

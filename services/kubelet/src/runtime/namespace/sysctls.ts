@@ -20,10 +20,10 @@ export function refusalOfSysctls(
   cluster: Versioned = {},
 ): string | undefined {
   const allowed = hasFeature(cluster, 'SafeTcpTuningSysctls') ? [...safe, ...safeForTuning] : safe;
-  const isOfMachine = (path: string) =>
+  const affectsHost = (path: string) =>
     path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
   const unsafe = Object.keys(linux?.sysctls ?? {}).find(
-    (name) => !allowed.includes(pathOf(name)) || isOfMachine(pathOf(name)),
+    (name) => !allowed.includes(pathOf(name)) || affectsHost(pathOf(name)),
   );
   return unsafe === undefined
     ? undefined

@@ -24,7 +24,7 @@ export function refusalOfUserNamespace(
  * Returns the machine's id that is root in the pod's user namespace; undefined if the pod has none. It
  * follows from the pod's address, which no other pod of the machine has.
  */
-export function firstIdOf({ linux, ip }: Pick<PodSandbox, 'linux' | 'ip'>): number | undefined {
+export function firstHostIdOf({ linux, ip }: Pick<PodSandbox, 'linux' | 'ip'>): number | undefined {
   if (linux?.namespaceOptions.userns !== 'POD') return undefined;
   const [, , third = 0, fourth = 0] = ip.split('.').map(Number);
   return (third * 256 + fourth) * idsPerPod;

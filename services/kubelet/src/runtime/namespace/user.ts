@@ -3,7 +3,7 @@ import { groupIdCount, hasSingleId, userIdCount } from '../../machine/user-ids.a
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { readText } from '../process/files.js';
 import { textWithin } from './image/within.adapter.js';
-import { firstIdOf, idsPerPod } from './user-namespace.js';
+import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /** The user and groups of a container's processes. */
 export interface Identity {
@@ -15,7 +15,7 @@ export interface Identity {
 }
 
 /** Parses passwd(5) or group(5), with lines of the form `NAME:x:ID:...`. */
-function rows(text: string): string[][] {
+function parseEntries(text: string): string[][] {
   return text
     .split('\n')
     .filter((line) => line !== '')
@@ -42,13 +42,13 @@ export async function identityOf(
   const { context, imageUser, rootfs, container } = options;
   const read = async (path: string) =>
     rootfs === '' ? ((await readText(world, path)) ?? '') : textWithin(rootfs, path);
-  const users = rows(await read('/etc/passwd'));
+  const users = parseEntries(await read('/etc/passwd'));
   // runAsUser replaces the image's group too.
   const [userText = '', groupText = ''] = context?.runAsUser === undefined ? imageUser.split(':') : [];
-  const named = (text: string) => users.find(([name]) => name === text);
+  const userNamed = (text: string) => users.find(([name]) => name === text);
   const uid =
     context?.runAsUser ??
-    (userText === '' ? 0 : (numberOf(userText) ?? numberOf(named(userText)?.[2] ?? '')));
+    (userText === '' ? 0 : (numberOf(userText) ?? numberOf(userNamed(userText)?.[2] ?? '')));
   if (context?.runAsNonRoot === true && /\D/.test(userText))
     throw new RuntimeError(
       `container has runAsNonRoot and image has non-numeric user (${userText}), cannot verify user is non-root (container: ${container})`,
@@ -58,19 +58,19 @@ export async function identityOf(
     throw new RuntimeError(`unable to find user ${userText}: no matching entries in passwd file`);
   if (context?.runAsNonRoot === true && uid === 0) {
     const reason = 'CreateContainerConfigError';
-    const which =
+    const violation =
       context.runAsUser === undefined
         ? 'image will run as root'
         : "container's runAsUser breaks non-root policy";
     throw new RuntimeError(
       context.runAsUser === undefined
-        ? `container has runAsNonRoot and ${which} (container: ${container})`
-        : `${which} (container: ${container})`,
+        ? `container has runAsNonRoot and ${violation} (container: ${container})`
+        : `${violation} (container: ${container})`,
       { reason },
     );
   }
   const row = users.find(([, , id]) => id === String(uid));
-  const groups = rows(await read('/etc/group'));
+  const groups = parseEntries(await read('/etc/group'));
   let gid = context?.runAsGroup ?? numberOf(groupText);
   if (gid === undefined && groupText !== '') {
     gid = numberOf(groups.find(([name]) => name === groupText)?.[2] ?? '');
@@ -80,7 +80,7 @@ export async function identityOf(
   // With supplementalGroupsPolicy Merge (the default), the user's groups in the image count too. The groups
   // of this machine do not apply to containers.
   const isMerged = context?.strictGroups !== true && rootfs !== '' && row !== undefined;
-  const ofImage = groups.flatMap(([, , id = '', members = '']) =>
+  const imageGroups = groups.flatMap(([, , id = '', members = '']) =>
     isMerged && members.split(',').includes(row[0] ?? '') ? [numberOf(id) ?? []].flat() : [],
   );
   gid ??= Number(row?.[3] ?? 0);
@@ -89,7 +89,7 @@ export async function identityOf(
   return {
     uid,
     gid,
-    groups: [...new Set([gid, ...(context?.supplementalGroups ?? []), ...ofImage])],
+    groups: [...new Set([gid, ...(context?.supplementalGroups ?? []), ...imageGroups])],
     home: home || (uid === 0 ? '/root' : '/'),
   };
 }
@@ -97,7 +97,7 @@ export async function identityOf(
 /** Throws RuntimeError if the container's user namespace, or that of the cluster, lacks one of the ids. */
 export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): void {
   if (hasSingleId()) return; // A nested user namespace maps any id to the single one.
-  const hasUserNamespace = firstIdOf(sandbox) !== undefined;
+  const hasUserNamespace = firstHostIdOf(sandbox) !== undefined;
   const wanted = [
     { kind: 'user', id: uid, count: hasUserNamespace ? idsPerPod : userIdCount(), file: '/etc/subuid' },
     {

@@ -54,10 +54,15 @@ export function volumeMounts(options: VolumeMountsOptions): {
           mapsIds,
         }));
   const mounts = new Map<string, OciMount>();
-  const add = (path: string, source: () => string, how: readonly string[] = ['rprivate', 'rw']) => {
+  const add = (path: string, source: () => string, mountOptions: readonly string[] = ['rprivate', 'rw']) => {
     const destination = posix.resolve('/', path);
     if (!mounts.has(destination))
-      mounts.set(destination, { destination, type: 'bind', source: source(), options: ['rbind', ...how] });
+      mounts.set(destination, {
+        destination,
+        type: 'bind',
+        source: source(),
+        options: ['rbind', ...mountOptions],
+      });
   };
   // All pods share an image's files, so they are read-only before a runtime can create mount points in them.
   const imageSourceOf = ({ hostPath: source }: Mount) => {
@@ -83,14 +88,14 @@ export function volumeMounts(options: VolumeMountsOptions): {
           : { type: 'bind', at, source: rootfsName, subPath: content },
       ),
     );
-  const placed = [...mounts.values()].map((mount) => {
+  const resolvedMounts = [...mounts.values()].map((mount) => {
     // Resolve only the outermost mount point, because a volume hides the image's symlinks below it.
     const [outer = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
     const destination = `${options.resolved.get(outer) ?? outer}${mount.destination.slice(outer.length)}`;
     return { ...mount, destination };
   });
   const depth = ({ destination }: OciMount) => destination.split('/').length;
-  return { mounts: placed.sort((a, b) => depth(a) - depth(b)), steps };
+  return { mounts: resolvedMounts.sort((a, b) => depth(a) - depth(b)), steps };
 }
 
 function optionsOf({

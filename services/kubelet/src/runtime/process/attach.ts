@@ -41,8 +41,8 @@ export async function attachTo(world: World, options: AttachOptions): Promise<Co
   const shim = container.process;
   // SIGUSR1 tells the shim to close the pipe, so the container reads the end of its input.
   if (stdinOnce && shim !== undefined) void input?.exited.then(() => world.processes.signal(shim, 'SIGUSR1'));
-  const gone = new AbortController();
-  const { output, exited } = outputOf(world, options, gone.signal);
+  const detached = new AbortController();
+  const { output, exited } = outputOf(world, options, detached.signal);
   return {
     stdout: await output('stdout'),
     stderr: await output('stderr'),
@@ -53,7 +53,7 @@ export async function attachTo(world: World, options: AttachOptions): Promise<Co
       if (tty) await (options.resize?.(size) ?? resize(world, directory, size));
     },
     close: () => {
-      gone.abort();
+      detached.abort();
       input?.kill('SIGKILL');
       input?.release();
     },
@@ -64,25 +64,25 @@ export async function attachTo(world: World, options: AttachOptions): Promise<Co
  * Returns the container's output from now on, separately for each stream, and its exit code after
  * both have been read completely.
  */
-function outputOf(world: World, { directory, status }: AttachOptions, gone: AbortSignal) {
+function outputOf(world: World, { directory, status }: AttachOptions, detached: AbortSignal) {
   let onExit: (exitCode: number) => void = () => {};
   const exited = new Promise<number>((resolve) => {
     onExit = resolve;
   });
   let openStreams = 0;
-  const output = async (of: LogStream): Promise<AsyncIterable<Uint8Array>> => {
+  const output = async (streamName: LogStream): Promise<AsyncIterable<Uint8Array>> => {
     openStreams += 1;
     const reader = new LogReader(world, `${directory}/log`);
     await reader.seekTail(0);
     await reader.close(); // Do not hold the file open while waiting for a reader.
-    return read(reader, of);
+    return read(reader, streamName);
   };
-  const read = async function* (reader: LogReader, of: LogStream): AsyncGenerator<Uint8Array> {
+  const read = async function* (reader: LogReader, streamName: LogStream): AsyncGenerator<Uint8Array> {
     let hasExited = false;
     try {
-      while (!gone.aborted) {
+      while (!detached.aborted) {
         const entries = await reader.next();
-        for (const { stream, content } of entries) if (stream === of) yield content;
+        for (const { stream, content } of entries) if (stream === streamName) yield content;
         if (entries.length > 0) continue;
         if (hasExited) return;
         // Read the state first, so that the last read of the log includes everything written before the exit.

@@ -9,7 +9,7 @@ const ticksPerSecond = 100;
 const readsMax = 32;
 
 /** Returns undefined if the kubelet may not read the file, and '' if the process has exited. */
-function fileOf(pid: number, name: string): string | undefined {
+function readProcFile(pid: number, name: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'utf8');
   } catch (error) {
@@ -23,26 +23,26 @@ function fileOf(pid: number, name: string): string | undefined {
 /** Adds up the metrics in /proc for these processes and the children that they have waited for. */
 export async function processDetails(pids: readonly number[]): Promise<ContainerDetails> {
   const stats: ((field: number) => number)[] = [];
-  const ios: (string | undefined)[] = [];
+  const ioTexts: (string | undefined)[] = [];
   for (const [at, pid] of pids.entries()) {
     if (at % readsMax === readsMax - 1) await setImmediate();
-    stats.push(statFields(fileOf(pid, 'stat') ?? ''));
-    ios.push(fileOf(pid, 'io'));
+    stats.push(statFields(readProcFile(pid, 'stat') ?? ''));
+    ioTexts.push(readProcFile(pid, 'io'));
   }
-  const stat = (...fields: number[]) =>
+  const sumStatFields = (...fields: number[]) =>
     stats.flatMap((field) => fields.map(field)).reduce((sum, value) => sum + value, 0);
   // If the file of any process is unreadable, the sum would be too low. Some kernels do not count I/O at all.
-  const isCounted = ios.some(Boolean) && !ios.includes(undefined);
-  const io = (form: RegExp) =>
-    isCounted ? ios.reduce((sum, text = '') => sum + Number(form.exec(text)?.[1] ?? 0), 0) : undefined;
+  const isCounted = ioTexts.some(Boolean) && !ioTexts.includes(undefined);
+  const sumIo = (pattern: RegExp) =>
+    isCounted ? ioTexts.reduce((sum, text = '') => sum + Number(pattern.exec(text)?.[1] ?? 0), 0) : undefined;
   return {
-    userSeconds: stat(14, 16) / ticksPerSecond,
-    systemSeconds: stat(15, 17) / ticksPerSecond,
-    pageFaults: stat(10, 11, 12, 13),
-    majorPageFaults: stat(12, 13),
-    threads: stat(20),
+    userSeconds: sumStatFields(14, 16) / ticksPerSecond,
+    systemSeconds: sumStatFields(15, 17) / ticksPerSecond,
+    pageFaults: sumStatFields(10, 11, 12, 13),
+    majorPageFaults: sumStatFields(12, 13),
+    threads: sumStatFields(20),
     rssBytes: await anonymousBytes(pids),
-    readBytes: io(/^read_bytes: (\d+)$/m),
-    writtenBytes: io(/^write_bytes: (\d+)$/m),
+    readBytes: sumIo(/^read_bytes: (\d+)$/m),
+    writtenBytes: sumIo(/^write_bytes: (\d+)$/m),
   };
 }

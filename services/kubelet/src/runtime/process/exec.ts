@@ -31,15 +31,15 @@ export function exitCodeOf({ exitCode, signal }: ExitStatus): number {
  */
 export function execArgv(command: readonly string[], mounts: ContainerConfig['mounts']): string[] {
   const [program = '', ...args] = command.map((word) => hostPathOf(word, mounts));
-  const packs = program.split('/').at(-1) === 'tar' && /^-?[a-z]*c[a-z]*$/.test(args[0] ?? '');
-  if (!packs) return [program, ...args];
-  const names = mounts
+  const isTarCreate = program.split('/').at(-1) === 'tar' && /^-?[a-z]*c[a-z]*$/.test(args[0] ?? '');
+  if (!isTarCreate) return [program, ...args];
+  const transforms = mounts
     .filter(({ hostPath }) => args.some((word) => word === hostPath || word.startsWith(`${hostPath}/`)))
     .map(({ hostPath, containerPath }) => {
       const from = hostPath.replace(/^\//, '').replace(/[.[\]*^$\\|]/g, '\\$&');
       return `--transform=flags=r;s|^/\\?${from}|${containerPath.replace(/^\//, '').replace(/[&\\|]/g, '\\$&')}|`;
     });
-  return [program, ...args, ...names];
+  return [program, ...args, ...transforms];
 }
 
 /** Runs the command of a probe or hook until it exits. */
@@ -138,7 +138,7 @@ export async function execPids(world: World, directory: string): Promise<number[
 }
 
 /** Kills the commands that were started in a container, after the container itself has exited. */
-export async function endExecs(
+export async function killExecs(
   world: World,
   directory: string,
   endSignal: Signal = 'SIGKILL',

@@ -76,12 +76,12 @@ export function commandOf(
 export class ImageCatalogue {
   readonly #world: World;
   readonly #directory: string;
-  readonly #node: string;
+  readonly #nodePath: string;
 
   constructor(world: World, options: { readonly directory: string; readonly node: string }) {
     this.#world = world;
     this.#directory = options.directory;
-    this.#node = options.node;
+    this.#nodePath = options.node;
   }
 
   /** Returns undefined if there is no image of that name. Rejects if its description cannot be read. */
@@ -104,7 +104,7 @@ export class ImageCatalogue {
       throw error;
     }
     const expand = (value: string) =>
-      value.replace(/\$\{IMAGE_DIR\}/g, folder).replace(/\$\{NODE\}/g, this.#node);
+      value.replace(/\$\{IMAGE_DIR\}/g, folder).replace(/\$\{NODE\}/g, this.#nodePath);
     const image = parseImage(description, path, expand);
     const isStandIn = propertiesOf(description).standIn === true;
     return { image: isStandIn ? image : { folder, ...image }, isStandIn };
@@ -114,7 +114,7 @@ export class ImageCatalogue {
 function parseImage(value: unknown, path: string, expand: (text: string) => string): Image {
   const field = (name: string): unknown => propertiesOf(value)[name];
   const env = field('env') ?? {};
-  const words = (name: string): string[] => {
+  const stringList = (name: string): string[] => {
     const list = field(name) ?? [];
     if (!Array.isArray(list)) throw new Error(`${path} is not a valid image: ${name} must be a list`);
     return list.map((part) => expand(String(part)));
@@ -122,9 +122,9 @@ function parseImage(value: unknown, path: string, expand: (text: string) => stri
   if (typeof env !== 'object' || env === null)
     throw new Error(`${path} is not a valid image: env must be an object`);
   return {
-    entrypoint: words('entrypoint'),
-    cmd: words('cmd'),
-    optionsTo: words('optionsTo'),
+    entrypoint: stringList('entrypoint'),
+    cmd: stringList('cmd'),
+    optionsTo: stringList('optionsTo'),
     env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expand(String(text))])),
     workingDir: expand(String(field('workingDir') ?? '')),
   };

@@ -35,7 +35,7 @@ const withResolvConf = (file: string) => [
  * the cluster's servers through a variable, which assets/cluster-names.cjs reads. Where mount namespaces are
  * allowed (to root, usually), every program gets a resolv.conf of its own.
  */
-export class PodNames {
+export class PodDnsSetup {
   readonly #world: World;
   readonly #servers: DnsServers;
   #canBind: Promise<boolean> | undefined;

@@ -20,7 +20,7 @@ export function hostPathOf(text: string, mounts: ContainerConfig['mounts']): str
  * Replaces the path of the termination log anywhere in `text`, because scripts
  * contain `> /dev/termination-log`.
  */
-export function terminationLogIn(
+export function replaceTerminationLogPath(
   text: string,
   { annotations, mounts }: Pick<ContainerConfig, 'annotations' | 'mounts'>,
 ): string {

@@ -33,7 +33,7 @@ export async function processTable(): Promise<ProcessRow[] | undefined> {
   const rows: ProcessRow[] = [];
   for (let at = 0; at < pids.length; at += readsMax) {
     for (const pid of pids.slice(at, at + readsMax)) {
-      const row = parseStat(statOf(pid));
+      const row = parseStat(readStat(pid));
       if (row !== undefined) rows.push(row);
     }
     await setImmediate();
@@ -42,7 +42,7 @@ export async function processTable(): Promise<ProcessRow[] | undefined> {
 }
 
 /** Returns '' for a process that has exited. */
-function statOf(pid: string): string {
+function readStat(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/stat`, 'utf8');
   } catch {
@@ -73,7 +73,7 @@ export async function anonymousBytes(pids: readonly number[]): Promise<number> {
  * Like anonymousBytes(), but shared pages count only once, as in a cgroup. The kernel looks at each
  * page for it, so this takes much longer. Kernels before 5.3 do not report it.
  */
-export async function anonymousBytesOnce(pids: readonly number[]): Promise<number> {
+export async function proportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
   let bytes = 0;
   for (const pid of pids) {
     const text = await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(() => '');

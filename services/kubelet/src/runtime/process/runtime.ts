@@ -23,18 +23,18 @@ import {
 import { type ContainerStats, isRequested, type StatsRequest } from '../cri-stats.js';
 import { copyImageVolumes } from '../image-volume.adapter.js';
 import { Inventory, type SharedNode } from '../inventory.js';
-import { LogWriterProcess, logDrained, makePipe } from '../log-writer.js';
-import { endOverMemoryLimit } from '../memory-limits.js';
+import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
+import { killOverMemoryLimit } from '../memory-limits.js';
 import { recordedProcess } from '../recorded.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachTo } from './attach.js';
-import { endExecs, execArgv, execPids, execSync, startExec } from './exec.js';
+import { execArgv, execPids, execSync, killExecs, startExec } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
-import { type DnsServers, PodNames } from './names.js';
+import { type DnsServers, PodDnsSetup } from './names.js';
 import { addPodAddress, deviceOf, type NetworkMode, removePodAddress } from './network.js';
-import { hostPathOf, terminationLogIn } from './paths.js';
+import { hostPathOf, replaceTerminationLogPath } from './paths.js';
 import { refusalOfContainer, refusalOfSandbox } from './refusals.js';
 import { processStats, sharedNetworkPods } from './stats.js';
 import { connectTcp } from './tcp.adapter.js';
@@ -84,10 +84,10 @@ export class ProcessRuntime implements ContainerRuntime {
   readonly #options: ProcessRuntimeOptions;
   readonly #images: ImageCatalogue;
   /** The node's sandboxes and containers, in memory and on disk. */
-  readonly #known: Inventory<PodSandbox>;
+  readonly #inventory: Inventory<PodSandbox>;
   readonly #events = new ContainerEvents();
   readonly #logs: LogWriterProcess;
-  readonly #names: PodNames;
+  readonly #dns: PodDnsSetup;
 
   private constructor(options: ProcessRuntimeOptions) {
     this.#options = options;
@@ -96,16 +96,16 @@ export class ProcessRuntime implements ContainerRuntime {
       node: options.nodePath,
     });
     this.#logs = options.shared?.logs ?? new LogWriterProcess(options);
-    this.#names = new PodNames(options.world, options.dns ?? { service: [], endpoints: [] });
-    this.#known = new Inventory(options, (id, file) => this.#observe(id, file));
+    this.#dns = new PodDnsSetup(options.world, options.dns ?? { service: [], endpoints: [] });
+    this.#inventory = new Inventory(options, (id, file) => this.#observe(id, file));
   }
 
   /** Restores the state from the data directory. */
   static async open(options: ProcessRuntimeOptions): Promise<ProcessRuntime> {
     const runtime = new ProcessRuntime(options);
     const { world } = options;
-    await world.disk.makeDirectory(runtime.#known.pods, { private: true });
-    await runtime.#known.takeUp({
+    await world.disk.makeDirectory(runtime.#inventory.pods, { private: true });
+    await runtime.#inventory.loadFromDisk({
       sandbox: async ({ hostNetwork, ip }) => {
         if (!hostNetwork) await addPodAddress(world, podDeviceOf(options), ip);
       },
@@ -115,33 +115,33 @@ export class ProcessRuntime implements ContainerRuntime {
         const strayShim = startedAtMs === 0 ? await recordedProcess(world, `${directory}/shim`) : undefined;
         if (strayShim !== undefined) await world.processes.signal(strayShim, 'SIGKILL', { group: true });
         // Kill the exec commands, whose clients were connected through the previous kubelet.
-        await endExecs(world, directory);
+        await killExecs(world, directory);
       },
     });
     return runtime;
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-    const known = this.#known.findSandbox(config.uid);
+    const known = this.#inventory.findSandbox(config.uid);
     if (known !== undefined) return known;
-    const refused = refusalOfSandbox(config);
-    if (refused !== undefined) throw new RuntimeError(refused);
+    const refusal = refusalOfSandbox(config);
+    if (refusal !== undefined) throw new RuntimeError(refusal);
     const { world, nodeIp } = this.#options;
     const sandbox: PodSandbox = {
       ...config,
       id: config.uid,
-      ip: config.hostNetwork ? nodeIp : this.#known.freeAddress(),
-      directory: `${this.#known.pods}/${config.uid}`,
+      ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
+      directory: `${this.#inventory.pods}/${config.uid}`,
       createdAtMs: world.clock.nowMs(),
     };
-    this.#known.hold(sandbox); // Reserve the address before the first await.
+    this.#inventory.hold(sandbox); // Reserve the address before the first await.
     try {
       await world.disk.makeDirectory(`${sandbox.directory}/containers`);
-      await this.#names.prepare(sandbox);
-      await this.#known.saveSandbox(sandbox);
+      await this.#dns.prepare(sandbox);
+      await this.#inventory.saveSandbox(sandbox);
       if (!config.hostNetwork) await addPodAddress(world, podDeviceOf(this.#options), sandbox.ip);
     } catch (error) {
-      this.#known.forget(sandbox.id);
+      this.#inventory.forget(sandbox.id);
       throw error;
     }
     return sandbox;
@@ -153,35 +153,35 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
-    const sandbox = this.#known.findSandbox(podSandboxId);
+    const sandbox = this.#inventory.findSandbox(podSandboxId);
     if (sandbox === undefined) return;
     await this.StopPodSandbox(podSandboxId);
     const { world, log } = this.#options;
     if (!sandbox.hostNetwork) await removePodAddress(world, podDeviceOf(this.#options), sandbox.ip, log);
-    await this.#known.removeSandbox(sandbox);
+    await this.#inventory.removeSandbox(sandbox);
   }
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
-    return this.#known.sandboxes();
+    return this.#inventory.sandboxes();
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    const refused = refusalOfContainer(config);
-    if (refused !== undefined) throw new RuntimeError(refused, { reason: 'CreateContainerError' });
-    const directory = this.#known.directory(`${podSandboxId}_${config.name}_${config.attempt}`);
+    const refusal = refusalOfContainer(config);
+    if (refusal !== undefined) throw new RuntimeError(refusal, { reason: 'CreateContainerError' });
+    const directory = this.#inventory.directory(`${podSandboxId}_${config.name}_${config.attempt}`);
     const mounts = await copyImageVolumes(config.mounts, this.#images, directory);
-    return this.#known.create(podSandboxId, { ...config, mounts });
+    return this.#inventory.create(podSandboxId, { ...config, mounts });
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#known.starting(containerId, () => this.#start(containerId));
+    return this.#inventory.starting(containerId, () => this.#start(containerId));
   }
 
   /** Starts the shim (shim.ts), which starts the container's command. */
   async #start(containerId: string): Promise<void> {
-    const file = this.#known.container(containerId);
+    const file = this.#inventory.container(containerId);
     const { world } = this.#options;
-    const directory = this.#known.directory(containerId);
+    const directory = this.#inventory.directory(containerId);
     const { argv, env, workingDirectory } = await this.#commandOf(file);
     const { tty, stdin } = file.config;
     const command = tty === true ? await inTerminal(world, { argv, env }, `${directory}/tty`) : argv;
@@ -202,24 +202,28 @@ export class ProcessRuntime implements ContainerRuntime {
     });
     this.#events.started(containerId, child);
     const reference = await world.processes.reference(child.pid);
-    await this.#known.save(containerId, { ...file, startedAtMs: world.clock.nowMs(), process: reference });
+    await this.#inventory.save(containerId, {
+      ...file,
+      startedAtMs: world.clock.nowMs(),
+      process: reference,
+    });
   }
 
   async #commandOf(file: ContainerFile): Promise<Command> {
     const { config, podSandboxId } = file;
     const { path, preloadPath } = this.#options;
-    const sandbox = this.#known.findSandbox(podSandboxId);
+    const sandbox = this.#inventory.findSandbox(podSandboxId);
     const image = await this.#images.find(config.image);
     if (sandbox === undefined || image === undefined)
       throw new RuntimeError(`image "${config.image}" or its sandbox is gone`);
-    const toHostPath = (text: string) => terminationLogIn(hostPathOf(text, config.mounts), config);
+    const toHostPath = (text: string) => replaceTerminationLogPath(hostPathOf(text, config.mounts), config);
     // Paths of the image itself are not replaced, even if a volume is mounted at a
     // parent directory such as /tmp.
     const { imageDirectory, nodePath } = this.#options;
-    const ofImage = (text: string) =>
+    const mapImagePath = (text: string) =>
       text === nodePath || text.startsWith(`${imageDirectory}/`) ? text : toHostPath(text);
     const words = commandOf(image, config);
-    const argv = [...words.ofImage.map(ofImage), ...words.own.map(toHostPath)];
+    const argv = [...words.ofImage.map(mapImagePath), ...words.own.map(toHostPath)];
     const [program] = argv;
     if (program === undefined) throw new RuntimeError('no command specified');
     const env: Record<string, string> = {
@@ -230,14 +234,14 @@ export class ProcessRuntime implements ContainerRuntime {
       ...config.envs,
       HOSTNAME: sandbox.linux?.hostname ?? sandbox.name.slice(0, 63),
       POD_IP: sandbox.ip,
-      ...this.#names.variables(sandbox),
+      ...this.#dns.variables(sandbox),
       KUBELAB_MOUNTS: JSON.stringify(
         Object.fromEntries(config.mounts.map((mount) => [mount.containerPath, mount.hostPath])),
       ),
     };
     const preload = `--require ${JSON.stringify(preloadPath)}`;
     env.NODE_OPTIONS = env.NODE_OPTIONS === undefined ? preload : `${preload} ${env.NODE_OPTIONS}`;
-    const defaultDirectory = image.workingDir === '' ? sandbox.directory : ofImage(image.workingDir);
+    const defaultDirectory = image.workingDir === '' ? sandbox.directory : mapImagePath(image.workingDir);
     const workingDirectory =
       config.workingDir === undefined ? defaultDirectory : toHostPath(config.workingDir);
     await this.#assertExecutable(program, env.PATH ?? path);
@@ -249,7 +253,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
     const pairs = nonShellVariables.map(([name, value]) => `${name}=${value}`);
     const prefix = pairs.length === 0 ? [] : ['/usr/bin/env', ...pairs];
-    const complete: Command['complete'] = (words) => this.#names.command(sandbox, [...prefix, ...words]);
+    const complete: Command['complete'] = (words) => this.#dns.command(sandbox, [...prefix, ...words]);
     return { argv: await complete(argv), env, workingDirectory, complete };
   }
 
@@ -265,7 +269,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
     const { world } = this.#options;
-    const { process } = this.#known.container(containerId);
+    const { process } = this.#inventory.container(containerId);
     if (process === undefined) return;
     const untilMs = world.clock.monotonicMs() + timeoutMs;
     // Signal only the shim, which forwards SIGTERM to the command, as runtimes signal
@@ -275,16 +279,18 @@ export class ProcessRuntime implements ContainerRuntime {
       if ((await this.ContainerStatus(containerId))?.state !== 'CONTAINER_RUNNING') return;
       await world.timers.sleep(stopPollMs);
     }
-    await this.#killAtTerminal(containerId, process);
+    await this.#killTerminalSession(containerId, process);
     await world.processes.signal(process, 'SIGKILL', { group: true });
     while (await world.processes.isAlive(process)) await world.timers.sleep(stopPollMs);
     await this.ContainerStatus(containerId);
   }
 
   /** A command at a terminal has its own session, so it does not belong to the shim's process group. */
-  async #killAtTerminal(containerId: string, shim: ProcessReference): Promise<void> {
+  async #killTerminalSession(containerId: string, shim: ProcessReference): Promise<void> {
     const { world } = this.#options;
-    const found = terminalReport((await readText(world, `${this.#known.directory(containerId)}/tty`)) ?? '');
+    const found = terminalReport(
+      (await readText(world, `${this.#inventory.directory(containerId)}/tty`)) ?? '',
+    );
     const leader = found === undefined ? undefined : await world.processes.reference(found.pid);
     // The pid cannot be reused while the shim still waits for the process.
     if (leader === undefined || !(await world.processes.isAlive(shim))) return;
@@ -292,9 +298,9 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async RemoveContainer(containerId: string): Promise<void> {
-    if (this.#known.findContainer(containerId) === undefined) return;
+    if (this.#inventory.findContainer(containerId) === undefined) return;
     await this.StopContainer(containerId, 0);
-    await this.#known.removeContainer(containerId);
+    await this.#inventory.removeContainer(containerId);
   }
 
   UnenforcedPodLimits(): readonly string[] {
@@ -302,16 +308,20 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
-    return this.#known.statuses(podSandboxId);
+    return this.#inventory.statuses(podSandboxId);
   }
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
-    const running = this.#known.running().filter(([id]) => isRequested(request, id));
-    return processStats(running, (id, file) => this.#leaders(id, file), request);
+    const running = this.#inventory.running().filter(([id]) => isRequested(request, id));
+    return processStats(running, (id, file) => this.#rootPids(id, file), request);
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {
-    return sharedNetworkPods(this.#known.sandboxes(), this.#known.running(), this.#leaders.bind(this));
+    return sharedNetworkPods(
+      this.#inventory.sandboxes(),
+      this.#inventory.running(),
+      this.#rootPids.bind(this),
+    );
   }
 
   async UpdateContainerResources(
@@ -319,10 +329,10 @@ export class ProcessRuntime implements ContainerRuntime {
     resources: LinuxContainerResources,
     podResources?: LinuxContainerResources,
   ): Promise<void> {
-    const file = this.#known.container(containerId);
+    const file = this.#inventory.container(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
-    await this.#known.save(containerId, {
+    await this.#inventory.save(containerId, {
       ...file,
       config: { ...config, linux: { ...config.linux, resources, podResources } },
     });
@@ -333,20 +343,20 @@ export class ProcessRuntime implements ContainerRuntime {
    * kernel's OOM killer does not do it. Like the OOM killer with `memory.oom.group`, it kills all processes
    * of a container if their private memory is above the limit.
    */
-  endOverMemoryLimit(): Promise<void> {
-    return endOverMemoryLimit(this.#known, {
-      leaders: (id, file) => this.#leaders(id, file),
+  enforceMemoryLimits(): Promise<void> {
+    return killOverMemoryLimit(this.#inventory, {
+      leaders: (id, file) => this.#rootPids(id, file),
       kill: async (id, { process }) => {
         if (process === undefined) return;
-        await this.#killAtTerminal(id, process);
+        await this.#killTerminalSession(id, process);
         await this.#options.world.processes.signal(process, 'SIGKILL', { group: true });
       },
     });
   }
 
-  async #leaders(id: string, { process }: ContainerFile): Promise<number[]> {
+  async #rootPids(id: string, { process }: ContainerFile): Promise<number[]> {
     const { world } = this.#options;
-    const directory = this.#known.directory(id);
+    const directory = this.#inventory.directory(id);
     const report = await readText(world, `${directory}/tty`);
     return [process?.pid, terminalReport(report ?? '')?.pid, ...(await execPids(world, directory))].filter(
       (pid) => pid !== undefined,
@@ -354,17 +364,17 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   ContainerStatus(containerId: string): Promise<ContainerStatus | undefined> {
-    return this.#known.status(containerId);
+    return this.#inventory.status(containerId);
   }
 
   /** Restarts a log writer that has exited. To be called every second. */
   async ensureLogWriter(): Promise<void> {
-    if (this.#known.running().length > 0) await this.#logs.ensure();
+    if (this.#inventory.running().length > 0) await this.#logs.ensure();
   }
 
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void {
     this.#events.listen((id) => {
-      const sandbox = this.#known.sandboxOf(id);
+      const sandbox = this.#inventory.sandboxOf(id);
       if (sandbox !== undefined) onExit(sandbox);
     });
   }
@@ -380,23 +390,23 @@ export class ProcessRuntime implements ContainerRuntime {
     if (process !== undefined && this.#events.runs(id)) return file;
     // `process` is undefined if the command exited before its reference could be read.
     const alive = process !== undefined && (await world.processes.isAlive(process));
-    const text = await readText(world, `${this.#known.directory(id)}/exit`);
+    const text = await readText(world, `${this.#inventory.directory(id)}/exit`);
     if (text === undefined && alive) return file;
     if (text === undefined && process !== undefined)
       await world.processes.signal(process, 'SIGKILL', { group: true });
-    await endExecs(world, this.#known.directory(id));
-    await logDrained(world, this.#known.directory(id));
-    const interrupted = await world.disk.exists(`${this.#known.directory(id)}/${interruptedFile}`);
-    const current = this.#known.findContainer(id) ?? file;
+    await killExecs(world, this.#inventory.directory(id));
+    await waitForLogDrain(world, this.#inventory.directory(id));
+    const interrupted = await world.disk.exists(`${this.#inventory.directory(id)}/${interruptedFile}`);
+    const current = this.#inventory.findContainer(id) ?? file;
     if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
     const exited: ContainerFile = { ...current, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
-    await this.#known.save(id, exited);
+    await this.#inventory.save(id, exited);
     return exited;
   }
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    const file = this.#known.container(containerId);
+    const file = this.#inventory.container(containerId);
     const { env, workingDirectory, complete } = await this.#commandOf(file);
     const argv = await complete(command.map((text) => hostPathOf(text, file.config.mounts)));
     return execSync(this.#options.world, { argv, env, workingDirectory, timeoutMs });
@@ -407,14 +417,14 @@ export class ProcessRuntime implements ContainerRuntime {
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    const file = this.#known.container(containerId);
+    const file = this.#inventory.container(containerId);
     const { env, workingDirectory, complete } = await this.#commandOf(file);
     const words = execArgv(command, file.config.mounts);
     await this.#assertExecutable(words[0] ?? '', env.PATH ?? this.#options.path);
     const argv = await complete(words);
     const environment = tty ? { TERM: 'xterm', ...env } : env;
     const { world } = this.#options;
-    return startExec(world, this.#known.directory(containerId), {
+    return startExec(world, this.#inventory.directory(containerId), {
       argv,
       env: environment,
       workingDirectory,
@@ -424,14 +434,14 @@ export class ProcessRuntime implements ContainerRuntime {
 
   Attach(containerId: string): Promise<CommandStreams> {
     return attachTo(this.#options.world, {
-      file: this.#known.container(containerId),
-      directory: this.#known.directory(containerId),
+      file: this.#inventory.container(containerId),
+      directory: this.#inventory.directory(containerId),
       status: () => this.ContainerStatus(containerId),
     });
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    return connectTcp(this.#known.sandbox(podSandboxId).ip, port);
+    return connectTcp(this.#inventory.sandbox(podSandboxId).ip, port);
   }
 
   ImageStatus(image: string): Promise<Image | undefined> {

@@ -4,7 +4,7 @@ import type { SharedNetworkPod } from '../socket-sources.js';
 import { processDetails } from './details.adapter.js';
 import { type ProcessRow, processTable } from './proc.adapter.js';
 
-export interface ProcessUse {
+export interface ProcessUsage {
   readonly cpuNanoSeconds: number;
   readonly rssBytes: number;
   readonly processes: number;
@@ -36,10 +36,10 @@ export async function processStats(
     containers.map(async ([id, file]) => {
       const { config, podSandboxId } = file;
       const leaders = await leadersOf(id, file);
-      const { cpuNanoSeconds, rssBytes, processes } = useOf(table, leaders);
+      const { cpuNanoSeconds, rssBytes, processes } = processUsageOf(table, leaders);
       const stats = { id, podSandboxId, name: config.name, cpuNanoSeconds, memoryBytes: rssBytes, processes };
       if (!withDetails) return stats;
-      const details = await processDetails(membersOf(table, leaders).map(({ pid }) => pid));
+      const details = await processDetails(processTreeOf(table, leaders).map(({ pid }) => pid));
       const memoryLimitBytes = config.linux?.resources.memoryLimitInBytes ?? 0;
       return { ...stats, details: { usageBytes: rssBytes, memoryLimitBytes, ...details } };
     }),
@@ -50,9 +50,10 @@ export async function processStats(
  * Returns the resource use of a container's processes: those in the sessions of its leaders (its shim, and
  * the command at its terminal), and all their descendants. Shared pages count once per process.
  */
-export function useOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessUse {
-  const members = membersOf(table, leaders);
-  const sum = (of: (row: ProcessRow) => number) => members.reduce((total, row) => total + of(row), 0);
+export function processUsageOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessUsage {
+  const members = processTreeOf(table, leaders);
+  const sum = (valueOfRow: (row: ProcessRow) => number) =>
+    members.reduce((total, row) => total + valueOfRow(row), 0);
   return {
     cpuNanoSeconds: sum(({ cpuNanoSeconds }) => cpuNanoSeconds),
     rssBytes: sum(({ rssBytes }) => rssBytes),
@@ -60,7 +61,7 @@ export function useOf(table: readonly ProcessRow[], leaders: readonly number[]):
   };
 }
 
-export function membersOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
+export function processTreeOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
   const children = new Map<number, ProcessRow[]>();
   for (const row of table) {
     const siblings = children.get(row.parent);

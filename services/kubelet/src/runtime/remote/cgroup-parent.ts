@@ -2,11 +2,11 @@ import { type GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { calls, fromPairs } from './messages.js';
 
 /** The cgroup parent with systemd, which creates a slice when the first unit names it. */
-const slice = '/kubelab.slice';
+const systemdParent = '/kubelab.slice';
 /**
  * containerd's default. It must be set explicitly, because containerd does not measure pods without a parent.
  */
-const folder = '/k8s.io';
+const cgroupfsParent = '/k8s.io';
 
 /**
  * Returns the `cgroup_parent` for pods. A runtime that lets systemd make its cgroups needs a slice.
@@ -15,13 +15,13 @@ const folder = '/k8s.io';
 export async function cgroupParentOf(channel: GrpcChannel, timeoutMs: number): Promise<string> {
   try {
     const { linux } = await channel.call(calls.runtimeConfig, {}, timeoutMs);
-    return linux?.cgroupDriver === 'SYSTEMD' ? slice : folder;
+    return linux?.cgroupDriver === 'SYSTEMD' ? systemdParent : cgroupfsParent;
   } catch (error) {
     if (!(error instanceof GrpcError && error.code === grpcCode.unimplemented)) throw error;
   }
   // containerd 1 lacks that call, but its verbose status has its configuration.
   const { info } = await channel.call(calls.status, { verbose: true }, timeoutMs);
-  return usesSystemd(fromPairs(info).config) ? slice : folder;
+  return usesSystemd(fromPairs(info).config) ? systemdParent : cgroupfsParent;
 }
 
 interface ContainerdConfig {

@@ -5,7 +5,7 @@ export class NotFoundError extends RuntimeError {}
 /** The runtime did not respond in time. */
 export class LateError extends RuntimeError {}
 
-export function asRuntimeError(error: unknown): never {
+export function rethrowAsRuntimeError(error: unknown): never {
   if (!(error instanceof GrpcError)) throw error;
   if (error.code === grpcCode.notFound) throw new NotFoundError(error.message);
   if (error.code === grpcCode.deadlineExceeded) throw new LateError(error.message);

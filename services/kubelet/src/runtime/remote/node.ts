@@ -65,7 +65,7 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
   await removeWithMounts(world, `${dataDirectory}/${subPathsFolder}`);
   const runtime = new RemoteRuntime({ world, dataDirectory, socket: node.socket, nodeIp: '' });
   try {
-    const problem = await unreachable(runtime);
+    const problem = await connectionProblem(runtime);
     if (problem !== undefined) {
       await removePodNetwork(world, node.network);
       return `${node.socket} is not responding, so its remaining pods were not stopped: ${problem}`;
@@ -81,7 +81,7 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
 }
 
 /** Stops one pod, even while its kubelet runs. Rejects with RuntimeError if the runtime does not respond. */
-export async function endRemotePod(
+export async function stopRemotePod(
   world: World,
   { dataDirectory, uid }: { readonly dataDirectory: string; readonly uid: string },
 ): Promise<void> {
@@ -96,7 +96,7 @@ export async function endRemotePod(
   }
 }
 
-async function unreachable(runtime: RemoteRuntime): Promise<string | undefined> {
+async function connectionProblem(runtime: RemoteRuntime): Promise<string | undefined> {
   try {
     await runtime.version();
     return undefined;

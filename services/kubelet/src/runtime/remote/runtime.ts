@@ -31,7 +31,7 @@ import {
   toResources,
   toSandboxConfig,
 } from './convert.js';
-import { asRuntimeError, LateError, NotFoundError } from './errors.js';
+import { LateError, NotFoundError, rethrowAsRuntimeError } from './errors.js';
 import { imageUserOf } from './image-user.js';
 import { createLog, logLink, rotateLog } from './logs.js';
 import {
@@ -114,8 +114,10 @@ export class RemoteRuntime implements ContainerRuntime {
     readonly handlers: readonly RuntimeHandler[];
   }> {
     const { status, runtimeHandlers } = await this.#call(calls.status, {});
-    this.#cgroupParent = await cgroupParentOf(this.#channel, callTimeoutMs).catch(asRuntimeError);
-    const missing = (status?.conditions ?? []).filter(({ type, status }) => !status && required.has(type));
+    this.#cgroupParent = await cgroupParentOf(this.#channel, callTimeoutMs).catch(rethrowAsRuntimeError);
+    const missing = (status?.conditions ?? []).filter(
+      ({ type, status }) => !status && requiredConditions.has(type),
+    );
     const problem = missing.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
     return { problem, handlers: runtimeHandlers };
   }
@@ -127,7 +129,8 @@ export class RemoteRuntime implements ContainerRuntime {
       throw new RuntimeError('hostUsers: false is not supported with --container-runtime-endpoint');
     const { world, dataDirectory } = this.#options;
     const directory = `${dataDirectory}/pods/${config.uid}`;
-    if (known === undefined && (await world.disk.exists(directory))) await this.#removeMoved(config.uid);
+    if (known === undefined && (await world.disk.exists(directory)))
+      await this.#removeStaleSandboxes(config.uid);
     await world.disk.makeDirectory(`${directory}/containers`);
     // The previous sandbox has stopped, for example in a reboot. Its containers are kept, because restart
     // counts continue from them.
@@ -155,7 +158,7 @@ export class RemoteRuntime implements ContainerRuntime {
    * After the data directory was moved, the runtime knows the pod's stopped sandboxes under another node's
    * label. They are removed, because they block the names of the new ones.
    */
-  async #removeMoved(uid: string): Promise<void> {
+  async #removeStaleSandboxes(uid: string): Promise<void> {
     const filter = { labelSelector: toPairs({ [labels.uid]: uid }) };
     for (const { id, state } of (await this.#call(calls.listPodSandbox, { filter })).items)
       if (state !== 'SANDBOX_READY')
@@ -220,7 +223,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const { sandbox, remoteId } = this.#pod(podSandboxId);
     const status = () => this.#call(calls.status, {});
     const refused = await refusalOf(sandbox, config, status, () => this.version());
-    if (refused !== undefined) throw new RuntimeError(refused, createError);
+    if (refused !== undefined) throw new RuntimeError(refused, createErrorOptions);
     const image = async (name: string) =>
       (await this.#call(calls.imageStatus, { image: { image: name } })).image;
     const imageUser = await imageUserOf(config, () => image(config.image));
@@ -237,7 +240,7 @@ export class RemoteRuntime implements ContainerRuntime {
       config: toContainerConfig(sandbox, config, { node, logPath, mounts, imageUser, targetId }),
       sandboxConfig: toSandboxConfig(sandbox, { cgroupParent: this.#cgroupParent, ...placement }),
     }).catch((error) => {
-      throw error instanceof RuntimeError ? new RuntimeError(error.message, createError) : error;
+      throw error instanceof RuntimeError ? new RuntimeError(error.message, createErrorOptions) : error;
     });
     this.#containers.set(id, { remoteId: containerId, inputs: inputsOf(config) });
     return id;
@@ -296,13 +299,13 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async #status(id: string, container: Container): Promise<ContainerStatus | undefined> {
-    const detail = await this.#detail(container);
+    const detail = await this.#cachedStatus(container);
     if (detail === undefined) return undefined;
     return containerStatus(this.#options.world, { id, directory: this.#directory(id) }, container, detail);
   }
 
   /** Requests the details of a container only after its state has changed. */
-  async #detail({ id, state }: Container): Promise<RemoteStatus | undefined> {
+  async #cachedStatus({ id, state }: Container): Promise<RemoteStatus | undefined> {
     const known = this.#statuses.get(id);
     if (known?.state === state) return known;
     try {
@@ -399,7 +402,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /** Also considers containers of other clients of the runtime, which share its images. */
-  async CollectImages(isShort: () => Promise<boolean>): Promise<void> {
+  async CollectImages(isDiskFull: () => Promise<boolean>): Promise<void> {
     const [{ images }, { containers }] = await Promise.all([
       this.#call(calls.listImages, {}),
       this.#call(calls.listContainers, {}),
@@ -408,7 +411,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const nowMs = this.#options.world.clock.monotonicMs();
     const errors: unknown[] = [];
     for (const { id } of this.#unusedImages.select(images, used, nowMs)) {
-      if (!(await isShort())) break;
+      if (!(await isDiskFull())) break;
       await this.#call(calls.removeImage, { image: { image: id } }).catch((error) => errors.push(error));
     }
     if (errors.length > 0) throw errors[0];
@@ -460,13 +463,13 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /** Rejects with RuntimeError. */
   #call<Request, Response>(call: Call<Request, Response>, request: Request, timeoutMs = callTimeoutMs) {
-    return this.#channel.call(call, request, timeoutMs).catch(asRuntimeError);
+    return this.#channel.call(call, request, timeoutMs).catch(rethrowAsRuntimeError);
   }
 }
 
 /** The conditions that CRI requires. Others are informational, such as containerd's deprecation warnings. */
-const required = new Set(['RuntimeReady', 'NetworkReady']);
-const createError = { reason: 'CreateContainerError' };
+const requiredConditions = new Set(['RuntimeReady', 'NetworkReady']);
+const createErrorOptions = { reason: 'CreateContainerError' };
 
 function idOf({ labels: pairs, metadata }: Container): string {
   return `${fromPairs(pairs)[labels.uid]}_${metadata?.name}_${metadata?.attempt}`;

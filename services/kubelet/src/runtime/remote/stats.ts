@@ -4,12 +4,12 @@ import { LateError } from './errors.js';
 import type { RemotePodStats, RemoteStats } from './messages.js';
 
 /** The containers or sandboxes of this kubelet, by its own ids. */
-type Known = Iterable<readonly [id: string, { readonly remoteId: string }]>;
+type RemoteIds = Iterable<readonly [id: string, { readonly remoteId: string }]>;
 
 /** Pairs the runtime's records with the kubelet's ids, and leaves out those that it does not know. */
 function withKnownIds<T extends { readonly attributes?: { readonly id: string } | undefined }>(
   records: readonly T[],
-  known: Known,
+  known: RemoteIds,
 ): (readonly [id: string, record: T])[] {
   const ids = new Map([...known].map(([id, { remoteId }]) => [remoteId, id]));
   return records.flatMap((record) => {
@@ -18,7 +18,7 @@ function withKnownIds<T extends { readonly attributes?: { readonly id: string } 
   });
 }
 
-export function toStats(records: readonly RemoteStats[], known: Known): ContainerStats[] {
+export function toStats(records: readonly RemoteStats[], known: RemoteIds): ContainerStats[] {
   return withKnownIds(records, known).map(([id, { cpu, memory, writableLayer }]) => {
     const [podSandboxId = '', name = ''] = id.split('_');
     return {
@@ -39,13 +39,13 @@ export function toStats(records: readonly RemoteStats[], known: Known): Containe
   });
 }
 
-export function toSandboxStats(records: readonly RemotePodStats[], known: Known): PodSandboxStats[] {
+export function toSandboxStats(records: readonly RemotePodStats[], known: RemoteIds): PodSandboxStats[] {
   return withKnownIds(records, known).flatMap(([podSandboxId, { linux }]) => {
-    const use = linux?.network?.defaultInterface;
-    if (use === undefined) return [];
-    const received = { bytes: use.rxBytes?.value ?? 0, errors: use.rxErrors?.value ?? 0 };
-    const sent = { bytes: use.txBytes?.value ?? 0, errors: use.txErrors?.value ?? 0 };
-    return [{ podSandboxId, interfaces: [{ name: use.name, received, sent }] }];
+    const usage = linux?.network?.defaultInterface;
+    if (usage === undefined) return [];
+    const received = { bytes: usage.rxBytes?.value ?? 0, errors: usage.rxErrors?.value ?? 0 };
+    const sent = { bytes: usage.txBytes?.value ?? 0, errors: usage.txErrors?.value ?? 0 };
+    return [{ podSandboxId, interfaces: [{ name: usage.name, received, sent }] }];
   });
 }
 

@@ -21,7 +21,7 @@ export async function openCommand(
   const exited = exitCodeOf(error.data).finally(() => connection.close());
   return {
     stdout: stdout.data,
-    stderr: stderr?.data ?? nothing(),
+    stderr: stderr?.data ?? emptyStream(),
     exited,
     write: async (data) => stdin?.write(data),
     endInput: () => void stdin?.end(),
@@ -39,7 +39,7 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const error = await open('error');
   await error.end();
   const data = await open('data');
-  const failure = textOf(error.data);
+  const failure = readAllText(error.data);
   const received = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield* data.data;
@@ -73,20 +73,20 @@ function upgrade(url: string, protocol: string): Promise<Socket> {
       upgrade: 'SPDY/3.1',
       'x-stream-protocol-version': protocol,
     };
-    const sent = request(url, { method: 'POST', headers, timeout: connectTimeoutMs });
-    sent.on('timeout', () => sent.destroy(new Error('no response')));
-    sent.on('error', (error) => fail(error.message));
-    sent.on('response', (response) => {
+    const upgradeRequest = request(url, { method: 'POST', headers, timeout: connectTimeoutMs });
+    upgradeRequest.on('timeout', () => upgradeRequest.destroy(new Error('no response')));
+    upgradeRequest.on('error', (error) => fail(error.message));
+    upgradeRequest.on('response', (response) => {
       response.resume();
       fail(`status ${response.statusCode}`);
     });
-    sent.on('upgrade', (_response, socket: Socket, head) => {
+    upgradeRequest.on('upgrade', (_response, socket: Socket, head) => {
       socket.setTimeout(0);
       socket.on('error', () => undefined); // The reader of the transport notices the end.
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
     });
-    sent.end();
+    upgradeRequest.end();
   });
 }
 
@@ -114,7 +114,7 @@ function transportOf(socket: Socket): ByteTransport {
  * RuntimeError if the command could not be started.
  */
 async function exitCodeOf(data: AsyncIterable<Uint8Array>): Promise<number> {
-  const text = await textOf(data);
+  const text = await readAllText(data);
   if (text === '') return 137;
   const { status, details, message } = JSON.parse(text);
   if (status === 'Success') return 0;
@@ -123,10 +123,10 @@ async function exitCodeOf(data: AsyncIterable<Uint8Array>): Promise<number> {
   return Number(cause.message);
 }
 
-async function textOf(data: AsyncIterable<Uint8Array>): Promise<string> {
+async function readAllText(data: AsyncIterable<Uint8Array>): Promise<string> {
   const parts: Uint8Array[] = [];
   for await (const part of data) parts.push(part);
   return Buffer.concat(parts).toString('utf8');
 }
 
-async function* nothing(): AsyncGenerator<Uint8Array> {}
+async function* emptyStream(): AsyncGenerator<Uint8Array> {}

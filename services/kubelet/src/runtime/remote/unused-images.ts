@@ -12,7 +12,7 @@ const unusedMinMs = 120_000;
  * containerd before 1.7 does not pin the image of pause containers, nor does it list these containers.
  * Without the image, no pod can start on a machine that reaches no registry.
  */
-const ofPauseContainers = /[/-]pause:[^/]+$/;
+const pauseImagePattern = /[/-]pause:[^/]+$/;
 
 /**
  * Remembers when each image was last used. The Container Runtime Interface does not report this, so an image
@@ -32,10 +32,10 @@ export class UnusedImages {
       const isUsed = used.has(id) || repoTags.some((name) => used.has(name));
       if (isUsed || !this.#lastUsedMs.has(id)) this.#lastUsedMs.set(id, nowMs);
     }
-    const sinceMs = ({ id }: RemoteImage) => this.#lastUsedMs.get(id) ?? nowMs;
+    const lastUsedMs = ({ id }: RemoteImage) => this.#lastUsedMs.get(id) ?? nowMs;
     return images
-      .filter(({ pinned, repoTags }) => !pinned && !repoTags.some((name) => ofPauseContainers.test(name)))
-      .filter((image) => nowMs - sinceMs(image) >= unusedMinMs)
-      .sort((a, b) => sinceMs(a) - sinceMs(b));
+      .filter(({ pinned, repoTags }) => !pinned && !repoTags.some((name) => pauseImagePattern.test(name)))
+      .filter((image) => nowMs - lastUsedMs(image) >= unusedMinMs)
+      .sort((a, b) => lastUsedMs(a) - lastUsedMs(b));
   }
 }

@@ -13,12 +13,12 @@ export interface SocketLists {
   readonly isLate?: boolean;
 }
 
-interface Tracked {
+interface TrackedConnection {
   readonly socket: KernelSocket;
   readonly flow: SocketFlow;
 }
 
-interface Moment {
+interface SampleTime {
   readonly timeMs: number;
   /** 0 if there is no earlier sample to compare with. */
   readonly periodMs: number;
@@ -26,11 +26,11 @@ interface Moment {
 
 /** Turns successive readings of one pod's sockets into flows. */
 export class FlowTracker {
-  #byCookie = new Map<number, Tracked>();
+  #byCookie = new Map<number, TrackedConnection>();
 
   next(
     { tcp, udp = [], isLate }: SocketLists,
-    moment: Moment,
+    sampleTime: SampleTime,
   ): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
     const listeners = tcp.filter(({ state }) => state === 'listening');
     const serverPorts = new Set(listeners.map(({ local }) => local.port));
@@ -38,15 +38,15 @@ export class FlowTracker {
     const byPeer = new Map<string, SocketFlow>();
     this.#byCookie = new Map();
     for (const socket of tcp) {
-      if (!isOpenToOthers(socket, serverPorts)) continue;
+      if (!isExternalConnection(socket, serverPorts)) continue;
       const before = earlier.get(socket.cookie);
       // A connection keeps its direction when its listener closes.
       const direction = before?.flow.direction ?? (serverPorts.has(socket.local.port) ? 'in' : 'out');
-      const periodMs = isLate && before === undefined ? 0 : moment.periodMs;
-      const flow = flowOf(socket, { direction, before, periodMs, timeMs: moment.timeMs });
+      const periodMs = isLate && before === undefined ? 0 : sampleTime.periodMs;
+      const flow = flowOf(socket, { direction, before, periodMs, timeMs: sampleTime.timeMs });
       const key = `${direction} ${flow.peerAddress} ${flow.port}`;
       this.#byCookie.set(socket.cookie, { socket, flow });
-      byPeer.set(key, merged(flow, byPeer.get(key)));
+      byPeer.set(key, mergeFlows(flow, byPeer.get(key)));
     }
     const listening = [...listeningOf('TCP', listeners), ...listeningOf('UDP', udp)];
     const flows = [...byPeer.values()].sort((a, b) => b.stalled - a.stalled);
@@ -58,7 +58,7 @@ export class FlowTracker {
   }
 }
 
-function isOpenToOthers(
+function isExternalConnection(
   { state, inode, local, remote }: KernelSocket,
   serverPorts: ReadonlySet<number>,
 ): boolean {
@@ -85,7 +85,7 @@ function flowOf(
     before,
     timeMs,
     periodMs,
-  }: Moment & Pick<SocketFlow, 'direction'> & { before: Tracked | undefined },
+  }: SampleTime & Pick<SocketFlow, 'direction'> & { before: TrackedConnection | undefined },
 ): SocketFlow {
   const baseline = periodMs === 0 ? socket : before?.socket;
   const synBytes = direction === 'out' ? 1 : 0;
@@ -118,7 +118,7 @@ function isStalled({ state, retries, sinceAckMs }: KernelSocket, before: KernelS
   );
 }
 
-function merged(a: SocketFlow, b: SocketFlow | undefined): SocketFlow {
+function mergeFlows(a: SocketFlow, b: SocketFlow | undefined): SocketFlow {
   if (b === undefined) return a;
   const timeOf = (pick: typeof Math.min, field: 'stalledSinceMs' | 'lastReceivedMs') => {
     const times = [a[field], b[field]].filter((timeMs) => timeMs !== undefined);

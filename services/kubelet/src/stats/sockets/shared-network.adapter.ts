@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { KernelSocket } from '@kubelab/launcher/sockets';
 import { codeOf } from '@kubelab/world/helpers';
 import { processTable } from '../../runtime/process/proc.adapter.js';
-import { membersOf } from '../../runtime/process/stats.js';
+import { processTreeOf } from '../../runtime/process/stats.js';
 import type { SharedNetworkPod } from '../../runtime/socket-sources.js';
 import type { SocketLists } from './flow-tracker.js';
 
@@ -13,21 +13,21 @@ import type { SocketLists } from './flow-tracker.js';
  */
 export class SharedNetwork {
   /** The sandbox ID of each socket inode. */
-  #owners = new Map<number, string>();
+  #sandboxByInode = new Map<number, string>();
   /** Pods with a process whose files the kubelet may not list. */
   #unreadable = new Set<string>();
   /** The cookies of the sockets at the latest search, and at the previous sample. */
-  #searched = new Set<number>();
-  #seen = new Set<number>();
+  #searchedCookies = new Set<number>();
+  #previousCookies = new Set<number>();
 
   /** Returns the sockets of each readable pod by its sandbox ID. */
   async split(all: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
     const sockets = [...all.tcp, ...(all.udp ?? [])].filter(({ inode }) => inode !== 0);
-    const isNew = ({ cookie }: KernelSocket) => !this.#searched.has(cookie);
+    const isNew = ({ cookie }: KernelSocket) => !this.#searchedCookies.has(cookie);
     const needsSearch =
       all.tcp.some((socket) => socket.state === 'listening' && isNew(socket)) ||
-      sockets.some((socket) => this.#seen.has(socket.cookie) && isNew(socket));
-    this.#seen = new Set(sockets.map(({ cookie }) => cookie));
+      sockets.some((socket) => this.#previousCookies.has(socket.cookie) && isNew(socket));
+    this.#previousCookies = new Set(sockets.map(({ cookie }) => cookie));
     if (needsSearch) await this.#search(pods);
     const byPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
     for (const { sandbox } of pods) {
@@ -35,30 +35,30 @@ export class SharedNetwork {
     }
     for (const protocol of ['tcp', 'udp'] as const) {
       for (const socket of all[protocol] ?? [])
-        byPod.get(this.#owners.get(socket.inode) ?? '')?.[protocol]?.push(socket);
+        byPod.get(this.#sandboxByInode.get(socket.inode) ?? '')?.[protocol]?.push(socket);
     }
     return byPod;
   }
 
   async #search(pods: readonly SharedNetworkPod[]): Promise<void> {
     const table = (await processTable()) ?? [];
-    this.#owners = new Map();
+    this.#sandboxByInode = new Map();
     this.#unreadable = new Set();
     for (const { sandbox, leaders } of pods) {
-      const members = membersOf(table, await leaders());
+      const processes = processTreeOf(table, await leaders());
       try {
         // A zombie has no memory, and only root may list its files.
-        const inodes = members
+        const inodes = processes
           .filter(({ rssBytes }) => rssBytes > 0)
           .flatMap(({ pid }) => socketInodesOf(pid));
-        for (const inode of inodes) this.#owners.set(inode, sandbox.id);
+        for (const inode of inodes) this.#sandboxByInode.set(inode, sandbox.id);
       } catch (error) {
         if (codeOf(error) !== 'EACCES') throw error;
         this.#unreadable.add(sandbox.id);
       }
       await setImmediate();
     }
-    this.#searched = this.#seen;
+    this.#searchedCookies = this.#previousCookies;
   }
 }
 

@@ -10,7 +10,7 @@ import { SharedNetwork } from './shared-network.adapter.js';
 
 const retryMs = 30_000;
 /** A node with more pods is sampled less often, to limit the cost. */
-const crowded = { pods: 10, sampleMs: 3_000 };
+const busyNode = { pods: 10, sampleMs: 3_000 };
 /** On a node with more pods than this, they take turns at being scanned for new connections. */
 const scansPerSample = 5;
 
@@ -25,7 +25,7 @@ interface SocketSamplerDependencies {
 export class SocketSampler {
   readonly #dependencies: SocketSamplerDependencies;
   readonly #table = new SocketTable();
-  readonly #shared = new SharedNetwork();
+  readonly #sharedNetwork = new SharedNetwork();
   readonly #nodeReader = new NetworkReader(this.#table, '');
   /** By the path of the network namespace. */
   #readers = new Map<string, NetworkReader>();
@@ -33,7 +33,7 @@ export class SocketSampler {
   #previousMs: number | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
-  #warning = '';
+  #lastWarning = '';
 
   constructor(dependencies: SocketSamplerDependencies) {
     this.#dependencies = dependencies;
@@ -54,7 +54,7 @@ export class SocketSampler {
     const { runtime, telemetry, nodeName } = this.#dependencies;
     const sources = (await runtime.ListSocketSources?.()) ?? [];
     const timeMs = Math.round(telemetry.tracer.nowMs());
-    const moment = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousMs ?? timeMs)) };
+    const sampleTime = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousMs ?? timeMs)) };
     const byPod = await this.#readPods(sources);
     const earlier = this.#trackers;
     this.#trackers = new Map();
@@ -67,9 +67,9 @@ export class SocketSampler {
       this.#trackers.set(id, tracker);
       const addresses = hostNetwork ? [] : [ip, ...additionalIps];
       const lacksUdp = lists.udp === undefined || undefined;
-      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.next(lists, moment) };
+      return { pod: `${namespace}/${name}`, uid, addresses, lacksUdp, ...tracker.next(lists, sampleTime) };
     });
-    return { node: nodeName, ...moment, pods };
+    return { node: nodeName, ...sampleTime, pods };
   }
 
   #schedule(delayMs: number): void {
@@ -83,13 +83,13 @@ export class SocketSampler {
     try {
       const sample = await this.sample();
       if (hadPods || sample.pods.length > 0) journal.add('sockets', JSON.stringify(sample));
-      this.#warning = '';
-      this.#schedule(sample.pods.length > crowded.pods ? crowded.sampleMs : socketSampleMs);
+      this.#lastWarning = '';
+      this.#schedule(sample.pods.length > busyNode.pods ? busyNode.sampleMs : socketSampleMs);
     } catch (error) {
-      const isRepeated = String(error) === this.#warning;
+      const isRepeated = String(error) === this.#lastWarning;
       if (!isRepeated && !this.#isStopped)
         log.warn({ error }, 'pod sockets cannot be read, so traffic between pods is not observed');
-      this.#warning = String(error);
+      this.#lastWarning = String(error);
       this.#previousMs = undefined;
       this.#schedule(isRepeated ? retryMs : socketSampleMs);
     }
@@ -98,11 +98,11 @@ export class SocketSampler {
   /** Returns the sockets by sandbox ID. It omits unreadable pods, and rejects if all are unreadable. */
   async #readPods(sources: readonly SocketSource[]): Promise<Map<string, SocketLists>> {
     if (sources.length === 0) this.#table.close();
-    const sharing = sources.filter((source) => 'leaders' in source);
+    const sharedNetworkPods = sources.filter((source) => 'leaders' in source);
     const byPod =
-      sharing.length === 0
+      sharedNetworkPods.length === 0
         ? new Map<string, SocketLists>()
-        : await this.#shared.split(await this.#nodeReader.read({ scan: true }), sharing);
+        : await this.#sharedNetwork.split(await this.#nodeReader.read({ scan: true }), sharedNetworkPods);
     const namespaces = sources
       .filter((source) => 'namespacePath' in source)
       .map(({ sandbox: { id }, namespacePath: path }) => ({

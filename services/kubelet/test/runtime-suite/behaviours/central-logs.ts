@@ -11,32 +11,32 @@ export const centralLogs: readonly Behaviour[] = [
     name: 'history-0 gets the output of init, ephemeral and restarted containers, also of a deleted pod',
     run: async (node) => {
       const volumeMounts = [{ name: 'state', mountPath: '/state' }];
-      const main = `if [ ! -e "$0/ran" ]; then : > "$0/ran"; echo crash >&2; exit 1; fi
+      const mainScript = `if [ ! -e "$0/ran" ]; then : > "$0/ran"; echo crash >&2; exit 1; fi
         trap 'printf bye; exit' TERM; printf 'caf\\351 '; echo au lait; while :; do sleep 0.1; done 2>/dev/null`;
       const spec = {
         initContainers: [script('echo prepared', { name: 'init' })],
-        containers: [{ name: 'main', command: ['sh', '-c', main, '/state'], volumeMounts }],
+        containers: [{ name: 'main', command: ['sh', '-c', mainScript, '/state'], volumeMounts }],
         volumes: [{ name: 'state', emptyDir: {} }],
         terminationGracePeriodSeconds: 60,
       };
       const collector = new LogCollector();
       const connect = () => collector.connect({ world, log, catalogue: node.kubelet.logs, watchOnce });
       const pod = TestPod.create(node, 'central-logs', spec, { labels: { app: 'cafe' } });
-      const has = (line: string) => pod.until(line, () => collector.lines(pod.name).includes(line));
+      const waitForLine = (line: string) => pod.until(line, () => collector.lines(pod.name).includes(line));
       let disconnect = connect();
       try {
-        await has('o caf\xe9 au lait');
+        await waitForLine('o caf\xe9 au lait');
         const ephemeralContainers = [{ image: 'busybox', ...script('echo debug', { name: 'debugger' }) }];
         node.api.changePod(pod.name, (known) => ({
           ...known,
           spec: { containers: [], ...known.spec, ephemeralContainers },
         }));
-        await has('o debug');
+        await waitForLine('o debug');
         await disconnect();
         await pod.delete(60);
         await pod.until('removed', () => !existsSync(`${node.directory}/node/pods/uid-${pod.name}`));
         disconnect = connect();
-        await has('o bye');
+        await waitForLine('o bye');
       } finally {
         await disconnect();
       }

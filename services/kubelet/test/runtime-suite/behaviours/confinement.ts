@@ -3,9 +3,9 @@ import { stat } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
 import { script, TestPod, world } from '../harness.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const strict = {
+const strictProfile = {
   securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
 };
 
@@ -55,12 +55,15 @@ export const confinement: readonly Behaviour[] = [
     not: { process: 'the process runtime sets no filters' },
     run: async (node) => {
       const inspection = 'grep -w Seccomp /proc/self/status; unshare --uts true && echo unshared; true';
-      const profiled = (type: string, add: readonly string[]) => ({
+      const withSeccomp = (type: string, add: readonly string[]) => ({
         securityContext: { seccompProfile: { type }, capabilities: { add: [...add] } },
       });
       const run = (name: string, type: string, add: readonly string[]) =>
-        create(node, name, { ...never, containers: [script(inspection, profiled(type, add))] }).output();
-      const [filtered, admin, free] = await Promise.all([
+        create(node, name, {
+          ...neverRestart,
+          containers: [script(inspection, withSeccomp(type, add))],
+        }).output();
+      const [filtered, admin, unconfined] = await Promise.all([
         run('filtered', 'RuntimeDefault', []),
         run('admin', 'RuntimeDefault', ['SYS_ADMIN']),
         run('free', 'Unconfined', ['SYS_ADMIN']),
@@ -68,12 +71,12 @@ export const confinement: readonly Behaviour[] = [
       assert.match(filtered, /Seccomp:\s+2/);
       assert.doesNotMatch(filtered, /unshared/);
       assert.match(admin, /Seccomp:\s+2[\s\S]*unshared/);
-      const served = create(node, 'served', {
-        containers: [script('exec sleep 300', profiled('RuntimeDefault', []))],
+      const execPod = create(node, 'served', {
+        containers: [script('exec sleep 300', withSeccomp('RuntimeDefault', []))],
       });
-      await served.ready();
-      assert.match(await served.exec('grep', '-w', 'Seccomp', '/proc/self/status'), /Seccomp:\s+2/);
-      assert.match(free, /Seccomp:\s+0[\s\S]*unshared/);
+      await execPod.ready();
+      assert.match(await execPod.exec('grep', '-w', 'Seccomp', '/proc/self/status'), /Seccomp:\s+2/);
+      assert.match(unconfined, /Seccomp:\s+0[\s\S]*unshared/);
     },
   },
   {
@@ -83,7 +86,7 @@ export const confinement: readonly Behaviour[] = [
       const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
       const command = ['perl', '-e', 'syscall(999); print $! + 0'];
       const pod = create(node, 'unknown-call', {
-        ...never,
+        ...neverRestart,
         containers: [{ name: 'main', command, securityContext }],
       });
       assert.equal(await pod.output(), '38');
@@ -92,14 +95,14 @@ export const confinement: readonly Behaviour[] = [
   {
     name: 'a Localhost seccomp profile is loaded from the node’s file',
     refused: { process: /seccomp profile "strict.json" is not supported/ },
-    refusedPod: (node, name) => create(node, name, { containers: [script('true', strict)] }),
+    refusedPod: (node, name) => create(node, name, { containers: [script('true', strictProfile)] }),
     run: async (node) => {
       const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
       const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [rules] };
       await world.disk.makeDirectory(`${node.directory}/node/seccomp`);
       await world.disk.writeFileAtomic(`${node.directory}/node/seccomp/strict.json`, JSON.stringify(profile));
-      const tries = script('mkdir /tmp/new 2>&1; echo "code $?"', strict);
-      const pod = create(node, 'strict', { ...never, containers: [tries] });
+      const mkdirContainer = script('mkdir /tmp/new 2>&1; echo "code $?"', strictProfile);
+      const pod = create(node, 'strict', { ...neverRestart, containers: [mkdirContainer] });
       assert.match(await pod.output(), /Read-only file system[\s\S]*code 1/);
     },
   },

@@ -3,7 +3,7 @@ import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
 import { type Node, script, TestPod, textOf, uniqueName, world } from '../harness.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
 function put(node: Node, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
@@ -26,10 +26,16 @@ export const files: readonly Behaviour[] = [
   {
     name: 'command and args replace those of the image, whose environment stays',
     run: async (node) => {
-      const of = (name: string, more: object) =>
-        create(node, name, { ...never, containers: [{ name: 'main', image: 'greeting', ...more }] });
-      const args = of('args', { args: ['a b', '$(X)', '$$(X)'], env: [{ name: 'X', value: 'one' }] });
-      const command = of('command', { command: ['sh', '-c', 'echo "$GREETING" $0'], args: ['zero'] });
+      const createGreetingPod = (name: string, more: object) =>
+        create(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...more }] });
+      const args = createGreetingPod('args', {
+        args: ['a b', '$(X)', '$$(X)'],
+        env: [{ name: 'X', value: 'one' }],
+      });
+      const command = createGreetingPod('command', {
+        command: ['sh', '-c', 'echo "$GREETING" $0'],
+        args: ['zero'],
+      });
       assert.equal(await args.output(), 'image: hello a b one $(X)\n');
       assert.equal(await command.output(), 'hello zero\n');
     },
@@ -40,7 +46,7 @@ export const files: readonly Behaviour[] = [
       put(node, 'configmaps', 'colours', { sky: 'blue' });
       put(node, 'secrets', 'keys', { key: 's3cret' });
       const pod = create(node, 'env', {
-        ...never,
+        ...neverRestart,
         hostname: 'box',
         serviceAccountName: 'default',
         containers: [
@@ -105,7 +111,7 @@ export const files: readonly Behaviour[] = [
     name: 'emptyDir of medium Memory: a tmpfs, deleted when the pod has ended',
     run: async (node) => {
       const pod = create(node, uniqueName('in-memory'), {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'data', emptyDir: { medium: 'Memory' } }],
         containers: [
           script('echo kept >file && cat file && stat -f -c %T .', {
@@ -115,9 +121,10 @@ export const files: readonly Behaviour[] = [
         ],
       });
       assert.equal(await pod.output(), 'kept\ntmpfs\n');
-      const left = async () => (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
-      for (let n = 0; n < 100 && (await left()); n += 1) await world.timers.sleep(50);
-      assert.ok(!(await left()), 'a finished pod holds no memory');
+      const volumeExists = async () =>
+        (await world.disk.list('/dev/shm')).includes(`kubelab-uid-${pod.name}`);
+      for (let n = 0; n < 100 && (await volumeExists()); n += 1) await world.timers.sleep(50);
+      assert.ok(!(await volumeExists()), 'a finished pod holds no memory');
     },
   },
   {
@@ -130,7 +137,7 @@ export const files: readonly Behaviour[] = [
         node,
         'volumes',
         {
-          ...never,
+          ...neverRestart,
           volumes: [
             { name: 'config', configMap: { name: 'files' } },
             { name: 'secret', secret: { secretName: 'hidden', defaultMode: 0o400 } },
@@ -168,7 +175,7 @@ export const files: readonly Behaviour[] = [
       await world.disk.makeDirectory(`${host}/below/deep`);
       await world.disk.writeFileAtomic(`${host}/below/deep/file`, 'from the host');
       const pod = create(node, 'host-path', {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'host', hostPath: { path: host, type: 'Directory' } }],
         containers: [
           {
@@ -222,7 +229,7 @@ export const files: readonly Behaviour[] = [
     not: { process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts' },
     run: async (node) => {
       const pod = create(node, 'mounted', {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script('echo here >/srv/a/b/file; cd /srv/a; cat b/file; cat /srv/a/b/../b/file', {
@@ -238,7 +245,7 @@ export const files: readonly Behaviour[] = [
     not: { process: 'a mount is only another path to the same directory' },
     run: async (node) => {
       const pod = create(node, 'read-only', {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script('exec 2>&1; echo x >/data/file || echo refused; grep -c " /data " /proc/mounts', {
@@ -253,18 +260,18 @@ export const files: readonly Behaviour[] = [
     name: 'the log contains all of stdout and stderr, also after the container has ended',
     run: async (node) => {
       const pod = create(node, 'logs', {
-        ...never,
+        ...neverRestart,
         containers: [script('for n in 1 2 3; do echo out $n; echo err $n >&2; done; printf last')],
       });
       // The two outputs are separate pipes: the order is kept within each, but not
       // between them, as in Kubernetes.
-      const of = async (stream: string) =>
+      const linesOfStream = async (stream: string) =>
         (await pod.output()).match(new RegExp(`${stream} \\d`, 'g'))?.join();
-      assert.equal(await of('out'), 'out 1,out 2,out 3');
-      assert.equal(await of('err'), 'err 1,err 2,err 3');
+      assert.equal(await linesOfStream('out'), 'out 1,out 2,out 3');
+      assert.equal(await linesOfStream('err'), 'err 1,err 2,err 3');
       assert.match(await pod.output(), /last/);
       const again = create(node, 'logs-again', {
-        ...never,
+        ...neverRestart,
         containers: [script('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
       });
       assert.equal(await again.output(), 'one\ntwo\nthree\nfour');
@@ -287,15 +294,15 @@ export const files: readonly Behaviour[] = [
         ],
       });
       await pod.ready();
-      const talk = await pod.talk([
+      const session = await pod.talk([
         'sh',
         '-c',
         'read line; echo "$line $COLOUR"; echo bad >&2; touch here; exit 7',
       ]);
-      await talk.write(new TextEncoder().encode('hello\n'));
-      talk.endInput();
-      const [out, bad] = await Promise.all([textOf(talk.stdout), textOf(talk.stderr)]);
-      assert.deepEqual([out, bad, await talk.exited], ['hello green\n', 'bad\n', 7]);
+      await session.write(new TextEncoder().encode('hello\n'));
+      session.endInput();
+      const [out, err] = await Promise.all([textOf(session.stdout), textOf(session.stderr)]);
+      assert.deepEqual([out, err, await session.exited], ['hello green\n', 'bad\n', 7]);
       assert.equal(await pod.exec('ls', '/data'), 'here\n');
       assert.match(await pod.exec('env'), /^dotted\.name=kept$/m);
       const missing = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);
@@ -307,7 +314,7 @@ export const files: readonly Behaviour[] = [
     run: async (node) => {
       const pod = create(node, 'exec-tty', { containers: [script('exec sleep 60')] });
       await pod.ready();
-      const talk = await pod.talk(
+      const session = await pod.talk(
         [
           'sh',
           '-c',
@@ -315,11 +322,11 @@ export const files: readonly Behaviour[] = [
         ],
         true,
       );
-      await talk.resize({ columns: 101, rows: 33 });
-      const output = textOf(talk.stdout);
-      await talk.write(new TextEncoder().encode('typed\n'));
+      await session.resize({ columns: 101, rows: 33 });
+      const output = textOf(session.stdout);
+      await session.write(new TextEncoder().encode('typed\n'));
       assert.match(await output, /\d+ \d+[\s\S]*<typed>/);
-      assert.equal(await talk.exited, 3);
+      assert.equal(await session.exited, 3);
       // A command may exit before its terminal is read. Its output must still be complete, and must end.
       for (let round = 0; round < 5; round += 1) {
         const short = await pod.talk(['echo', 'short'], true);
@@ -332,7 +339,7 @@ export const files: readonly Behaviour[] = [
     name: 'attach: the container’s input and output; stdinOnce closes the input after the first client',
     run: async (node) => {
       const pod = create(node, 'attach', {
-        ...never,
+        ...neverRestart,
         containers: [
           script('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
         ],
@@ -350,7 +357,7 @@ export const files: readonly Behaviour[] = [
     name: 'a container at a terminal (tty)',
     run: async (node) => {
       const pod = create(node, 'tty', {
-        ...never,
+        ...neverRestart,
         containers: [script('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
       });
       assert.match(await pod.output(), /xterm/);

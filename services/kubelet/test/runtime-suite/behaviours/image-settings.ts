@@ -6,7 +6,7 @@ import { type Node, script, TestPod, textOf } from '../harness.js';
 const not = { process: 'processes have no OCI images' };
 
 /** Starts a pod of the image of app-image.ts. */
-const app = (node: Node, name: string, container: Container, spec: object = {}) =>
+const createAppPod = (node: Node, name: string, container: Container, spec: object = {}) =>
   TestPod.create(node, name, {
     restartPolicy: 'Never',
     containers: [{ image: 'app', ...container }],
@@ -65,15 +65,15 @@ export const imageSettings: readonly Behaviour[] = [
     not,
     run: async (node) => {
       const ids = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
-      const of = async (name: string, securityContext: object) => {
-        const text = await app(node, name, script(ids), { securityContext }).output();
+      const identityOf = async (name: string, securityContext: object) => {
+        const text = await createAppPod(node, name, script(ids), { securityContext }).output();
         return `${text.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(text)?.[1]}`;
       };
       const found = await Promise.all([
-        of('user-image', {}),
-        of('user-named', { runAsUser: 1000 }),
-        of('user-root', { runAsUser: 0 }),
-        of('user-groups', { runAsUser: 7, runAsGroup: 3000, fsGroup: 2000 }),
+        identityOf('user-image', {}),
+        identityOf('user-named', { runAsUser: 1000 }),
+        identityOf('user-root', { runAsUser: 0 }),
+        identityOf('user-groups', { runAsUser: 7, runAsGroup: 3000, fsGroup: 2000 }),
       ]);
       // containerd 2 adds the user's groups from the image even if USER names a group; 1.6 does not.
       assert.match(found[0] ?? '', /^1000 2000 \/home\/app; (50 )?2000$/);
@@ -92,7 +92,7 @@ export const imageSettings: readonly Behaviour[] = [
         'cat /data/seed; for at in /data /cache /opt; do touch $at/x 2>/dev/null && echo $at; done';
       const securityContext = { readOnlyRootFilesystem: true, runAsUser: 0 };
       assert.equal(
-        await app(node, 'image-volume', script(text, { securityContext })).output(),
+        await createAppPod(node, 'image-volume', script(text, { securityContext })).output(),
         'of the image\n/data\n/cache\n',
       );
     },
@@ -102,7 +102,7 @@ export const imageSettings: readonly Behaviour[] = [
     not,
     run: async (node) => {
       const text = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
-      const pod = app(node, 'stop-signal', script(text));
+      const pod = createAppPod(node, 'stop-signal', script(text));
       await pod.untilLogged('up');
       await pod.ready();
       assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 3);
@@ -121,7 +121,7 @@ export const imageSettings: readonly Behaviour[] = [
       const volumeMounts = [{ name: 'about', mountPath: '/var/run/about' }];
       const text = 'test -f /run/resolver/resolv.conf && cat /run/missing/about/name';
       assert.equal(
-        await app(node, 'dangling', script(text, { volumeMounts }), { volumes }).output(),
+        await createAppPod(node, 'dangling', script(text, { volumeMounts }), { volumes }).output(),
         'dangling',
       );
     },
@@ -134,15 +134,15 @@ export const imageSettings: readonly Behaviour[] = [
         allowPrivilegeEscalation: false,
         capabilities: { drop: ['ALL'], add: ['NET_BIND_SERVICE'] },
       };
-      const effective = async (program: string) => {
-        const pod = app(node, program, {
+      const effectiveCapabilities = async (program: string) => {
+        const pod = createAppPod(node, program, {
           name: 'main',
           command: [program, '/proc/self/status'],
           securityContext,
         });
         return /^CapEff:\s*(\w+)$/m.exec(await pod.output())?.[1];
       };
-      assert.deepEqual(await Promise.all(['able-cat', 'cat'].map(effective)), [
+      assert.deepEqual(await Promise.all(['able-cat', 'cat'].map(effectiveCapabilities)), [
         '0000000000000400',
         '0000000000000000',
       ]);
@@ -152,10 +152,10 @@ export const imageSettings: readonly Behaviour[] = [
     name: 'the command is executed as it is: its path may contain =, and a script needs #!',
     not,
     run: async (node) => {
-      const odd = app(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
-      const plain = app(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
-      const folder = app(node, 'folder-command', { name: 'main', command: ['/opt'] });
-      const absent = app(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
+      const odd = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
+      const plain = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
+      const folder = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
+      const absent = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await odd.output(), 'script echo x\n');
       assert.match(await plain.output(), /exec format error/i);
       assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
@@ -171,17 +171,21 @@ export const imageSettings: readonly Behaviour[] = [
     not,
     run: async (node) => {
       const readinessProbe = { exec: { command: ['sh', '-c', 'echo ok >/dev/stdout'] }, timeoutSeconds: 20 };
-      const pod = app(node, 'streams', script('echo up >/dev/stderr; exec sleep 60', { readinessProbe }));
-      const terminal = app(node, 'streams-tty', script('echo $(tty) >/dev/stderr', { tty: true }));
+      const pod = createAppPod(
+        node,
+        'streams',
+        script('echo up >/dev/stderr; exec sleep 60', { readinessProbe }),
+      );
+      const terminal = createAppPod(node, 'streams-tty', script('echo $(tty) >/dev/stderr', { tty: true }));
       await pod.untilLogged('up');
       await pod.ready();
       const piped = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
       await piped.write(new TextEncoder().encode('through'));
       piped.endInput();
       assert.equal(await textOf(piped.stderr), 'through');
-      const typed = await pod.talk(['sh', '-c', 'tty >/dev/stderr'], true);
-      assert.match(await textOf(typed.stdout), /^\/dev\/pts\/\d+\r\n$/);
-      for (const streams of [piped, typed]) streams.close();
+      const ttySession = await pod.talk(['sh', '-c', 'tty >/dev/stderr'], true);
+      assert.match(await textOf(ttySession.stdout), /^\/dev\/pts\/\d+\r\n$/);
+      for (const streams of [piped, ttySession]) streams.close();
       assert.match(await terminal.output(), /^\/dev\/pts\/0\r?\n$/);
     },
   },

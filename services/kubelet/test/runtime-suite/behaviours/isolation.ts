@@ -4,14 +4,14 @@ import { get } from 'node:http';
 import type { Behaviour } from '../behaviour.js';
 import { type Node, script, TestPod, textOf, uniqueName, world } from '../harness.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const oneNamespaceForAll = 'pods share the host’s namespaces';
-const asKubelet = 'everything runs as the kubelet’s user';
-const serve = (response: string, where = '') =>
-  `require('node:http').createServer((q, r) => r.end(${JSON.stringify(response)})).listen(8080${where})`;
+const sharedNamespacesReason = 'pods share the host’s namespaces';
+const kubeletUserReason = 'everything runs as the kubelet’s user';
+const serverScript = (response: string, listenArgs = '') =>
+  `require('node:http').createServer((q, r) => r.end(${JSON.stringify(response)})).listen(8080${listenArgs})`;
 
-function fetched(host: string, port = 8080): Promise<string> {
+function httpGet(host: string, port = 8080): Promise<string> {
   return new Promise((resolve, reject) => {
     const call = get({ host, port, agent: false, timeout: 5_000 }, (response) => {
       let text = '';
@@ -25,10 +25,10 @@ function fetched(host: string, port = 8080): Promise<string> {
   });
 }
 
-async function eventuallyFetched(host: string): Promise<string> {
+async function httpGetWithRetry(host: string): Promise<string> {
   for (let attempt = 0; ; attempt += 1) {
     try {
-      return await fetched(host);
+      return await httpGet(host);
     } catch (error) {
       if (attempt === 200) throw error;
       await world.timers.sleep(50);
@@ -43,12 +43,12 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const pods = ['first', 'second'].map((name) =>
         create(node, `port-${name}`, {
-          containers: [{ name: 'main', image: 'node', args: ['-e', serve(name)] }],
+          containers: [{ name: 'main', image: 'node', args: ['-e', serverScript(name)] }],
         }),
       );
-      for (const [at, pod] of pods.entries()) {
+      for (const [index, pod] of pods.entries()) {
         await pod.ready();
-        assert.equal(await eventuallyFetched(pod.pod?.status?.podIP ?? ''), ['first', 'second'][at]);
+        assert.equal(await httpGetWithRetry(pod.pod?.status?.podIP ?? ''), ['first', 'second'][index]);
       }
     },
   },
@@ -56,12 +56,12 @@ export const isolation: readonly Behaviour[] = [
     name: 'pods reach each other at their addresses',
     run: async (node) => {
       const server = create(node, 'server', {
-        containers: [{ name: 'main', image: 'node', args: ['-e', serve('hello')] }],
+        containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('hello')] }],
       });
       await server.ready();
       const clientScript = `const go = () => require('node:http').get('http://${server.pod?.status?.podIP}:8080', (r) => r.pipe(process.stdout)).on('error', () => setTimeout(go, 50)); go()`;
       const client = create(node, 'client', {
-        ...never,
+        ...neverRestart,
         containers: [{ name: 'main', image: 'node', args: ['-e', clientScript] }],
       });
       assert.equal(await client.output(), 'hello');
@@ -75,23 +75,23 @@ export const isolation: readonly Behaviour[] = [
         "const go = () => require('node:http').get('http://127.0.0.1:8080', (r) => r.on('data', (d) => console.log(String(d)))).on('error', () => setTimeout(go, 50)); go()";
       const pod = create(node, 'localhost', {
         containers: [
-          { name: 'server', image: 'node', args: ['-e', serve('inside', ", '127.0.0.1'")] },
+          { name: 'server', image: 'node', args: ['-e', serverScript('inside', ", '127.0.0.1'")] },
           { name: 'main', image: 'node', args: ['-e', `${clientScript}; setInterval(() => {}, 1000)`] },
         ],
       });
       await pod.untilLogged('inside');
-      await assert.rejects(fetched(pod.pod?.status?.podIP ?? ''), /ECONNREFUSED/);
+      await assert.rejects(httpGet(pod.pod?.status?.podIP ?? ''), /ECONNREFUSED/);
     },
   },
   {
     name: 'port-forward to a server that listens on all addresses',
     run: async (node) => {
       const pod = create(node, 'forward', {
-        containers: [{ name: 'main', image: 'node', args: ['-e', serve('forwarded')] }],
+        containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('forwarded')] }],
       });
       await pod.ready();
-      await eventuallyFetched(pod.pod?.status?.podIP ?? '');
-      assert.match(await forwarded(node, 'uid-forward'), /forwarded$/);
+      await httpGetWithRetry(pod.pod?.status?.podIP ?? '');
+      assert.match(await getViaPortForward(node, 'uid-forward'), /forwarded$/);
     },
   },
   {
@@ -103,12 +103,12 @@ export const isolation: readonly Behaviour[] = [
           {
             name: 'main',
             image: 'node',
-            args: ['-e', `${serve('from within', ", '127.0.0.1', () => console.log('up')")}`],
+            args: ['-e', `${serverScript('from within', ", '127.0.0.1', () => console.log('up')")}`],
           },
         ],
       });
       await pod.untilLogged('up');
-      assert.match(await forwarded(node, 'uid-forward-inside'), /from within$/);
+      assert.match(await getViaPortForward(node, 'uid-forward-inside'), /from within$/);
       const refused = node.kubelet.runtime
         .PortForward('uid-forward-inside', 9)
         .then(({ data }) => textOf(data));
@@ -129,10 +129,10 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a pod has its own interface with its address, and sees no other',
-    not: { process: oneNamespaceForAll },
+    not: { process: sharedNamespacesReason },
     run: async (node) => {
       const pod = create(node, 'interfaces', {
-        ...never,
+        ...neverRestart,
         containers: [script('ls /sys/class/net; ip -4 -o addr show eth0')],
       });
       const bits = node.name === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
@@ -147,7 +147,7 @@ export const isolation: readonly Behaviour[] = [
     not: { process: 'only the HOSTNAME variable is set; the files are the host’s' },
     run: async (node) => {
       const pod = create(node, 'named', {
-        ...never,
+        ...neverRestart,
         hostname: 'box',
         subdomain: 'lab',
         hostAliases: [{ ip: '10.1.2.3', hostnames: ['db', 'db.local'] }],
@@ -168,10 +168,10 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'a pid namespace for each container',
-    not: { process: oneNamespaceForAll },
+    not: { process: sharedNamespacesReason },
     run: async (node) => {
       const pod = create(node, 'pids', {
-        ...never,
+        ...neverRestart,
         containers: [script('echo $$$$; ls /proc | grep -c "^[0-9]"')],
       });
       const [pid, count] = (await pod.output()).split('\n');
@@ -202,7 +202,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'hostPID shows the machine’s processes',
     run: async (node) => {
       const pod = create(node, 'host-pid', {
-        ...never,
+        ...neverRestart,
         hostPID: true,
         containers: [script('readlink /proc/self/ns/pid')],
       });
@@ -211,7 +211,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: '/dev/shm belongs to the pod and is shared by its containers',
-    not: { process: oneNamespaceForAll },
+    not: { process: sharedNamespacesReason },
     run: async (node) => {
       const pod = create(node, 'shm', {
         containers: [
@@ -231,7 +231,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const text =
         'echo mine >/etc/isolation-kubelab; echo mine >/usr/bin/isolation-kubelab; cat /etc/isolation-kubelab; ls /tmp | grep -vc kubelab; cat /etc/shadow /etc/shadow- /etc/ssl/private/* 2>/dev/null | wc -c';
-      const pod = create(node, 'rootfs', { ...never, containers: [script(text)] });
+      const pod = create(node, 'rootfs', { ...neverRestart, containers: [script(text)] });
       assert.equal(await pod.output(), 'mine\n0\n0\n');
       assert.ok(!(await world.disk.exists('/etc/isolation-kubelab')));
     },
@@ -244,7 +244,7 @@ export const isolation: readonly Behaviour[] = [
       const text = `for at in /node /dev/node /data/node; do
         mknod $at c 1 11 && echo made; (: >$at) 2>/dev/null || echo closed; done; echo >/dev/null`;
       const pod = create(node, 'devices', {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script(text, {
@@ -261,7 +261,7 @@ export const isolation: readonly Behaviour[] = [
     not: { process: 'containers use the host’s file system' },
     run: async (node) => {
       const pod = create(node, uniqueName('read-only-root'), {
-        ...never,
+        ...neverRestart,
         volumes: [
           { name: 'tmp', emptyDir: {} },
           { name: 'opt', emptyDir: { medium: 'Memory' } },
@@ -284,10 +284,10 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'runAsUser, runAsGroup, supplementalGroups, fsGroup',
-    not: { process: asKubelet },
+    not: { process: kubeletUserReason },
     run: async (node) => {
       const pod = create(node, 'users', {
-        ...never,
+        ...neverRestart,
         securityContext: { runAsUser: 1234, runAsGroup: 2345, supplementalGroups: [3456], fsGroup: 4567 },
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
@@ -305,7 +305,7 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'runAsNonRoot refuses an image that runs as root',
-    not: { process: asKubelet },
+    not: { process: kubeletUserReason },
     run: async (node) => {
       const pod = create(node, 'non-root', {
         securityContext: { runAsNonRoot: true },
@@ -322,19 +322,19 @@ export const isolation: readonly Behaviour[] = [
   },
   {
     name: 'capabilities: the default set, add, drop; allowPrivilegeEscalation: false',
-    not: { process: asKubelet },
+    not: { process: kubeletUserReason },
     run: async (node) => {
       const text = 'grep -E "CapBnd|NoNewPrivs" /proc/self/status';
       const capabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
-      const defaults = create(node, 'caps-usual', { ...never, containers: [script(text)] });
+      const defaults = create(node, 'caps-usual', { ...neverRestart, containers: [script(text)] });
       const none = create(node, 'caps-none', {
-        ...never,
+        ...neverRestart,
         containers: [script(text, capabilities([], ['ALL']))],
       });
       const withOneCapability = create(node, 'caps-one', {
-        ...never,
+        ...neverRestart,
         containers: [script(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
@@ -351,7 +351,7 @@ export const isolation: readonly Behaviour[] = [
       create(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
     run: async (node) => {
       const pod = create(node, 'sysctls', {
-        ...never,
+        ...neverRestart,
         securityContext: { sysctls },
         containers: [
           script(
@@ -414,7 +414,7 @@ export const isolation: readonly Behaviour[] = [
 const sysctls = [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '81' }];
 
 /** Returns the response to a request through a forwarded port. */
-async function forwarded(node: Node, sandbox: string): Promise<string> {
+async function getViaPortForward(node: Node, sandbox: string): Promise<string> {
   const streams = await node.kubelet.runtime.PortForward(sandbox, 8080);
   await streams.write(new TextEncoder().encode('GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'));
   const text = await textOf(streams.data);

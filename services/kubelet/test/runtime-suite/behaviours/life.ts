@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import type { Behaviour } from '../behaviour.js';
 import { script, TestPod, world } from '../harness.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const data = { volumes: [{ name: 'data', emptyDir: {} }] };
+const withDataVolume = { volumes: [{ name: 'data', emptyDir: {} }] };
 /**
  * Uses the working directory, because only the namespace runtime resolves mounted
  * paths in the middle of a script.
  */
-const inData = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
+const inDataVolume = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
 const sh = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
-const server = (response: string, port = 8080) =>
+const serverScript = (response: string, port = 8080) =>
   `require('node:http').createServer((q, r) => r.end(${JSON.stringify(response)})).listen(${port})`;
 
 /** Tests of lifecycle, restarts, probes, hooks and signals. */
-export const life: readonly Behaviour[] = [
+export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a pod runs, is ready, and has an address of its node’s range',
     run: async (node) => {
@@ -43,11 +43,11 @@ export const life: readonly Behaviour[] = [
       // containerd records the start time late, so without the sleep a container could finish before its
       // start.
       const pods = codes.map((code) =>
-        create(node, `exits-${code}`, { ...never, containers: [script(`sleep 0.5; exit ${code}`)] }),
+        create(node, `exits-${code}`, { ...neverRestart, containers: [script(`sleep 0.5; exit ${code}`)] }),
       );
-      for (const [at, pod] of pods.entries()) {
+      for (const [index, pod] of pods.entries()) {
         const { exitCode, reason, startedAt, finishedAt } = await pod.terminated();
-        assert.equal(exitCode, codes[at]);
+        assert.equal(exitCode, codes[index]);
         assert.equal(reason, exitCode === 0 ? 'Completed' : 'Error');
         assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
         await pod.until('over', () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'));
@@ -58,7 +58,7 @@ export const life: readonly Behaviour[] = [
     name: 'the exit code after a signal is 128 plus the signal’s number',
     run: async (node) => {
       const pod = create(node, 'signalled', {
-        ...never,
+        ...neverRestart,
         containers: [
           script(
             "sh -c 'kill -9 $$$$'; one=$?; sh -c 'kill -SEGV $$$$'; two=$?; [ $one$two = 137139 ] && exit 7",
@@ -72,9 +72,9 @@ export const life: readonly Behaviour[] = [
     name: 'restartPolicy OnFailure: until it succeeds',
     run: async (node) => {
       const pod = create(node, 'on-failure', {
-        ...data,
+        ...withDataVolume,
         restartPolicy: 'OnFailure',
-        containers: [script('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inData)],
+        containers: [script('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inDataVolume)],
       });
       await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
       assert.equal(pod.status()?.restartCount, 2);
@@ -95,15 +95,15 @@ export const life: readonly Behaviour[] = [
   {
     name: 'init containers run one after the other before all others',
     run: async (node) => {
-      const init = (name: string, text: string) => ({ ...script(text, inData), name });
+      const init = (name: string, text: string) => ({ ...script(text, inDataVolume), name });
       const pod = create(node, 'init', {
-        ...data,
-        ...never,
+        ...withDataVolume,
+        ...neverRestart,
         initContainers: [
           init('one', 'echo 1 >>order; sleep 0.2; echo 1 >>order'),
           init('two', 'echo 2 >>order'),
         ],
-        containers: [script('cat order', inData)],
+        containers: [script('cat order', inDataVolume)],
       });
       assert.equal(await pod.output(), '1\n1\n2\n');
     },
@@ -112,7 +112,7 @@ export const life: readonly Behaviour[] = [
     name: 'a failed init container delays the pod; with restartPolicy Never the pod fails',
     run: async (node) => {
       const pod = create(node, 'init-fails', {
-        ...never,
+        ...neverRestart,
         initContainers: [{ ...script('exit 9'), name: 'bad' }],
         containers: [script('echo never')],
       });
@@ -127,7 +127,7 @@ export const life: readonly Behaviour[] = [
       const sidecar = {
         ...script(
           'trap "echo end >>order; exit 0" TERM; echo start >>order; while :; do sleep 0.05; done',
-          inData,
+          inDataVolume,
         ),
         name: 'side',
         restartPolicy: 'Always',
@@ -139,10 +139,10 @@ export const life: readonly Behaviour[] = [
         },
       };
       const pod = create(node, 'sidecar', {
-        ...data,
-        ...never,
+        ...withDataVolume,
+        ...neverRestart,
         initContainers: [sidecar],
-        containers: [script('echo main >>order; cat order', inData)],
+        containers: [script('echo main >>order; cat order', inDataVolume)],
       });
       assert.equal(await pod.output(), 'start\nmain\n');
       await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
@@ -152,14 +152,14 @@ export const life: readonly Behaviour[] = [
   {
     name: 'exec probes: startup runs first, readiness sets the condition, liveness restarts',
     run: async (node) => {
-      const every = { periodSeconds: 1, failureThreshold: 60 };
+      const probeTiming = { periodSeconds: 1, failureThreshold: 60 };
       const pod = create(node, 'probed', {
-        ...data,
+        ...withDataVolume,
         containers: [
           script('sleep 0.3; touch started; exec sleep 60', {
-            ...inData,
-            startupProbe: { ...sh('test -e started'), ...every },
-            readinessProbe: { ...sh('test -e ready'), ...every, failureThreshold: 1 },
+            ...inDataVolume,
+            startupProbe: { ...sh('test -e started'), ...probeTiming },
+            readinessProbe: { ...sh('test -e ready'), ...probeTiming, failureThreshold: 1 },
             livenessProbe: {
               ...sh('test ! -e dead'),
               periodSeconds: 1,
@@ -187,7 +187,7 @@ export const life: readonly Behaviour[] = [
           {
             name: 'main',
             image: 'node',
-            args: ['-e', server('ok')],
+            args: ['-e', serverScript('ok')],
             readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 },
             startupProbe: {
               tcpSocket: { port: 8080 },
@@ -205,10 +205,10 @@ export const life: readonly Behaviour[] = [
     name: 'postStart runs beside the container, preStop before SIGTERM',
     run: async (node) => {
       const pod = create(node, 'hooked', {
-        ...data,
+        ...withDataVolume,
         containers: [
           script('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
-            ...inData,
+            ...inDataVolume,
             lifecycle: { postStart: sh('echo post >>hooks'), preStop: sh('echo pre >>hooks') },
           }),
         ],
@@ -269,13 +269,13 @@ export const life: readonly Behaviour[] = [
   {
     name: 'termination messages: from the file, or with FallbackToLogsOnError from the end of the log',
     run: async (node) => {
-      const of = (name: string, text: string, more = {}) =>
-        create(node, name, { ...never, containers: [script(text, more)] });
-      const file = of('message', 'echo why >/dev/termination-log; exit 1');
-      const other = of('message-elsewhere', 'echo there >/tmp/said; exit 0', {
+      const createPod = (name: string, text: string, more = {}) =>
+        create(node, name, { ...neverRestart, containers: [script(text, more)] });
+      const file = createPod('message', 'echo why >/dev/termination-log; exit 1');
+      const other = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',
       });
-      const log = of('message-log', 'echo the log; exit 1', {
+      const log = createPod('message-log', 'echo the log; exit 1', {
         terminationMessagePolicy: 'FallbackToLogsOnError',
       });
       assert.equal((await file.terminated()).message, 'why\n');
@@ -302,7 +302,7 @@ export const life: readonly Behaviour[] = [
     name: 'a missing program with restartPolicy Never: StartError, and the pod fails',
     run: async (node) => {
       const pod = create(node, 'absent-once', {
-        ...never,
+        ...neverRestart,
         containers: [{ name: 'main', command: ['no-such'] }],
       });
       const terminated = await pod.terminated();

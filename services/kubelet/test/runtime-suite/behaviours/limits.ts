@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import type { Behaviour } from '../behaviour.js';
 import { script, TestPod, world } from '../harness.js';
 import { readPodPidsMax } from './pids.js';
-import { cadvisorOf } from './usage.js';
+import { scrapeCadvisor } from './usage.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const noGroups = 'the process runtime has no cgroups';
+const noCgroups = 'the process runtime has no cgroups';
 
 /** Tests of limits that cgroups enforce. They run only where cgroups can be written. */
 export const limits: readonly Behaviour[] = [
@@ -14,11 +14,16 @@ export const limits: readonly Behaviour[] = [
     name: 'memory limits: OOMKilled, exit code 137',
     not: { process: 'only checked every second, without cgroups' },
     run: async (node) => {
-      const hungry = 'const all = []; setInterval(() => all.push(Buffer.alloc(8 << 20, 1)), 1)';
+      const allocateForever = 'const all = []; setInterval(() => all.push(Buffer.alloc(8 << 20, 1)), 1)';
       const pod = create(node, 'oom', {
-        ...never,
+        ...neverRestart,
         containers: [
-          { name: 'main', image: 'node', args: ['-e', hungry], resources: { limits: { memory: '96Mi' } } },
+          {
+            name: 'main',
+            image: 'node',
+            args: ['-e', allocateForever],
+            resources: { limits: { memory: '96Mi' } },
+          },
         ],
       });
       const { reason, exitCode } = await pod.terminated();
@@ -35,7 +40,7 @@ export const limits: readonly Behaviour[] = [
       const args = ['-e', 'const held = Buffer.alloc(100 << 20, 1); setInterval(() => held.length, 1000)'];
       const containers = ['a', 'b'].map((name) => ({ name, image: 'node', args }));
       const pod = create(node, 'shared', {
-        ...never,
+        ...neverRestart,
         resources: { limits: { memory: '180Mi' } },
         containers,
       });
@@ -46,14 +51,17 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'a container reads its memory limit in /sys/fs/cgroup, and cannot change it',
-    not: { process: noGroups },
+    not: { process: noCgroups },
     run: async (node) => {
       const inspection = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
         cat $file; (echo 200000000 >$file) 2>/dev/null || echo protected`;
       const resources = { limits: { memory: '96Mi' } };
-      const pod = create(node, 'own-limit', { ...never, containers: [script(inspection, { resources })] });
+      const pod = create(node, 'own-limit', {
+        ...neverRestart,
+        containers: [script(inspection, { resources })],
+      });
       const program = create(node, 'node-limit', {
-        ...never,
+        ...neverRestart,
         containers: [{ name: 'main', image: 'node', args: ['-p', 'process.constrainedMemory()'], resources }],
       });
       assert.equal(await pod.output(), `${96 * 2 ** 20}\nprotected\n`);
@@ -62,27 +70,27 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'CPU limits: a container gets no more than its share of CPU time',
-    not: { process: noGroups },
+    not: { process: noCgroups },
     run: async (node) => {
       const pod = create(node, 'cpu', {
         containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
         terminationGracePeriodSeconds: 0,
       });
       await pod.ready();
-      const used = async () =>
+      const cpuUsedNs = async () =>
         (await node.kubelet.runtime.ListContainerStats()).find(
           ({ podSandboxId }) => podSandboxId === 'uid-cpu',
         )?.cpuNanoSeconds ?? 0;
-      const [fromMs, from] = [world.clock.monotonicMs(), await used()];
+      const [fromMs, from] = [world.clock.monotonicMs(), await cpuUsedNs()];
       await world.timers.sleep(1_500);
       const tookMs = world.clock.monotonicMs() - fromMs;
       // The quota is 5 ms in 100 ms. The cost of the start may fall into the first period.
       assert.ok(
-        ((await used()) - from) / 1e6 < tookMs * 0.15 + 20,
-        `${((await used()) - from) / 1e6} of ${tookMs} ms`,
+        ((await cpuUsedNs()) - from) / 1e6 < tookMs * 0.15 + 20,
+        `${((await cpuUsedNs()) - from) / 1e6} of ${tookMs} ms`,
       );
       if (node.name === 'namespace') {
-        const value = await cadvisorOf(node, 'cpu');
+        const value = await scrapeCadvisor(node, 'cpu');
         assert.deepEqual([value('spec_cpu_quota'), value('spec_cpu_period')], [5_000, 100_000]);
         assert.ok(
           value('cpu_cfs_throttled_periods_total') > 0 && value('cpu_cfs_throttled_seconds_total') > 0,
@@ -93,7 +101,7 @@ export const limits: readonly Behaviour[] = [
   },
   {
     name: 'process limits: a pod cannot use up the host’s PIDs',
-    not: { process: noGroups, cri: 'the runtime’s own configuration applies' },
+    not: { process: noCgroups, cri: 'the runtime’s own configuration applies' },
     run: async (node) => {
       const pod = create(node, 'pid-limit', { containers: [script('exec sleep 60')] });
       await pod.ready();

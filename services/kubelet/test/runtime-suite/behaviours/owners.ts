@@ -7,7 +7,7 @@ import { type Node, script, TestPod } from '../harness.js';
 const not = { process: 'everything runs as the kubelet’s user' };
 
 /** Returns the output of a script that has the volume at /v. */
-function outputWith(
+function runWithVolume(
   node: Node,
   name: string,
   text: string,
@@ -23,7 +23,7 @@ function outputWith(
 }
 
 /** Stores a PersistentVolume and a PVC that is bound to it. */
-export function boundClaim({ api }: Node, name: string, spec: object, annotations = {}) {
+export function createBoundPvc({ api }: Node, name: string, spec: object, annotations = {}) {
   const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, annotations }, spec };
   const claim = {
     apiVersion: 'v1',
@@ -50,7 +50,7 @@ export const owners: readonly Behaviour[] = [
       node.api.put('serviceaccounts', account);
       const volume = { projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
       const inspect = (name: string, spec: Partial<PodSpec>) =>
-        outputWith(node, name, 'stat -L -c "%u %g %a" token; test -r token || echo denied', {
+        runWithVolume(node, name, 'stat -L -c "%u %g %a" token; test -r token || echo denied', {
           volume,
           ...spec,
         });
@@ -72,10 +72,15 @@ export const owners: readonly Behaviour[] = [
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: btoa('hush') } };
       node.api.put('secrets', secret);
       const items = [{ key: 'key', path: 'tls/key' }];
-      const found = await outputWith(node, 'secret-owner', 'stat -L -c "%u %g %a" tls tls/key; cat tls/key', {
-        volume: { secret: { secretName: 'tls', items, defaultMode: 0o400 } },
-        securityContext: { runAsUser: 1000, fsGroup: 2000 },
-      });
+      const found = await runWithVolume(
+        node,
+        'secret-owner',
+        'stat -L -c "%u %g %a" tls tls/key; cat tls/key',
+        {
+          volume: { secret: { secretName: 'tls', items, defaultMode: 0o400 } },
+          securityContext: { runAsUser: 1000, fsGroup: 2000 },
+        },
+      );
       assert.equal(found, '0 2000 2755\n0 2000 440\nhush');
     },
   },
@@ -84,7 +89,7 @@ export const owners: readonly Behaviour[] = [
     not,
     run: async (node) => {
       const hostPath = { path: `${node.directory}/volumes/pvc-open`, type: 'DirectoryOrCreate' };
-      const volume = boundClaim(
+      const volume = createBoundPvc(
         node,
         'pvc-open',
         { hostPath },
@@ -92,7 +97,7 @@ export const owners: readonly Behaviour[] = [
       );
       const securityContext = { runAsUser: 1000 };
       assert.equal(
-        await outputWith(node, 'claim', 'touch x; stat -c %a .', { volume, securityContext }),
+        await runWithVolume(node, 'claim', 'touch x; stat -c %a .', { volume, securityContext }),
         '777\n',
       );
       assert.equal((await stat(`${node.directory}/volumes`)).mode & 0o777, 0o700, 'owner only');
@@ -107,11 +112,14 @@ export const owners: readonly Behaviour[] = [
       await mkdir(path, { mode: 0o700 });
       for (const file of [`${path}/old`, outside]) await writeFile(file, '', { mode: 0o600 });
       await symlink(outside, `${path}/link`);
-      const volume = boundClaim(node, 'local', { local: { path } });
+      const volume = createBoundPvc(node, 'local', { local: { path } });
       const inspect = async (fsGroupChangePolicy: string) => {
         const securityContext = { runAsUser: 1000, fsGroup: 2000, fsGroupChangePolicy };
         const text = 'touch new; stat -c "%u %g %a" . old';
-        const found = await outputWith(node, `local-${node.pods.length}`, text, { volume, securityContext });
+        const found = await runWithVolume(node, `local-${node.pods.length}`, text, {
+          volume,
+          securityContext,
+        });
         await node.dropPods();
         return found;
       };
@@ -143,7 +151,7 @@ export const owners: readonly Behaviour[] = [
     not,
     run: async (node) => {
       const inspect = (name: string, securityContext: object) =>
-        outputWith(node, name, 'touch x; stat -c "%g %a" .', {
+        runWithVolume(node, name, 'touch x; stat -c "%g %a" .', {
           volume: { emptyDir: {} },
           subPath: 'a/b',
           securityContext,

@@ -3,9 +3,9 @@ import { hostDevices } from '../../../src/runtime/namespace/host/host.adapter.js
 import type { Behaviour } from '../behaviour.js';
 import { script, TestPod } from '../harness.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
-const ofMachine = 'a container is an ordinary host process';
+const hostProcessReason = 'a container is an ordinary host process';
 
 /** Tests of the state in which a container's processes start, and of how they exit. */
 export const processes: readonly Behaviour[] = [
@@ -13,16 +13,16 @@ export const processes: readonly Behaviour[] = [
     name: 'a workingDir is created, and no shell interprets its name',
     not: { process: 'it must exist on the host' },
     run: async (node) => {
-      const odd = "/a\"b 'c' `id` $(id -u)";
+      const unusualPath = "/a\"b 'c' `id` $(id -u)";
       const created = create(node, 'odd-folder', {
-        ...never,
-        containers: [script('pwd', { workingDir: odd })],
+        ...neverRestart,
+        containers: [script('pwd', { workingDir: unusualPath })],
       });
       const refused = create(node, 'no-folder', {
-        ...never,
+        ...neverRestart,
         containers: [script('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
-      assert.equal(await created.output(), `${odd}\n`);
+      assert.equal(await created.output(), `${unusualPath}\n`);
       const { reason, message = '' } = await refused.terminated();
       assert.equal(reason, 'StartError');
       assert.doesNotMatch(message, /no0/);
@@ -30,7 +30,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a container’s environment variables do not affect programs outside it',
-    not: { process: ofMachine },
+    not: { process: hostProcessReason },
     run: async (node) => {
       const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
       const pod = create(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
@@ -46,7 +46,7 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a process starts with three file descriptors, umask 022, and no ignored or blocked signals',
-    not: { process: ofMachine },
+    not: { process: hostProcessReason },
     run: async (node) => {
       const inspection = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
@@ -63,9 +63,9 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const pod = create(node, 'background', { containers: [script('exec sleep 60')] });
       await pod.ready();
-      const talk = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
-      assert.equal(await talk.exited, 0);
-      talk.close();
+      const session = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
+      assert.equal(await session.exited, 0);
+      session.close();
       // containerd kills only the command's own process, and not those of its group.
       const slow = await node.kubelet.runtime.ExecSync(
         await pod.containerId(),
@@ -89,17 +89,20 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'a container can close its terminal and open it again',
-    not: { process: ofMachine },
+    not: { process: hostProcessReason },
     run: async (node) => {
       const text = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
-      const pod = create(node, 'reopened', { ...never, containers: [script(text, { tty: true })] });
+      const pod = create(node, 'reopened', { ...neverRestart, containers: [script(text, { tty: true })] });
       assert.match(await pod.output(), /^again/);
     },
   },
   {
     name: 'the log of a killed container has only its own output',
     run: async (node) => {
-      const pod = create(node, 'killed', { ...never, containers: [script('echo own; exec sleep 60')] });
+      const pod = create(node, 'killed', {
+        ...neverRestart,
+        containers: [script('echo own; exec sleep 60')],
+      });
       await pod.untilLogged('own');
       await pod.ready();
       await node.kubelet.runtime.StopContainer(await pod.containerId(), 0);
@@ -109,12 +112,12 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'each container has its own /dev; a privileged container has the host’s devices',
-    not: { process: ofMachine },
+    not: { process: hostProcessReason },
     run: async (node) => {
       const devices = (await hostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
       const inspection = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
       const pod = create(node, 'own-dev', {
-        ...never,
+        ...neverRestart,
         initContainers: [{ ...script('echo x >/dev/left'), name: 'first' }],
         containers: [
           script(inspection),
@@ -127,14 +130,18 @@ export const processes: readonly Behaviour[] = [
   },
   {
     name: 'every user can listen on ports below 1024 and use ping',
-    not: { process: ofMachine },
+    not: { process: hostProcessReason },
     run: async (node) => {
       const program = `require('net').createServer().listen(80, () => {
         process.stdout.write(require('fs').readFileSync('/proc/sys/net/ipv4/ping_group_range'));
         process.exit();
       })`;
       const containers = [{ name: 'main', image: 'node', args: ['-e', program] }];
-      const pod = create(node, 'low-port', { ...never, securityContext: { runAsUser: 1000 }, containers });
+      const pod = create(node, 'low-port', {
+        ...neverRestart,
+        securityContext: { runAsUser: 1000 },
+        containers,
+      });
       assert.equal(await pod.output(), '0\t2147483647\n');
     },
   },
@@ -144,7 +151,7 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const withSysctl = (name: string, sysctl: { name: string; value: string }) =>
         create(node, name, {
-          ...never,
+          ...neverRestart,
           securityContext: { sysctls: [sysctl] },
           containers: [
             script('cat /proc/sys/kernel/shm_rmid_forced', { securityContext: { privileged: true } }),
@@ -163,7 +170,7 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const securityContext = { capabilities: { add: ['NET_BIND'], drop: ['NO_SUCH'] } };
       const pod = create(node, 'unknown-capability', {
-        ...never,
+        ...neverRestart,
         containers: [script('echo ran', { securityContext })],
       });
       assert.equal(await pod.output(), 'ran\n');

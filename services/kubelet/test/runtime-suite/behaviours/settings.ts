@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
 import { type Node, script, TestPod } from '../harness.js';
-import { boundClaim } from './owners.js';
+import { createBoundPvc } from './owners.js';
 
-const never = { restartPolicy: 'Never' };
+const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
 const recursivelyReadOnly = (node: Node, name: string, recursiveReadOnly: string) =>
   create(node, name, {
-    ...never,
+    ...neverRestart,
     volumes: [{ name: 'dev', hostPath: { path: '/dev' } }],
     containers: [
       script('grep " /mounted/shm " /proc/mounts | tail -n 1; echo end', {
@@ -51,14 +51,14 @@ export const settings: readonly Behaviour[] = [
       const metadata = { name: 'digits', namespace: 'default' };
       const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { '2FA': 'on' } };
       node.api.put('configmaps', configMap);
-      const ofInit = { containerName: 'init', resource: 'limits.cpu', divisor: '1m' };
+      const initCpuLimit = { containerName: 'init', resource: 'limits.cpu', divisor: '1m' };
       const env = [
-        { name: 'CPU', valueFrom: { resourceFieldRef: ofInit } },
+        { name: 'CPU', valueFrom: { resourceFieldRef: initCpuLimit } },
         { name: 'MEMORY', valueFrom: { resourceFieldRef: { resource: 'limits.memory', divisor: '1Mi' } } },
         { name: 'TEXT', value: '$(constructor)' },
       ];
       const pod = create(node, 'more-env', {
-        ...never,
+        ...neverRestart,
         resources: { limits: { memory: '200Mi' } },
         initContainers: [
           script('true', { name: 'init', resources: { limits: { cpu: '4001m' }, requests: { cpu: '1m' } } }),
@@ -76,7 +76,7 @@ export const settings: readonly Behaviour[] = [
     name: 'a pod runs with empty seLinuxOptions, and with a missing Secret that it does not mount',
     run: async (node) => {
       const pod = create(node, 'harmless', {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'unused', secret: { secretName: 'absent' } }],
         containers: [script('echo runs', { securityContext: { seLinuxOptions: {} } })],
       });
@@ -89,9 +89,9 @@ export const settings: readonly Behaviour[] = [
     run: async (node) => {
       const path = `${node.directory}/read-only-claim`;
       await mkdir(path);
-      const { persistentVolumeClaim } = boundClaim(node, 'read-only', { local: { path } });
+      const { persistentVolumeClaim } = createBoundPvc(node, 'read-only', { local: { path } });
       const pod = create(node, 'read-only-claim', {
-        ...never,
+        ...neverRestart,
         volumes: [{ name: 'data', persistentVolumeClaim: { ...persistentVolumeClaim, readOnly: true } }],
         containers: [script('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] })],
       });
@@ -117,8 +117,11 @@ export const settings: readonly Behaviour[] = [
     name: 'a container does not start without its localhost AppArmor profile',
     run: async (node) => {
       const pod = withAppArmor(node, 'apparmor');
-      const isEnd = (text: string) => /^(Failed|Started) /.test(text);
-      assert.match(await pod.until('refused', () => pod.events().find(isEnd)), /^Failed .*apparmor/is);
+      const isStartOutcome = (text: string) => /^(Failed|Started) /.test(text);
+      assert.match(
+        await pod.until('refused', () => pod.events().find(isStartOutcome)),
+        /^Failed .*apparmor/is,
+      );
     },
   },
 ];

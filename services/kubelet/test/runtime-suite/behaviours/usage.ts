@@ -10,7 +10,7 @@ import { type Node, TestPod, world } from '../harness.js';
 const mebibyte = 2 ** 20;
 
 /** Reads /metrics/cadvisor. The returned function looks up a series of the pod; a missing one is NaN. */
-export async function cadvisorOf({ kubelet: { runtime }, directory }: Node, pod: string) {
+export async function scrapeCadvisor({ kubelet: { runtime }, directory }: Node, pod: string) {
   const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
   const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${pod}"`));
   return (name: string) =>
@@ -26,7 +26,9 @@ function assertWithin(value: number, from: number, to: number): void {
   assert.ok(value >= from && value <= to, `${value} is not between ${from} and ${to}`);
 }
 
-const program = (source: string) => ({ containers: [{ name: 'main', image: 'node', args: ['-e', source] }] });
+const nodeScriptSpec = (source: string) => ({
+  containers: [{ name: 'main', image: 'node', args: ['-e', source] }],
+});
 
 export const usage: readonly Behaviour[] = [
   {
@@ -35,8 +37,8 @@ export const usage: readonly Behaviour[] = [
       const source = `globalThis.kept = Buffer.alloc(64 << 20, 1);
         while (process.cpuUsage().user < 3e5);
         console.log('done'); setInterval(() => {}, 1e3)`;
-      await TestPod.create(node, 'known-load', program(source)).untilLogged('done');
-      const value = await cadvisorOf(node, 'known-load');
+      await TestPod.create(node, 'known-load', nodeScriptSpec(source)).untilLogged('done');
+      const value = await scrapeCadvisor(node, 'known-load');
       assertWithin(value('cpu_usage_seconds_total'), 0.28, 5);
       for (const name of ['memory_working_set_bytes', 'memory_usage_bytes', 'memory_rss'])
         assertWithin(value(name), 64 * mebibyte, 256 * mebibyte);
@@ -50,11 +52,11 @@ export const usage: readonly Behaviour[] = [
     run: async (node) => {
       const source = `require('net').createServer((socket) => socket.end(Buffer.alloc(4 << 20)))
         .listen(8080, () => console.log('listening'))`;
-      const pod = TestPod.create(node, 'known-traffic', program(source));
+      const pod = TestPod.create(node, 'known-traffic', nodeScriptSpec(source));
       await pod.untilLogged('listening');
       const host = await pod.until('has an address', () => pod.pod?.status?.podIP);
       assert.equal((await text(connect({ host, port: 8080 }))).length, 4 * mebibyte);
-      const value = await cadvisorOf(node, 'known-traffic');
+      const value = await scrapeCadvisor(node, 'known-traffic');
       assertWithin(value('network_transmit_bytes_total'), 4 * mebibyte, 6 * mebibyte);
       assertWithin(value('network_receive_bytes_total'), 1, mebibyte);
     },

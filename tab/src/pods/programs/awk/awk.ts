@@ -21,12 +21,12 @@ export async function awk(task: Task, args: readonly string[]): Promise<number> 
     throw new UnsupportedError('assignments after the program; use -v');
   }
   const { begin, rules, end } = parseAwk(text);
-  const machine = new Machine(task.stdout);
-  applyOptions(machine, options);
-  const hasExited = machine.runAll(begin) === 'exit';
-  if (!hasExited && rules.length + end.length > 0) await readInput(task, options.words, machine, rules);
-  machine.runAll(end);
-  return machine.exitCode;
+  const interpreter = new Machine(task.stdout);
+  applyOptions(interpreter, options);
+  const hasExited = interpreter.runAll(begin) === 'exit';
+  if (!hasExited && rules.length + end.length > 0) await readInput(task, options.words, interpreter, rules);
+  interpreter.runAll(end);
+  return interpreter.exitCode;
 }
 
 function applyOptions({ memory }: Machine, options: Options): void {
@@ -48,10 +48,10 @@ function applyOptions({ memory }: Machine, options: Options): void {
 async function readInput(
   task: Task,
   names: readonly string[],
-  machine: Machine,
+  interpreter: Machine,
   rules: readonly Rule[],
 ): Promise<void> {
-  const { memory } = machine;
+  const { memory } = interpreter;
   const openRanges = new Set<Rule>();
   for (const name of names.length > 0 ? names : ['-']) {
     if (name !== '-' && !task.system.files.exists(pathOf(task, name))) {
@@ -61,18 +61,18 @@ async function readInput(
     memory.variable('FNR').set(0);
     for await (const line of linesOf(inputOf(task, [name]))) {
       memory.readRecord(line);
-      if (applyRules(machine, rules, openRanges) === 'exit') return;
+      if (applyRules(interpreter, rules, openRanges) === 'exit') return;
     }
   }
 }
 
-function applyRules(machine: Machine, rules: readonly Rule[], openRanges: Set<Rule>): Jump {
+function applyRules(interpreter: Machine, rules: readonly Rule[], openRanges: Set<Rule>): Jump {
   for (const rule of rules) {
     const { pattern, endPattern, action } = rule;
-    if (pattern !== undefined && !openRanges.has(rule) && !machine.holds(pattern)) continue;
-    if (endPattern === undefined || machine.holds(endPattern)) openRanges.delete(rule);
+    if (pattern !== undefined && !openRanges.has(rule) && !interpreter.holds(pattern)) continue;
+    if (endPattern === undefined || interpreter.holds(endPattern)) openRanges.delete(rule);
     else openRanges.add(rule);
-    const jump = machine.run(action);
+    const jump = interpreter.run(action);
     if (jump !== undefined) return jump;
   }
   return undefined;

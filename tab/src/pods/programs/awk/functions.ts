@@ -1,14 +1,14 @@
 // The operators and functions that need only the values of their arguments.
-import { limited, UnsupportedError } from '../../system/errors.js';
+import { checkLength, UnsupportedError } from '../../system/errors.js';
 import { asciiCharacter } from '../../system/escapes.js';
-import { formatted } from '../../system/format.js';
+import { applyFormat } from '../../system/format.js';
 import { type Regex, replaceMatches } from '../../system/regex.js';
 import type { FunctionName } from './syntax.js';
 import { compare, finite, toNumber, toText, type Value } from './values.js';
 
 const binaryOperators = new Map(
   Object.entries<(left: Value, right: Value) => string | number | boolean>({
-    '': (left, right) => limited(toText(left) + toText(right)),
+    '': (left, right) => checkLength(toText(left) + toText(right)),
     '+': (left, right) => toNumber(left) + toNumber(right),
     '-': (left, right) => toNumber(left) - toNumber(right),
     '*': (left, right) => toNumber(left) * toNumber(right),
@@ -76,7 +76,7 @@ function sprintf(format: string, values: Value[]): string {
     if (values.length === 0) throw new UnsupportedError('a format with more conversions than arguments');
     return values.shift();
   };
-  return formatted(format, {
+  return applyFormat(format, {
     literal: (text) => text,
     nextFloat: () => toNumber(next()),
     nextText: (letter) => {
@@ -118,7 +118,7 @@ export function substitute(
   const result = replaceMatches(regex, text, ([match = ''], position) => {
     if (position > 0 && !isGlobal) return match;
     count += 1;
-    return afterMatches.reduce((all, part) => limited(all + match + part), first);
+    return afterMatches.reduce((all, part) => checkLength(all + match + part), first);
   });
   return { text: result, count };
 }

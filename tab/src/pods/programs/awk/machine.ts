@@ -1,4 +1,4 @@
-import { limited, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { applyFunction, applyOperator, substitute } from './functions.js';
 import { Memory, type Reference } from './memory.js';
 import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
@@ -194,7 +194,7 @@ export class Machine {
   #join(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
     const texts = expressions.map((expression) => this.#text(expression));
     const separator = this.memory.setting(separatorName);
-    return texts.reduce((all, text) => limited(all + separator + text));
+    return texts.reduce((all, text) => checkLength(all + separator + text));
   }
 
   #text(expression: Expression): string {

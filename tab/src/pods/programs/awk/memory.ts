@@ -1,4 +1,4 @@
-import { limited, ProgramError, textLengthMax, UnsupportedError } from '../../system/errors.js';
+import { checkLength, ProgramError, textLengthMax, UnsupportedError } from '../../system/errors.js';
 import { inputValue, splitText, toNumber, toText, type Value } from './values.js';
 
 const fieldsMax = 10_000;
@@ -95,7 +95,7 @@ export class Memory {
     const separator = this.setting('OFS');
     const [first = '', ...others] = this.#fields.map(toText);
     this.#record = inputValue(
-      this.count(others.reduce((all, text) => limited(all + separator + text), first)),
+      this.count(others.reduce((all, text) => checkLength(all + separator + text), first)),
     );
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Program } from '../../system/contract.js';
 import { ProgramError } from '../../system/errors.js';
-import { numberOf, Options } from '../../system/options.js';
+import { Options, parseNumber } from '../../system/options.js';
 import { pathOf, printLines } from '../../system/task.js';
 import { certificatePem, keyPem } from './certificate.js';
 import { generateKey } from './rsa.js';
@@ -23,7 +23,7 @@ export const openssl: Program = (task, [verb, ...args]) => {
 const rand: Program = (task, args) => {
   const options = new Options(args, 'hex base64');
   if (options.has('hex') === options.has('base64')) throw new ProgramError(usage);
-  const bytes = Buffer.from(task.system.world.random.bytes(countOf(options.words[0])));
+  const bytes = Buffer.from(task.system.world.random.bytes(parseCount(options.words[0])));
   if (options.has('hex')) return printLines(task, [bytes.toString('hex')]);
   return printLines(task, bytes.toString('base64').match(/.{1,64}/g) ?? []);
 };
@@ -34,9 +34,9 @@ const selfSign: Program = (task, args) => {
   const subject = options.text('subj');
   const [, bits] = /^rsa:(2048|3072|4096)$/.exec(options.text('newkey') ?? 'rsa:2048') ?? [];
   if (!options.has('nodes') || !subject || bits === undefined) throw new ProgramError(usage);
-  const hosts = options.all('addext').flatMap(hostsOf);
+  const hosts = options.all('addext').flatMap(parseAltNames);
   const nowMs = world.clock.nowMs();
-  const end = new Date(nowMs + countOf(options.text('days') ?? '30') * 86_400_000);
+  const end = new Date(nowMs + parseCount(options.text('days') ?? '30') * 86_400_000);
   const key = generateKey(world.random, Number(bits));
   const certificate = certificatePem(key, { subject, hosts, validity: [new Date(nowMs), end] });
   const [keyFile = 'privkey.pem', file] = [options.text('keyout'), options.text('out')];
@@ -47,15 +47,15 @@ const selfSign: Program = (task, args) => {
   return 0;
 };
 
-function hostsOf(extension: string): string[] {
+function parseAltNames(extension: string): string[] {
   const [head, ...hosts] = extension.replaceAll(' ', '').split(/,?DNS:/);
   if (head !== 'subjectAltName=' || hosts.some((host) => !/^[\w*.-]+$/.test(host)))
     throw new ProgramError(usage);
   return hosts;
 }
 
-function countOf(text: string | undefined): number {
-  const count = numberOf(text);
+function parseCount(text: string | undefined): number {
+  const count = parseNumber(text);
   if (Number.isInteger(count) && count > 0 && count <= countMax) return count;
   throw new ProgramError(`'${text}' is not a whole number from 1 to ${countMax}`);
 }

@@ -15,8 +15,8 @@ export interface RsaKey {
 
 export function generateKey(random: Random, bits: number): RsaKey {
   const [p, q] = [randomPrime(random, bits / 2), randomPrime(random, bits / 2)];
-  const d = euclid(publicExponent, (p - 1n) * (q - 1n)).inverse;
-  const fields = [0n, p * q, publicExponent, d, p, q, d % (p - 1n), d % (q - 1n), euclid(q, p).inverse];
+  const d = extendedGcd(publicExponent, (p - 1n) * (q - 1n)).inverse;
+  const fields = [0n, p * q, publicExponent, d, p, q, d % (p - 1n), d % (q - 1n), extendedGcd(q, p).inverse];
   return { modulus: p * q, privateExponent: d, fields };
 }
 
@@ -24,26 +24,26 @@ export function generateKey(random: Random, bits: number): RsaKey {
 export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): string {
   const digits = modulus.toString(16).length;
   const padded = BigInt(`0x0001${`00${digestInfo}`.padStart(digits - 4, 'f')}`);
-  return power(padded, privateExponent, modulus).toString(16).padStart(digits, '0');
+  return modPow(padded, privateExponent, modulus).toString(16).padStart(digits, '0');
 }
 
 /** Fermat's test is enough for random numbers of this size. */
 function randomPrime(random: Random, bits: number): bigint {
   const drawn = BigInt(`0x${Buffer.from(random.bytes(bits / 8)).toString('hex')}`);
   for (let candidate = drawn | (3n << BigInt(bits - 2)) | 1n; ; candidate += 2n) {
-    if (candidate % publicExponent === 1n || euclid(factorial, candidate).divisor !== 1n) continue;
-    if (power(2n, candidate - 1n, candidate) === 1n) return candidate;
+    if (candidate % publicExponent === 1n || extendedGcd(factorial, candidate).divisor !== 1n) continue;
+    if (modPow(2n, candidate - 1n, candidate) === 1n) return candidate;
   }
 }
 
-function power(base: bigint, exponent: bigint, modulus: bigint): bigint {
+function modPow(base: bigint, exponent: bigint, modulus: bigint): bigint {
   let result = 1n;
   for (const bit of exponent.toString(2)) result = (result * result * (bit === '1' ? base : 1n)) % modulus;
   return result;
 }
 
 /** Returns the greatest common divisor. The inverse is valid if that is 1. */
-function euclid(value: bigint, modulus: bigint): { divisor: bigint; inverse: bigint } {
+function extendedGcd(value: bigint, modulus: bigint): { divisor: bigint; inverse: bigint } {
   let [a, b, x, y] = [value % modulus, modulus, 1n, 0n];
   while (b !== 0n) [a, b, x, y] = [b, a % b, y, x - (a / b) * y];
   return { divisor: a, inverse: (x + modulus) % modulus };

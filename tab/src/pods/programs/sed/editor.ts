@@ -1,4 +1,4 @@
-import { limited, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { replaceMatches } from '../../system/regex.js';
 import type { Address, Command, EndAddress, Pattern, Substitution } from './syntax.js';
 
@@ -115,7 +115,7 @@ export class Editor {
     if (kind === 'n') this.#autoprint();
     this.#flushAppended();
     this.#patternSpace =
-      kind === 'n' ? line : { ...line, text: limited(`${this.#patternSpace.text}\n${line.text}`) };
+      kind === 'n' ? line : { ...line, text: checkLength(`${this.#patternSpace.text}\n${line.text}`) };
     return 'proceed';
   }
 
@@ -124,20 +124,24 @@ export class Editor {
       throw new UnsupportedError('a reference to a group of an empty regular expression');
     }
     let hasReplaced = false;
-    const text = replaceMatches(this.#use(pattern).regex, this.#patternSpace.text, (groups, index) => {
-      const isChosen = isGlobal ? index + 1 >= occurrence : index + 1 === occurrence;
-      if (!isChosen) return groups[0] ?? '';
-      hasReplaced = true;
-      return replacement.reduce<string>(
-        (all, part) => limited(all + (typeof part === 'string' ? part : groups[part])),
-        '',
-      );
-    });
+    const text = replaceMatches(
+      this.#resolvePattern(pattern).regex,
+      this.#patternSpace.text,
+      (groups, index) => {
+        const isChosen = isGlobal ? index + 1 >= occurrence : index + 1 === occurrence;
+        if (!isChosen) return groups[0] ?? '';
+        hasReplaced = true;
+        return replacement.reduce<string>(
+          (all, part) => checkLength(all + (typeof part === 'string' ? part : groups[part])),
+          '',
+        );
+      },
+    );
     this.#patternSpace = { ...this.#patternSpace, text };
     if (hasReplaced && prints) this.#print(this.#patternSpace);
   }
 
-  #use(pattern: Pattern | undefined): Pattern {
+  #resolvePattern(pattern: Pattern | undefined): Pattern {
     this.#lastPattern = pattern ?? this.#lastPattern;
     if (this.#lastPattern === undefined) throw new ProgramError('no previous regular expression');
     return this.#lastPattern;
@@ -181,7 +185,7 @@ export class Editor {
       case 'lastLine':
         return this.#isLastLine();
       case 'match':
-        return this.#use(address.pattern).regex.test(this.#patternSpace.text);
+        return this.#resolvePattern(address.pattern).regex.test(this.#patternSpace.text);
     }
   }
 

@@ -1,5 +1,5 @@
 import type { Task } from '../../system/contract.js';
-import { limited, ProgramError, UnsupportedError } from '../../system/errors.js';
+import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { inputOf, pathOf } from '../../system/task.js';
 import { Editor, type Line } from './editor.js';
@@ -34,7 +34,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
       const path = pathOf(task, name);
       let text = '';
       const hasQuit = await edit([name], (piece) => {
-        text = limited(text + piece);
+        text = checkLength(text + piece);
       });
       if (suffix !== undefined) files.write(path + suffix, files.read(path) ?? '');
       files.write(path, text);
@@ -50,7 +50,7 @@ async function* readLines(task: Task, names: readonly string[]): AsyncGenerator<
   for (const name of names) {
     let rest = '';
     for await (const piece of inputOf(task, [name])) {
-      const texts = limited(rest + piece).split('\n');
+      const texts = checkLength(rest + piece).split('\n');
       rest = texts.pop() ?? '';
       for (const text of texts) yield { text, hasNewline: true };
     }

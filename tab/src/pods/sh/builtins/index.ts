@@ -110,7 +110,7 @@ const cd: Builtin = (task, args) => {
   return printLines(task, folder === '-' ? [path] : []);
 };
 
-function leave(kind: 'exit' | 'return'): Builtin {
+function exitBuiltin(kind: 'exit' | 'return'): Builtin {
   return (_task, args, { state }) => {
     if (kind === 'return' && !state.canReturn) throw new UnsupportedError('return outside of a function');
     const code = args.length === 0 ? String(state.lastCode) : args.join(' ');
@@ -119,7 +119,7 @@ function leave(kind: 'exit' | 'return'): Builtin {
   };
 }
 
-function leaveLoop(kind: 'break' | 'continue'): Builtin {
+function loopControlBuiltin(kind: 'break' | 'continue'): Builtin {
   return (_task, args, { state }) => {
     if (state.loopDepth === 0) throw new UnsupportedError(`${kind} outside of a loop`);
     const count = args.length === 0 ? '1' : args.join(' ');
@@ -143,9 +143,9 @@ export const builtins: ReadonlyMap<string, Builtin> = new Map(
     command,
     exec,
     cd,
-    exit: leave('exit'),
-    return: leave('return'),
-    break: leaveLoop('break'),
-    continue: leaveLoop('continue'),
+    exit: exitBuiltin('exit'),
+    return: exitBuiltin('return'),
+    break: loopControlBuiltin('break'),
+    continue: loopControlBuiltin('continue'),
   }),
 );

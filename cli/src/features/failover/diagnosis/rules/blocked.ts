@@ -2,7 +2,7 @@
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { addReplica, change, hostnameKey, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
-import { budgetsOf, hasPersistentVolume, scaled } from '../settings.js';
+import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../settings.js';
 import { at, eventsOf, isHit, isInUse, nameOf, outagesOf, periodsWhere, podsOf } from '../timeline.js';
 
 const pendingMsMin = 10_000;
@@ -38,8 +38,8 @@ function allowedBy(
   workload: WorkloadRecord,
 ): number {
   return maxUnavailable === undefined
-    ? workload.replicas - Math.ceil(scaled(minAvailable, workload))
-    : Math.ceil(scaled(maxUnavailable, workload));
+    ? workload.replicas - Math.ceil(resolveIntOrPercent(minAvailable, workload))
+    : Math.ceil(resolveIntOrPercent(maxUnavailable, workload));
 }
 
 export function budgetText({ spec: { minAvailable = 0, maxUnavailable } }: BudgetRecord): string {
@@ -52,7 +52,7 @@ export function blockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
   const maxUnavailable = workload.strategy?.rollingUpdate?.maxUnavailable ?? 1;
   if (fault === undefined || row.result.name !== 'rolling-restart' || !violates(row.result, 'completes'))
     return [];
-  if (scaled(maxUnavailable, workload) >= 1 || !pods.some((pod) => isHit(fault, pod))) return [];
+  if (resolveIntOrPercent(maxUnavailable, workload) >= 1 || !pods.some((pod) => isHit(fault, pod))) return [];
   const [obstacle] = [
     ...pods.flatMap(({ changes }) => at(changes, fault.toMs)?.unschedulable ?? []),
     ...[

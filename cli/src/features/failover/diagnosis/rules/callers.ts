@@ -2,7 +2,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { signOfState } from '../settings.js';
+import { statefulReason } from '../settings.js';
 import {
   at,
   isAvailable,
@@ -57,7 +57,7 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
     const availableCount = pods.filter((pod) =>
       isAvailable(row, pod, (period.fromMs + period.toMs) / 2),
     ).length;
-    if (availableCount < workload.replicas && signOfState(row, workload) !== undefined) {
+    if (availableCount < workload.replicas && statefulReason(row, workload) !== undefined) {
       const quorum =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';

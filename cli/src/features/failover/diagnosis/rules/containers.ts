@@ -66,14 +66,16 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
     const readyMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= last.timeMs)?.timeMs;
     const period = { fromMs: first.timeMs - propagationMs, toMs: (readyMs ?? last.timeMs) + propagationMs };
     // While another workload is down, that outage is the better explanation of the client's errors.
-    const isAlone = row.workloads.every((other) => other === workload || outagesOf(row, other).length === 0);
+    const isOnlyOutage = row.workloads.every(
+      (other) => other === workload || outagesOf(row, other).length === 0,
+    );
     const symptoms = isDecisive ? symptomsSince(row, first.timeMs) : symptomsIn(row, period);
     return [
       {
         id: isOom ? 'out-of-memory' : 'crash-loop',
-        certainty: isDecisive || (fault?.kind === 'api' && isAlone) ? 'observed' : 'likely',
+        certainty: isDecisive || (fault?.kind === 'api' && isOnlyOutage) ? 'observed' : 'likely',
         workload,
-        explains: isAlone || isHit(fault, pod) ? symptoms : undefined,
+        explains: isOnlyOutage || isHit(fault, pod) ? symptoms : undefined,
         evidence: `Container ${last.name} of ${nameOf(pod)} ${isOom ? 'was OOMKilled' : `exited with code ${last.code}`} (restarts: ${last.count}).${loggedError(pod, { fromMs: row.startMs, toMs: Number.POSITIVE_INFINITY })}`,
         advice: isOom ? 'Raise its memory limit, or reduce its memory use.' : advice,
       },
@@ -81,7 +83,7 @@ export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] 
   });
 }
 
-interface Kill {
+interface ProbeKill {
   readonly pod: PodRecord;
   readonly container: Container;
   readonly event: Timed;
@@ -90,7 +92,7 @@ interface Kill {
 }
 
 /** Events are rate-limited, and lost in an API outage, so a restart after a signal counts too. */
-function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): Kill | undefined {
+function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeKill | undefined {
   const event = eventsOf(row, pod, probeKill).find(({ timeMs }) => timeMs > row.startMs);
   const named = spec.containers.find(({ name }) => event?.message.startsWith(`Container ${name} `));
   if (event !== undefined && named !== undefined) return { pod, container: named, event };
@@ -133,7 +135,7 @@ export function killingProbe(row: Row, workload: WorkloadRecord): Finding[] {
 function killedAtStartup(
   row: Row,
   workload: WorkloadRecord,
-  { pod, container, event }: Kill,
+  { pod, container, event }: ProbeKill,
   startedMs: number,
 ): Finding {
   const { startupProbe, livenessProbe } = container;
@@ -152,7 +154,7 @@ function killedAtStartup(
 }
 
 /** Events and statuses arrive only after an API outage, so their times say nothing. */
-function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: Kill): Finding[] {
+function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: ProbeKill): Finding[] {
   return killedBystander(row, workload, kill).map((finding) => ({
     ...finding,
     explains: symptomsSince(row, faultAt(row, kill.event.timeMs)?.fromMs ?? row.startMs),
@@ -160,7 +162,11 @@ function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: Kill): Findi
   }));
 }
 
-function killedBystander(row: Row, workload: WorkloadRecord, { pod, container, event }: Kill): Finding[] {
+function killedBystander(
+  row: Row,
+  workload: WorkloadRecord,
+  { pod, container, event }: ProbeKill,
+): Finding[] {
   const fault = faultAt(row, event.timeMs);
   const { livenessProbe } = container;
   // A TCP handshake cannot depend on another service.

@@ -3,7 +3,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
-import { hasPersistentVolume, signOfState } from '../settings.js';
+import { hasPersistentVolume, statefulReason } from '../settings.js';
 import { isHit, podsOf, propagationMs } from '../timeline.js';
 
 /** Replication and flushing normally lag by less than this. */
@@ -39,7 +39,7 @@ export function lostWrites(row: Row): Finding[] {
     .sort((a, b) => b - a);
   const [oldestMs = 0, newestMs = 0] = [agesMs[0], agesMs.at(-1)];
   const stores = row.workloads.filter(
-    (item) => signOfState(row, item) && podsOf(row, item).some((pod) => !fault.pods || isHit(fault, pod)),
+    (item) => statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isHit(fault, pod)),
   );
   const workload = stores.length === 1 ? stores[0] : undefined;
   const age = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
@@ -51,7 +51,7 @@ export function lostWrites(row: Row): Finding[] {
     evidence: `${times} ${isTotal ? 'No write from before it' : 'Other writes from before it'} survived.`,
   } as const;
   if (isTotal || oldestMs > lagMsMax)
-    return [{ ...base, ...lostStore(base.evidence, workload, fault, isTotal) }];
+    return [{ ...base, ...explainLostData(base.evidence, workload, fault, isTotal) }];
   if (fault.healedMs !== undefined && newestMs < -propagationMs && workload?.replicas !== 1)
     return [
       { ...base, id: 'split-brain', advice: 'Acknowledge a write only after a majority has stored it.' },
@@ -60,7 +60,7 @@ export function lostWrites(row: Row): Finding[] {
   return [{ ...base, id: 'acknowledged-too-early', advice }];
 }
 
-function lostStore(
+function explainLostData(
   evidence: string,
   workload: WorkloadRecord | undefined,
   fault: FaultPeriod,
@@ -86,7 +86,7 @@ function lostStore(
   };
 }
 
-export function appliedFailures({ result }: Row): Finding[] {
+export function appliedFailedWrites({ result }: Row): Finding[] {
   const count = result.figures?.refusedValues;
   if (!count || !violates(result, 'keeps-data')) return [];
   return [

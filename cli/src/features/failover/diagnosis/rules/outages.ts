@@ -11,7 +11,7 @@ import {
   spreadReplicas,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
-import { budgetsOf, probeText, scaled, serverOf, signOfState } from '../settings.js';
+import { budgetsOf, probeText, resolveIntOrPercent, serverOf, statefulReason } from '../settings.js';
 import {
   at,
   canServe,
@@ -29,7 +29,7 @@ import {
 import { budgetText } from './blocked.js';
 
 /** After an outage, the callers may need this long to become ready again. */
-const aftermathMsMax = 15_000;
+const callerRecoveryMsMax = 15_000;
 /** A pod's status and the client's lines may be this far apart. */
 const marginMs = 300;
 
@@ -55,7 +55,7 @@ function outagesIn(row: Row, workload: WorkloadRecord): Outage[] {
 
 function symptomsOf(row: Row, { fromMs, toMs }: Period): Attempt[] {
   const servedMs = row.attempts.find((attempt) => attempt.result === 'ok' && attempt.fromMs > toMs)?.fromMs;
-  const endMs = Math.min(servedMs ?? toMs, toMs + aftermathMsMax);
+  const endMs = Math.min(servedMs ?? toMs, toMs + callerRecoveryMsMax);
   return symptomsIn(row, { fromMs, toMs: endMs + propagationMs });
 }
 
@@ -97,7 +97,7 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
 /** Explains the outages during which nearly all operations failed. */
 export function totalOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return outagesIn(row, workload)
-    .filter((outage) => successesDuring(row, outage) <= 0.2)
+    .filter((outage) => successRateDuring(row, outage) <= 0.2)
     .flatMap((outage) => findingsOf(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
 }
 
@@ -109,7 +109,7 @@ export function partialOutage(row: Row, workload: WorkloadRecord): Finding[] {
 }
 
 /** The success rate while not even a terminating pod could respond, or 1 if there was no such time. */
-function successesDuring(row: Row, outage: Outage): number {
+function successRateDuring(row: Row, outage: Outage): number {
   const pods = podsOf(row, outage.workload);
   const rates = periodsWhere(row, pods, (timeMs) => !pods.some((pod) => canServe(row, pod, timeMs)))
     .filter((period) => overlaps(period, outage))
@@ -172,8 +172,8 @@ function placementReasons({ nodes }: Row, { workload, pods, text }: Outage): Rea
 
 function rolloutReasons(row: Row, { workload, text }: Outage): Reason[] {
   const { type, rollingUpdate: { maxUnavailable = 0 } = {} } = workload.strategy ?? {};
-  if (type !== 'Recreate' && scaled(maxUnavailable, workload) < workload.replicas) return [];
-  const sign = signOfState(row, workload);
+  if (type !== 'Recreate' && resolveIntOrPercent(maxUnavailable, workload) < workload.replicas) return [];
+  const sign = statefulReason(row, workload);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   const setting = type === 'Recreate' ? 'the Recreate strategy' : `maxUnavailable: ${maxUnavailable}`;
   const advice = 'Use the RollingUpdate strategy with maxUnavailable: 0';

@@ -42,7 +42,7 @@ export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => F
 }
 
 /** If the machine caused some of a row's timeouts, the other timeouts prove nothing either. */
-export function doubtTimeouts(findings: readonly Finding[]): readonly Finding[] {
+export function downgradeTimeoutFindings(findings: readonly Finding[]): readonly Finding[] {
   if (!findings.some(({ id }) => id === 'overload')) return findings;
   return findings.map((finding) =>
     finding.certainty === 'observed' && areMostlySlow(finding.explains ?? [])

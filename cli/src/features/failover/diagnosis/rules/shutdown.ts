@@ -52,17 +52,21 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
     const routed = row.symptoms.filter(
       ({ fromMs, toMs }) => fromMs <= deletedMs + propagationMs && toMs >= deletedMs + delayMs - marginMs,
     );
-    const cut = routed.filter(({ toMs }) => toMs >= exitedMs - statusDelayMs);
+    const interrupted = routed.filter(({ toMs }) => toMs >= exitedMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedMs || result === 'refused';
     const lifetime = humanDuration(exitedMs - deletedMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
     const base = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
-    if (wasKilled && cut.length > 0) {
+    if (wasKilled && interrupted.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
-      return { ...base, id: 'grace-period-too-short', explains: cut, evidence };
+      return { ...base, id: 'grace-period-too-short', explains: interrupted, evidence };
     }
     const isQuick = exitedMs - deletedMs <= propagationMs;
-    if (delayMs < propagationMs && routed.some(isRejected) && (isQuick || cut.length < routed.length)) {
+    if (
+      delayMs < propagationMs &&
+      routed.some(isRejected) &&
+      (isQuick || interrupted.length < routed.length)
+    ) {
       const isRefused = container.readinessProbe && routed.some(({ result }) => result === 'refused');
       const hook = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
       return {
@@ -73,7 +77,9 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
         evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${lifetime}. ${container.lifecycle?.preStop ? hook : 'It has no preStop hook.'}`,
       };
     }
-    const explains = cut.filter(({ result, toMs }) => result === 'error' && toMs <= exitedMs + statusDelayMs);
+    const explains = interrupted.filter(
+      ({ result, toMs }) => result === 'error' && toMs <= exitedMs + statusDelayMs,
+    );
     return {
       ...base,
       id: 'requests-dropped',
@@ -86,12 +92,12 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
 
 /** All containers of a pod get SIGTERM independently, each after its own preStop hook. */
 export function earlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
-  const hasty = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
+  const withoutPreStop = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
   return shutdownsOf(row, workload)
-    .filter(({ delayMs }) => delayMs > 0 && hasty.length > 0)
+    .filter(({ delayMs }) => delayMs > 0 && withoutPreStop.length > 0)
     .map(({ pod, deletedMs, delayMs }) => {
       const lifecycle = { preStop: { sleep: { seconds: Math.ceil(delayMs / 1_000) } } };
-      const names = hasty.map(({ name }) => name).join(', ');
+      const names = withoutPreStop.map(({ name }) => name).join(', ');
       return {
         id: 'no-shutdown-delay',
         certainty: 'likely',
@@ -99,7 +105,7 @@ export function earlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
         explains: symptomsIn(row, { fromMs: deletedMs, toMs: deletedMs + delayMs }),
         evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${names}.`,
         advice: 'Delay their shutdown too, or make them init containers with restartPolicy: Always.',
-        changes: hasty.map((container) => containerChange(workload, container, { lifecycle })),
+        changes: withoutPreStop.map((container) => containerChange(workload, container, { lifecycle })),
       };
     });
 }

@@ -1,4 +1,4 @@
-import type { Stage } from '@kubelab/chaos';
+import type { Illustration } from '@kubelab/chaos';
 import { Lexer, type MarkedToken, type Token } from 'marked';
 
 export interface Chapter {
@@ -12,7 +12,7 @@ export interface Chapter {
 interface Section {
   readonly title: string;
   readonly blocks: readonly Token[];
-  readonly stage: Stage;
+  readonly stage: Illustration;
 }
 
 /**
@@ -26,7 +26,7 @@ export function isToken<Type extends MarkedToken['type']>(
 }
 
 /** Reads a comment such as `<!-- show: pods nodes; view: /raft -->`. Other tokens have no directives. */
-export function directionsOf(token: Token): ReadonlyMap<string, readonly string[]> {
+export function directivesOf(token: Token): ReadonlyMap<string, readonly string[]> {
   const text = token.type === 'html' ? (/^<!--(.*)-->\s*$/s.exec(token.raw)?.[1] ?? '') : '';
   const pairs = [...text.matchAll(/(\w+):([^;]*)/g)];
   return new Map(pairs.map(([, name = '', words = '']) => [name, words.trim().split(/\s+/)]));
@@ -36,12 +36,12 @@ export function directionsOf(token: Token): ReadonlyMap<string, readonly string[
 function withStages(sections: readonly Omit<Section, 'stage'>[]): Section[] {
   let parts: readonly string[] = ['all'];
   return sections.map((section) => {
-    const directions = new Map(section.blocks.flatMap((block) => [...directionsOf(block)]));
-    parts = directions.get('show') ?? parts;
-    const [view] = directions.get('view') ?? [];
+    const directives = new Map(section.blocks.flatMap((block) => [...directivesOf(block)]));
+    parts = directives.get('show') ?? parts;
+    const [view] = directives.get('view') ?? [];
     const stage = {
-      highlight: directions.get('highlight') ?? [],
-      ...(!parts.includes('all') && { show: [...parts, ...(directions.get('add') ?? [])] }),
+      highlight: directives.get('highlight') ?? [],
+      ...(!parts.includes('all') && { show: [...parts, ...(directives.get('add') ?? [])] }),
       ...(view !== undefined && { view }),
     };
     return { ...section, stage };

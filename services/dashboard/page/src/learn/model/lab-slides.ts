@@ -8,12 +8,12 @@ export interface LabRun {
     { readonly state: 'running' | 'passed' | 'failed'; readonly text: string }
   >;
   /** The lessons so far. The lab waits at a lesson until the learner has entered a prediction. */
-  readonly lessons: readonly Taught[];
+  readonly lessons: readonly ReachedLesson[];
   readonly result?: 'passed' | 'failed';
   readonly error?: string;
 }
 
-interface Taught {
+interface ReachedLesson {
   readonly step: number;
   readonly lesson: Lesson;
   /** The prediction that the learner entered. */
@@ -26,8 +26,12 @@ interface Taught {
  */
 export type LabSlide =
   | { readonly kind: 'goal'; readonly steps: readonly number[] }
-  | ({ readonly kind: 'question' } & Taught)
-  | ({ readonly kind: 'outcome'; readonly steps: readonly number[]; readonly isComplete: boolean } & Taught);
+  | ({ readonly kind: 'question' } & ReachedLesson)
+  | ({
+      readonly kind: 'outcome';
+      readonly steps: readonly number[];
+      readonly isComplete: boolean;
+    } & ReachedLesson);
 
 export function withEvent(run: LabRun, event: ScenarioEvent): LabRun {
   if ('done' in event) return { ...run, result: event.failed === 0 ? 'passed' : 'failed' };
@@ -41,13 +45,13 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
   const between = (first: number, end = Number.POSITIVE_INFINITY) =>
     [...steps.keys()].filter((step) => step >= first && step < end);
   const slides: LabSlide[] = [{ kind: 'goal', steps: between(0, lessons[0]?.step) }];
-  for (const [at, taught] of lessons.entries()) {
-    slides.push({ kind: 'question', ...taught });
+  for (const [at, reached] of lessons.entries()) {
+    slides.push({ kind: 'question', ...reached });
     // After a reload, only the steps show that the question was answered.
-    if (taught.expected === undefined && !steps.has(taught.step)) break;
+    if (reached.expected === undefined && !steps.has(reached.step)) break;
     const end = lessons[at + 1]?.step;
     const isComplete = end !== undefined || result !== undefined;
-    slides.push({ kind: 'outcome', steps: between(taught.step, end), isComplete, ...taught });
+    slides.push({ kind: 'outcome', steps: between(reached.step, end), isComplete, ...reached });
   }
   return slides;
 }

@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks';
 import './chaos.css';
 import { Notice } from '../../ui/notice.js';
-import { lacks } from '../live.js';
+import { lacksComponent } from '../live.js';
 import { activeFaults, chaosError, chaosMessage, heal, startChaos } from './chaos.js';
 import { FaultForm } from './fault-form.js';
 import { FaultLists } from './fault-lists.js';
@@ -27,7 +27,10 @@ export default function ChaosView() {
         </button>
       </header>
       {chaosError.value === '' ? null : (
-        <Notice tone="warn" title={lacks('chaos') ? 'Faults need chaos-0' : 'chaos-0 is not responding'}>
+        <Notice
+          tone="warn"
+          title={lacksComponent('chaos') ? 'Faults need chaos-0' : 'chaos-0 is not responding'}
+        >
           {chaosError.value}
         </Notice>
       )}

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import { clockText, counted, countText, durationText } from '../../model/format.js';
 import { setVerdict, verdict } from './chaos.js';
 
-const words: Readonly<Record<VerdictReport['state'], readonly [string, string]>> = {
+const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, string]>> = {
   off: ['Off', 'plain'],
   watching: ['Watching', 'accent'],
   clean: ['Clean', 'good'],
@@ -15,7 +15,7 @@ const words: Readonly<Record<VerdictReport['state'], readonly [string, string]>>
 export function VerdictPanel() {
   const busy = useSignal(false);
   const report = verdict.value;
-  const [title, tone] = words[report?.state ?? 'off'];
+  const [title, tone] = stateBadges[report?.state ?? 'off'];
   const on = report !== undefined && report.state !== 'off';
   const toggle = async () => {
     busy.value = true;
@@ -48,14 +48,16 @@ export function VerdictPanel() {
       ) : (
         <Lines report={report} />
       )}
-      {report?.store.counterexample === undefined ? null : <Example example={report.store.counterexample} />}
+      {report?.store.counterexample === undefined ? null : (
+        <CounterexampleView example={report.store.counterexample} />
+      )}
     </section>
   );
 }
 
 function Lines({ report }: { readonly report: VerdictReport }) {
   const { store, watch, controllers, services } = report;
-  const wrong = watch.gaps + watch.duplicates + watch.backwards;
+  const watchViolations = watch.gaps + watch.duplicates + watch.backwards;
   const waiting = controllers.waitingFor.slice(0, 3).join(', ');
   const { outageMs, lastFailure, skipped } = services;
   const failure = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
@@ -69,7 +71,7 @@ function Lines({ report }: { readonly report: VerdictReport }) {
         text={`${countText(store.operations)} operations, checked up to ${clockText(store.checkedTo).slice(0, 8)}, ${countText(store.unknown)} with unknown outcome`}
       />
       <Line
-        good={watch.watches === 0 ? null : wrong === 0}
+        good={watch.watches === 0 ? null : watchViolations === 0}
         title="Watches miss no events"
         text={`${countText(watch.events)} events on ${watch.watches} watches: ${counted(watch.gaps, 'gap')}, ${counted(watch.duplicates, 'duplicate')}, ${watch.backwards} in the wrong order`}
       />
@@ -116,7 +118,7 @@ function Line({
   );
 }
 
-function Example({ example }: { readonly example: Counterexample }) {
+function CounterexampleView({ example }: { readonly example: Counterexample }) {
   const save = () => {
     const url = URL.createObjectURL(new Blob([example.html ?? ''], { type: 'text/html' }));
     const anchor = Object.assign(document.createElement('a'), { href: url, download: 'counterexample.html' });

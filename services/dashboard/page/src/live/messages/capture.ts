@@ -7,13 +7,13 @@ import { requestContents } from '../live.js';
 /** The capture outlasts a short visit to another view, where the user may cause the messages. */
 const lingerMs = 300_000;
 
-const refusal = storedList(localStorage, 'kubelab-no-contents');
+const optOut = storedList(localStorage, 'kubelab-no-contents');
 const openViews = signal(0);
 
-export const mayCapture = computed(() => refusal.value.length === 0);
+export const mayCapture = computed(() => optOut.value.length === 0);
 
 export function allowCapture(isAllowed: boolean): void {
-  refusal.value = isAllowed ? [] : ['off'];
+  optOut.value = isAllowed ? [] : ['off'];
 }
 
 effect(() => requestContents(mayCapture.value && openViews.value > 0));

@@ -16,11 +16,11 @@ const refreshMs = 500;
 /** The minimum number of polls. Other components report the response and the diff a little later. */
 const roundsMin = 3;
 
-export interface WantedMessage extends Pick<ListedMessage, 'from' | 'to' | 'kind' | 'key' | 'timeMs'> {
+export interface MessageRef extends Pick<ListedMessage, 'from' | 'to' | 'kind' | 'key' | 'timeMs'> {
   readonly id?: number;
 }
 
-function useOpened(wanted: WantedMessage) {
+function useMessageDetails(wanted: MessageRef) {
   const opened = useSignal<OpenedMessage | undefined>(undefined);
   const error = useSignal('');
   useEffect(() => {
@@ -46,12 +46,12 @@ export function MessageDialog({
   wanted,
   close,
 }: {
-  readonly wanted: WantedMessage;
+  readonly wanted: MessageRef;
   readonly close: () => void;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
-  const { opened, error } = useOpened(wanted);
+  const { opened, error } = useMessageDetails(wanted);
   const { from, to, kind, key, timeMs } = opened ?? wanted;
   const traceId = opened?.trace?.endsWith('-01') === true ? opened.trace.slice(3, 35) : undefined;
   return (

@@ -1,9 +1,9 @@
 import { type RaftMoment, termAt } from '../../model/raft-history.js';
 import { shortName } from './short-name.js';
 
-const cells = 36;
+const cellCount = 36;
 /** Free cells to the right of the newest entry, for the next ones. */
-const ahead = 2;
+const spareCells = 2;
 
 /**
  * Shows the ends of all members' logs below each other: the terms of the entries, which of them are appended,
@@ -11,8 +11,8 @@ const ahead = 2;
  */
 export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] }) {
   const last = Math.max(0, ...moments.map(({ status }) => status?.lastIndex ?? 0));
-  const first = Math.max(1, last + ahead - cells + 1);
-  const indexes = Array.from({ length: cells }, (_, at) => first + at);
+  const first = Math.max(1, last + spareCells - cellCount + 1);
+  const indexes = Array.from({ length: cellCount }, (_, at) => first + at);
   const leader = moments.find(({ status }) => status?.role === 'leader')?.status;
   return (
     <section class="card raft-logs" aria-label="Logs">
@@ -51,7 +51,7 @@ export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] 
               {indexes.map((index) => (
                 <span
                   key={index}
-                  class={`cell number ${cellOf(status, index)} ${beginsTerm(status, index) ? 'cell-new-term' : ''}`}
+                  class={`cell number ${cellClass(status, index)} ${beginsTerm(status, index) ? 'cell-new-term' : ''}`}
                 >
                   {termAt(status, index)}
                   {match === index ? <span class="cell-mark">▲</span> : null}
@@ -71,7 +71,7 @@ export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] 
   );
 }
 
-function cellOf(status: RaftMoment['status'], index: number): string {
+function cellClass(status: RaftMoment['status'], index: number): string {
   if (status === undefined) return 'cell-unknown';
   if (index > status.lastIndex) return 'cell-empty';
   if (index < status.firstIndex) return 'cell-compacted';

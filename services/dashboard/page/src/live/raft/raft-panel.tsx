@@ -11,7 +11,7 @@ import type { EarlierElections } from './earlier-elections.js';
 import { ElectionTimer } from './election-timer.js';
 import { RaftArrows } from './raft-arrows.js';
 import { RaftLogs } from './raft-logs.js';
-import { type Choice, RaftTimeline } from './raft-timeline.js';
+import { RaftTimeline, type SelectedTime } from './raft-timeline.js';
 import { shortName } from './short-name.js';
 import { Votes } from './votes.js';
 
@@ -93,7 +93,7 @@ function Head(props: {
   readonly moments: readonly RaftMoment[];
   readonly quorum?: Quorum;
   readonly momentMs?: number;
-  readonly chosen?: Choice;
+  readonly chosen?: SelectedTime;
 }) {
   const { title, moments, quorum, momentMs, chosen } = props;
   const terms = moments.flatMap(({ status }) => (status === undefined ? [] : [status.term]));

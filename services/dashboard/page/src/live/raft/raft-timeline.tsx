@@ -12,7 +12,7 @@ const legend = {
 };
 
 /** The selected moment. Undefined: the present. */
-export interface Choice {
+export interface SelectedTime {
   value: number | undefined;
 }
 
@@ -21,7 +21,7 @@ export function RaftTimeline(props: {
   readonly history: RaftHistory;
   readonly fromMs: number;
   readonly endMs: number;
-  readonly chosen: Choice;
+  readonly chosen: SelectedTime;
 }) {
   const { history, fromMs, endMs, chosen } = props;
   const length = Math.max(1, endMs - fromMs);

@@ -19,10 +19,10 @@ export function RecordedMessages(props: {
   const wanted = filter.value.toLowerCase();
   const matches = playback.messages(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
     const [start, end] = [playback.endOf(from), playback.endOf(to)];
-    const isOn =
+    const isSelected =
       selected === '' ||
       (b === undefined ? start === a || end === a : (start === a && end === b) || (start === b && end === a));
-    return isOn && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(wanted);
+    return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(wanted);
   });
   const shown = matches.slice(-shownMax).reverse();
   return (

@@ -39,7 +39,7 @@ async function textOf(file: File): Promise<string> {
 
 export default function RecordingView() {
   const error = useSignal('');
-  const over = useSignal(false);
+  const isDraggingOver = useSignal(false);
   const busy = useSignal(false);
   const open = async (file: File | undefined) => {
     if (file === undefined) return;
@@ -52,28 +52,28 @@ export default function RecordingView() {
     }
     busy.value = false;
   };
-  const now = opened.value;
+  const current = opened.value;
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: dropping is a second way; the button is the first
     <div
-      class={`recording ${over.value ? 'recording-over' : ''}`}
+      class={`recording ${isDraggingOver.value ? 'recording-over' : ''}`}
       onDragOver={(event) => {
         event.preventDefault();
-        over.value = true;
+        isDraggingOver.value = true;
       }}
-      onDragLeave={() => (over.value = false)}
+      onDragLeave={() => (isDraggingOver.value = false)}
       onDrop={(event) => {
         event.preventDefault();
-        over.value = false;
+        isDraggingOver.value = false;
         void open(event.dataTransfer?.files[0]);
       }}
     >
       <header class="view-head">
         <h1>Recording</h1>
-        {now === undefined ? null : <Facts name={now.name} playback={now.playback} />}
+        {current === undefined ? null : <Facts name={current.name} playback={current.playback} />}
         <span class="spacer" />
         <label class="button">
-          {now === undefined ? 'Open a file' : 'Open another'}
+          {current === undefined ? 'Open a file' : 'Open another'}
           <input
             class="visually-hidden"
             type="file"
@@ -87,13 +87,13 @@ export default function RecordingView() {
           {error.value}
         </Notice>
       )}
-      {now === undefined ? (
+      {current === undefined ? (
         <Notice title={busy.value ? 'Reading …' : 'Drop a recording here'}>
           <code>kubelab trace record FILE</code> records a running cluster. A failed run of{' '}
           <code>npm run sim</code> writes a recording, too. The file stays in your browser.
         </Notice>
       ) : (
-        <Player key={now.name} playback={now.playback} />
+        <Player key={current.name} playback={current.playback} />
       )}
     </div>
   );

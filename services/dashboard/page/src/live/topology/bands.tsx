@@ -1,14 +1,14 @@
 import './bands.css';
 import { hasFailed } from '@kubelab/telemetry/connections';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { type Head, partsOfHead } from '../../model/application.js';
+import { partsOfHead, type RowHeader } from '../../model/application.js';
 import type { Chart, PlacedHead } from '../../model/chart.js';
 import { rateText } from '../../model/format.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, failures } from '../connections.js';
 import { boxStyle } from './box-style.js';
 import { onDemand } from './on-demand.js';
-import { podTroubles } from './pod-traffic-state.js';
+import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
 /** A Service stays red for this long after a connection has failed. */
@@ -36,7 +36,7 @@ export function Bands(props: {
     const [namespace, name] = key.split('/');
     const [failure, rate = 0] = kind === 'service' ? [outcomes.get(key), rates.get(key)] : [];
     const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
-    const isCutOff = kind === 'service' && pods?.every((pod) => podTroubles.value.has(pod.key));
+    const isCutOff = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
     const isBad = isDown || isCutOff || failure !== undefined || placed.head.isServed === false;
     return (
       <button
@@ -107,7 +107,7 @@ function callersOf({ pods }: Chart, sinceMs: number): Map<string, Set<string>> {
   return callers;
 }
 
-function stateOf({ pods, endpoints = [], rules, isServed }: Head): string {
+function stateOf({ pods, endpoints = [], rules, isServed }: RowHeader): string {
   if (isServed === false) return 'no address';
   if (rules !== undefined) return rules.length === 1 ? '1 rule' : `${rules.length} rules`;
   if (endpoints.length > 0)

@@ -18,21 +18,21 @@ export function ComponentLog({ name }: { readonly name: string }) {
   const lines = useSignal<readonly LogLine[] | undefined>(undefined);
   const problem = useSignal('');
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const refresh = async () => {
       try {
         const query = { component: name, limit: linesShown };
-        lines.value = (await queryHistory<LogResponse>('logs', query, gone.signal)).lines.toReversed();
+        lines.value = (await queryHistory<LogResponse>('logs', query, unmounted.signal)).lines.toReversed();
         problem.value = '';
       } catch (error) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         problem.value = error.message;
       }
     };
     const stop = poll(refresh, pollMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, [name]);
@@ -57,7 +57,7 @@ export function ComponentLog({ name }: { readonly name: string }) {
       <ol class="component-log">
         {lines.value?.map(({ timeMs, text }) => (
           <li key={`${timeMs} ${text}`} title={text}>
-            <span class="muted number">{clockText(timeMs).slice(0, 8)}</span> {readable(text)}
+            <span class="muted number">{clockText(timeMs).slice(0, 8)}</span> {formatLogLine(text)}
           </li>
         ))}
       </ol>
@@ -69,7 +69,7 @@ export function ComponentLog({ name }: { readonly name: string }) {
 const commonFields = new Set(['level', 'time', 'msg', 'name', 'component', 'instance', 'pid', 'hostname']);
 
 /** Returns the message of a logger's JSON, followed by its own fields. Other text stays as it is. */
-function readable(text: string): string {
+function formatLogLine(text: string): string {
   try {
     const fields: Record<string, unknown> = JSON.parse(text);
     const extraFields = Object.entries(fields).filter(([key]) => !commonFields.has(key));

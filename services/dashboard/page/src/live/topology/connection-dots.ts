@@ -1,6 +1,6 @@
 import type { Connection } from '@kubelab/telemetry/connections';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
-import type { Way } from '../../model/connection-routes.js';
+import type { ConnectionRoute } from '../../model/connection-routes.js';
 import { moveAlong, type Track, trackOf } from '../../model/track.js';
 
 /** Limits the number of moving dots, and how many connections of one report are animated. */
@@ -32,14 +32,17 @@ export class ConnectionDots {
   constructor(parent: HTMLElement, open: (connection: Connection) => void) {
     this.#parent = parent;
     this.#open = open;
-    this.#stopClock = clockSpeed.subscribe(() => this.#run());
+    this.#stopClock = clockSpeed.subscribe(() => this.#animate());
   }
 
-  add(connections: readonly Connection[], waysOf: (connection: Connection) => readonly Way[]): void {
+  add(
+    connections: readonly Connection[],
+    routesOf: (connection: Connection) => readonly ConnectionRoute[],
+  ): void {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
     const sample = connections.slice(-perReportMax);
     for (const [at, connection] of sample.entries())
-      for (const [order, { route, isFailed }] of waysOf(connection)
+      for (const [order, { route, isFailed }] of routesOf(connection)
         .slice(0, dotsMax - this.#dots.size)
         .entries()) {
         const element = this.#parent.appendChild(document.createElement('span'));
@@ -48,7 +51,7 @@ export class ConnectionDots {
         const startMs = animationNowMs() + (at / sample.length) * spreadMs + order * retryMs;
         this.#dots.add({ element, track: trackOf(route), startMs });
       }
-    this.#run();
+    this.#animate();
   }
 
   stop(): void {
@@ -57,7 +60,7 @@ export class ConnectionDots {
     this.#parent.replaceChildren();
   }
 
-  #run(): void {
+  #animate(): void {
     if (this.#dots.size === 0) return;
     this.#frame ??= requestAnimationFrame(() => {
       this.#frame = undefined;
@@ -70,7 +73,7 @@ export class ConnectionDots {
         element.style.transform = `translate(${point.x}px, ${point.y}px)`;
         if (done >= 1 && this.#dots.delete(dot)) element.remove();
       }
-      if (clockSpeed.peek() > 0) this.#run();
+      if (clockSpeed.peek() > 0) this.#animate();
     });
   }
 }

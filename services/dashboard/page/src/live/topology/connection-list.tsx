@@ -1,8 +1,8 @@
 import './connections.css';
-import { type Connection, remarkOn, resultOf, shortKey, stationsOf } from '@kubelab/telemetry/connections';
+import { type Connection, remarkOn, resultOf, routeNamesOf, shortKey } from '@kubelab/telemetry/connections';
 import { useSignal } from '@preact/signals';
 import { clockText } from '../../model/format.js';
-import { isTroubled } from '../../model/recent-connections.js';
+import { hasProblem } from '../../model/recent-connections.js';
 import { connections } from '../connections.js';
 import { isSelectedBy } from './connection-selection.js';
 
@@ -17,8 +17,8 @@ const tones = {
   denied: 'bad',
 };
 
-export function wayText(connection: Connection): string {
-  return stationsOf(connection).join(' → ');
+export function routeText(connection: Connection): string {
+  return routeNamesOf(connection).join(' → ');
 }
 
 export function ResultBadge({ connection }: { readonly connection: Connection }) {
@@ -31,13 +31,13 @@ export function ConnectionList(props: {
   readonly select: (what: string) => void;
 }) {
   const [text, onlyFailures] = [useSignal(''), useSignal(false)];
-  const held = useSignal<readonly Connection[] | undefined>(undefined);
-  const hold = () => (held.value ??= connections.value);
-  const release = () => (held.value = undefined);
-  const selectedConnections = (held.value ?? connections.value).filter(isSelectedBy(props.selected));
-  const shown = (onlyFailures.value ? selectedConnections.filter(isTroubled) : selectedConnections)
+  const frozen = useSignal<readonly Connection[] | undefined>(undefined);
+  const freeze = () => (frozen.value ??= connections.value);
+  const unfreeze = () => (frozen.value = undefined);
+  const selectedConnections = (frozen.value ?? connections.value).filter(isSelectedBy(props.selected));
+  const shown = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
     .filter((connection) =>
-      `${connection.id} ${connection.service} ${wayText(connection)}`.includes(text.value.trim()),
+      `${connection.id} ${connection.service} ${routeText(connection)}`.includes(text.value.trim()),
     )
     .slice(-rowsMax)
     .reverse();
@@ -63,23 +63,23 @@ export function ConnectionList(props: {
             type="checkbox"
             onChange={({ currentTarget }) => (onlyFailures.value = currentTarget.checked)}
           />{' '}
-          Failures ({selectedConnections.filter(isTroubled).length})
+          Failures ({selectedConnections.filter(hasProblem).length})
         </label>
       </div>
       <ul
         class="connection-list"
-        onPointerEnter={hold}
-        onPointerLeave={release}
-        onFocusIn={hold}
-        onFocusOut={release}
+        onPointerEnter={freeze}
+        onPointerLeave={unfreeze}
+        onFocusIn={freeze}
+        onFocusOut={unfreeze}
       >
         {shown.map((connection) => (
           <li key={connection.id}>
             <button type="button" onClick={() => props.select(`connection/${connection.id}`)}>
               <ResultBadge connection={connection} /> <strong>{shortKey(connection.service)}</strong>
               <time class="muted number">{clockText(connection.startMs)}</time>
-              <span>{wayText(connection)}</span>
-              {isTroubled(connection) ? <span class="is-failed">{remarkOn(connection)}</span> : null}
+              <span>{routeText(connection)}</span>
+              {hasProblem(connection) ? <span class="is-failed">{remarkOn(connection)}</span> : null}
             </button>
           </li>
         ))}

@@ -1,7 +1,7 @@
 import { failedAttempts, lastHop, remarkOn, resultOf, shortKey } from '@kubelab/telemetry/connections';
 import { stepsOf } from '../../model/connection-steps.js';
 import { bytesText, clockText, durationText } from '../../model/format.js';
-import { isTroubled } from '../../model/recent-connections.js';
+import { hasProblem } from '../../model/recent-connections.js';
 import { components } from '../live.js';
 import { ResultBadge } from './connection-list.js';
 import { connectionOf } from './connection-selection.js';
@@ -37,7 +37,7 @@ export function ConnectionPanel(props: {
         <ResultBadge connection={connection} /> {protocol} {status} at {clockText(startMs)}
       </p>
       {remark === '' ? null : (
-        <p class={`side-text connection-reason ${isTroubled(connection) ? 'is-failed' : ''}`}>{remark}.</p>
+        <p class={`side-text connection-reason ${hasProblem(connection) ? 'is-failed' : ''}`}>{remark}.</p>
       )}
       {absent === undefined ? null : (
         <p class="side-text">

@@ -1,9 +1,9 @@
 import './connections.css';
 import { remarkOn, resultOf, shortKey } from '@kubelab/telemetry/connections';
 import { clockText, rateText } from '../../model/format.js';
-import { isTroubled, lastSeenMs } from '../../model/recent-connections.js';
+import { hasProblem, lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, failures } from '../connections.js';
-import { wayText } from './connection-list.js';
+import { routeText } from './connection-list.js';
 
 /** How long an unresolved failure is shown instead of later successful connections. */
 const failureMs = 120_000;
@@ -17,7 +17,7 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
   if (latest === undefined) return null;
   const shown = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;
   const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
-  const isBad = isTroubled(shown);
+  const isBad = hasProblem(shown);
   const result = isBad && resultOf(shown) === 'open' ? 'rerouted' : resultOf(shown);
   const problemLabel = result === 'rerouted' ? 'Last retry' : 'Last failure';
   return (
@@ -36,7 +36,7 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
         <strong>
           {shortKey(shown.service)} {result}:
         </strong>{' '}
-        {isBad ? remarkOn(shown) : wayText(shown)}
+        {isBad ? remarkOn(shown) : routeText(shown)}
       </button>
     </section>
   );

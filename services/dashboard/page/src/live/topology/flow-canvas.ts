@@ -65,7 +65,7 @@ export class FlowCanvas {
   readonly #context: CanvasRenderingContext2D;
   readonly #clock: SparkClock;
   /** If the user prefers reduced motion, there are no sparks. */
-  readonly #still: boolean;
+  readonly #reducedMotion: boolean;
   #layout: Layout | undefined;
   /** Changes when a card moves. Other changes of the layout leave the sparks alone. */
   #signature = '';
@@ -73,7 +73,7 @@ export class FlowCanvas {
   #lines = new Map<string, Line>();
   #links: readonly DrawnLink[] = [];
   /** The keys of `#links`. Messages on other links get no sparks. */
-  #open: ReadonlySet<string> = new Set();
+  #linkKeys: ReadonlySet<string> = new Set();
   #selected = '';
   #hovered = '';
   #scale = 1;
@@ -91,8 +91,8 @@ export class FlowCanvas {
     this.#canvas = canvas;
     this.#context = context;
     this.#colours = coloursOf(canvas);
-    this.#still = matchMedia('(prefers-reduced-motion: reduce)').matches;
-    this.#run();
+    this.#reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
+    this.#animate();
   }
 
   /** The number of frames drawn so far, for measurements. */
@@ -120,43 +120,43 @@ export class FlowCanvas {
     this.#sparks = [];
     // The resize has cleared the canvas, so the next frame must not be skipped.
     this.#drawnMs = 0;
-    this.#run();
+    this.#animate();
   }
 
   show(links: readonly DrawnLink[], options: { selected: string; hidden: ReadonlySet<MessageGroup> }): void {
     this.#links = links;
-    this.#open = new Set(links.map(({ key }) => key));
+    this.#linkKeys = new Set(links.map(({ key }) => key));
     this.#selected = options.selected;
     this.#hidden = options.hidden;
-    this.#run();
+    this.#animate();
   }
 
   recolour(): void {
     this.#colours = coloursOf(this.#canvas);
-    this.#run();
+    this.#animate();
   }
 
   hover(key: string): void {
     this.#hovered = key;
-    this.#run();
+    this.#animate();
   }
 
   flow(flows: readonly Flow[]): void {
     // Messages arrive during a pause only when the user steps. The frozen sparks have then been delivered.
     if (this.#clock.isPaused()) this.#sparks = [];
-    if (this.#still || this.#clock.isPaused()) return;
-    this.#run();
+    if (this.#reducedMotion || this.#clock.isPaused()) return;
+    this.#animate();
     const nowMs = this.#clock.nowMs();
     for (const { from, to, kind, messages } of flows) {
       const group = groupOf(kind);
       const key = linkKey(from, to);
       const line = this.#line(key);
-      if (line === undefined || !this.#open.has(key) || this.#hidden.has(group)) continue;
+      if (line === undefined || !this.#linkKeys.has(key) || this.#hidden.has(group)) continue;
       const back = !key.startsWith(`${from}|`);
       const count = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
-      const each = messages / Math.max(1, count);
-      const size = each <= 1 ? 0 : each <= 4 ? 1 : 2;
+      const messagesPerSpark = messages / Math.max(1, count);
+      const size = messagesPerSpark <= 1 ? 0 : messagesPerSpark <= 4 ? 1 : 2;
       for (let spark = 0; spark < count; spark += 1) {
         const startMs = nowMs + ((spark + 0.5) / count) * spreadMs;
         this.#sparks.push({ back, startMs, flightMs, size, group, ...line });
@@ -196,7 +196,7 @@ export class FlowCanvas {
   }
 
   /** Draws the next frame, and further ones while sparks move. */
-  #run(): void {
+  #animate(): void {
     this.#frame ??= requestAnimationFrame((nowMs) => {
       this.#frame = undefined;
       const isMoving = this.#sparks.length > 0 && !this.#clock.isPaused();
@@ -209,7 +209,7 @@ export class FlowCanvas {
         this.#draw(this.#clock.nowMs());
         this.#frames += 1;
       }
-      if (isMoving) this.#run();
+      if (isMoving) this.#animate();
     });
   }
 

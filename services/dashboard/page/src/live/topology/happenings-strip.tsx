@@ -5,13 +5,13 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import { FreshnessBanner } from '../../incidents/freshness-banner.js';
 import { eventLines } from '../../model/folding.js';
 import { clockText } from '../../model/format.js';
-import type { Happening } from '../../model/happening.js';
+import type { ActivityEntry } from '../../model/happening.js';
 import { incidentOf } from '../../model/happenings.js';
 import { usePods } from '../../objects/cluster-feeds.js';
 import { link, setQuery } from '../../router.js';
 import { chaosError, chaosMessage, inject } from '../chaos/chaos.js';
-import { happenings, updateHappenings } from '../happenings.js';
-import { lacks } from '../live.js';
+import { activityEntries, updateActivity } from '../happenings.js';
+import { lacksComponent } from '../live.js';
 import { emptyServices } from '../service-health.js';
 import { type RecentIncidents, useIncidents } from './incidents.js';
 import { ServiceAlerts } from './service-alerts.js';
@@ -26,7 +26,7 @@ const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id))
  * Describes recent events below the diagram, links to the reports of the latest incidents, and offers a
  * first experiment: to kill the leader.
  */
-export function HappeningsStrip() {
+export function ActivityStrip() {
   const recent = useIncidents();
   const lines = useLines();
   const isHealthy = emptyServices.value.length === 0 && recent.incidents.length === 0;
@@ -61,16 +61,16 @@ export function HappeningsStrip() {
 }
 
 /** Returns the events that the dashboard has seen, and the changes that users have made. */
-function useLines(): Happening[] {
+function useLines(): ActivityEntry[] {
   const pods = usePods('');
   useEffect(() => {
     const cells = pods?.items.items() ?? [];
-    if (cells.length > 0) updateHappenings((seen) => seen.pods(cells, clusterNowMs()));
+    if (cells.length > 0) updateActivity((seen) => seen.pods(cells, clusterNowMs()));
   }, [pods?.version.value]);
-  return eventLines({ events: happenings.value, changes: useUserChanges() }, clusterNowMs());
+  return eventLines({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
 
-function Line(props: { readonly happening: Happening; readonly incident: IncidentSummary | undefined }) {
+function Line(props: { readonly happening: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
   const { atMs, name, text, tone, scheduler, count } = props.happening;
   const incident = props.happening.target === undefined ? props.incident : undefined;
   const target = incident === undefined ? props.happening.target : incidentLink(incident);
@@ -137,7 +137,7 @@ function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
 }
 
 function KillButton() {
-  const problem = lacks('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
+  const problem = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
   const busy = useSignal(false);
   const kill = async () => {
     busy.value = true;

@@ -6,7 +6,7 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import { incidentOf } from '../../model/happenings.js';
 import { poll } from '../../objects/clock.js';
 import { queryHistory } from '../../past.js';
-import { happenings, updateHappenings } from '../happenings.js';
+import { activityEntries, updateActivity } from '../happenings.js';
 
 const pollMs = 1_500;
 const recentMs = 3_600_000;
@@ -25,30 +25,34 @@ export function useIncidents(): RecentIncidents {
   const receivedMs = useSignal<number | undefined>(undefined);
   const recent = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     let corrected = '';
     const refresh = async () => {
       try {
         const period = { sinceMs: Math.round(clusterNowMs() - recentMs) };
-        const { incidents, freshness } = await queryHistory<IncidentList>('incidents', period, gone.signal);
+        const { incidents, freshness } = await queryHistory<IncidentList>(
+          'incidents',
+          period,
+          unmounted.signal,
+        );
         receivedMs.value = clusterNowMs();
         recent.value = { incidents, freshness, receivedMs, error: '' };
-        const latest = happenings.peek().find(({ step }) => step !== undefined);
+        const latest = activityEntries.peek().find(({ step }) => step !== undefined);
         const incident = latest && incidentOf(latest, incidents);
         const version = `${latest?.name} ${latest?.text} ${incident?.id} ${incident?.stepCount}`;
         if (incident === undefined || version === corrected) return;
-        const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, gone.signal);
+        const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, unmounted.signal);
         corrected = version;
-        updateHappenings((seen) => seen.correct(steps));
+        updateActivity((seen) => seen.correct(steps));
       } catch (error) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         recent.value = { ...recent.peek(), error: error.message };
       }
     };
     const stop = poll(refresh, pollMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, []);

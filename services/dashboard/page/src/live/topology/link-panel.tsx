@@ -18,7 +18,7 @@ import { SideHead } from './side-head.js';
 const showMs = 250;
 
 /** Follows the messages of a link, latest first. */
-function useMessages(edge: readonly [string, string], isHeld: () => boolean): readonly ListedMessage[] {
+function useMessages(edge: readonly [string, string], isFrozen: () => boolean): readonly ListedMessage[] {
   const shown = useSignal<readonly ListedMessage[]>([]);
   useEffect(() => {
     let all = shown.peek();
@@ -26,7 +26,7 @@ function useMessages(edge: readonly [string, string], isHeld: () => boolean): re
       all = withMessages(all, more);
     });
     const timer = setInterval(() => {
-      if (!isHeld() || shown.peek().length === 0) shown.value = all;
+      if (!isFrozen() || shown.peek().length === 0) shown.value = all;
     }, showMs);
     return () => {
       stop();
@@ -47,14 +47,14 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
     // A link's filter must not stay for the next panel.
     setQuery({ filter: undefined });
   }, [linkedFilter]);
-  const held = useSignal(false);
+  const isPaused = useSignal(false);
   const opened = useSignal<ListedMessage | undefined>(undefined);
   const list = useRef<HTMLUListElement>(null);
   // The rows stop updating while hovered, so that a click hits the intended one.
   const records = useMessages(
     [a, b],
     () =>
-      held.peek() ||
+      isPaused.peek() ||
       opened.peek() !== undefined ||
       (matchMedia('(hover)').matches && list.current?.matches(':hover') === true),
   );
@@ -68,10 +68,10 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
         <button
           type="button"
           class="button button-small"
-          aria-pressed={held.value}
-          onClick={() => (held.value = !held.value)}
+          aria-pressed={isPaused.value}
+          onClick={() => (isPaused.value = !isPaused.value)}
         >
-          {held.value ? 'Continue' : 'Pause'}
+          {isPaused.value ? 'Continue' : 'Pause'}
         </button>
         <input
           class="input"
@@ -137,8 +137,8 @@ const presets: readonly {
 ];
 
 function LinkFaults({ a, b }: { readonly a: string; readonly b: string }) {
-  const back = useSignal(false);
-  const [from, to] = back.value ? [b, a] : [a, b];
+  const isReversed = useSignal(false);
+  const [from, to] = isReversed.value ? [b, a] : [a, b];
   const linkFaults = activeFaults.value.filter(
     ({ fault }) => fault.kind === 'link' && [fault.from, fault.to].every((end) => end === a || end === b),
   );
@@ -151,7 +151,7 @@ function LinkFaults({ a, b }: { readonly a: string; readonly b: string }) {
         <button
           type="button"
           class="button button-small"
-          onClick={() => (back.value = !back.value)}
+          onClick={() => (isReversed.value = !isReversed.value)}
           aria-label="Swap the direction"
         >
           ⇄

@@ -7,7 +7,7 @@ import { type Machine, noMachine } from '../../model/machine-layout.js';
 import { type NodeCard, nodeFacts, taintText } from '../../objects/model/nodes.js';
 import { objectLink } from '../../objects/places.js';
 import { boxStyle } from './box-style.js';
-import type { Load } from './placement.js';
+import type { BoxContents } from './placement.js';
 import { Pod } from './pod.js';
 import { highlightClass } from './scene.js';
 
@@ -18,7 +18,7 @@ import { highlightClass } from './scene.js';
 export function MachineBox(props: {
   readonly box: Machine;
   readonly chart: Chart;
-  readonly load: Load | undefined;
+  readonly load: BoxContents | undefined;
   readonly placeholder: string | undefined;
   readonly kubelet: Card['look'];
   /** Docker has a container for the machine, with a name of its own. */
@@ -31,7 +31,7 @@ export function MachineBox(props: {
   const isShared = box.name === otherNodes;
   const lostNodes = nodes.filter(({ ready }) => !ready).map(({ name }) => name);
   const isLost = nodes.length > 0 && lostNodes.length === nodes.length;
-  const isUnnoticed = !isShared && !isLost && (kubelet === 'down' || kubelet === 'silent');
+  const isStatusStale = !isShared && !isLost && (kubelet === 'down' || kubelet === 'silent');
   const drawnPods = useMemo(
     () =>
       [...chart.pods.values()]
@@ -43,10 +43,10 @@ export function MachineBox(props: {
             look={band.look}
             box={{ x: x - box.x, y: y - box.y, ...band.pod }}
             isLost={lostNodes.includes(pod.node)}
-            isUnconfirmed={isUnnoticed}
+            isUnconfirmed={isStatusStale}
           />
         )),
-    [chart, isUnnoticed],
+    [chart, isStatusStale],
   );
   if (box.name === noMachine)
     return (
@@ -56,10 +56,10 @@ export function MachineBox(props: {
     );
   const highlight = highlightClass(['nodes', `node/${box.name}`]);
   const status = isShared ? `${nodes.length - lostNodes.length} of ${nodes.length} Ready` : nodes[0]?.status;
-  const tone = lostNodes.length > 0 ? 'bad' : isUnnoticed || nodes[0]?.unschedulable ? 'warn' : 'good';
+  const tone = lostNodes.length > 0 ? 'bad' : isStatusStale || nodes[0]?.unschedulable ? 'warn' : 'good';
   return (
     <section
-      class={`machine ${highlight} ${isLost ? 'machine-lost' : isUnnoticed ? 'machine-unnoticed' : ''}`}
+      class={`machine ${highlight} ${isLost ? 'machine-lost' : isStatusStale ? 'machine-unnoticed' : ''}`}
       style={{ ...boxStyle(box), paddingTop: `${box.cardsHeight}px` }}
       aria-label={box.name}
       data-machine={box.name}
@@ -76,7 +76,7 @@ export function MachineBox(props: {
           load && <span class="badge">unknown</span>
         ) : (
           <span class={`badge badge-${tone}`}>
-            {isUnnoticed ? 'still ' : ''}
+            {isStatusStale ? 'still ' : ''}
             {status?.replace(',SchedulingDisabled', ', cordoned')}
           </span>
         )}

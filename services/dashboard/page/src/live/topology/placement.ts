@@ -7,17 +7,17 @@ import type { Scene } from '../../model/scene.js';
 import { useNodes, useObjects, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
 import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
-import { updateHappenings } from '../happenings.js';
+import { updateActivity } from '../happenings.js';
 
 /** The nodes and pods in one box of the diagram. */
-export interface Load {
+export interface BoxContents {
   readonly nodes: readonly NodeCard[];
   readonly pods: readonly PodCell[];
 }
 
 /** The cluster's pods by the box in which they are drawn. */
 export interface Placement {
-  loadOf(box: string): Load;
+  loadOf(box: string): BoxContents;
   boxOf(node: string): string;
   readonly show: Scene['show'];
   readonly rows: readonly Row[];
@@ -41,7 +41,7 @@ const slicesWithoutSelector = {
   path: '/apis/discovery.k8s.io/v1/endpointslices',
   labelSelector: 'endpointslice.kubernetes.io/managed-by!=endpointslice-controller.k8s.io',
 };
-const nothing: Load = { nodes: [], pods: [] };
+const emptyBox: BoxContents = { nodes: [], pods: [] };
 
 /** Follows the nodes and the application while the topology is shown. `names` are the components. */
 export function usePlacement(names: readonly string[], show: Scene['show'], filter: string): Placement {
@@ -80,7 +80,7 @@ export function usePlacement(names: readonly string[], show: Scene['show'], filt
     for (const node of nodes) loadFor(node.name).nodes.push(node);
     for (const pod of pods) loadFor(pod.node).pods.push(pod);
     return {
-      loadOf: (box) => loads.get(box) ?? nothing,
+      loadOf: (box) => loads.get(box) ?? emptyBox,
       hasOtherNodes: loads.has(otherNodes),
       foreignNodes,
       boxOf,
@@ -97,7 +97,7 @@ export function usePlacement(names: readonly string[], show: Scene['show'], filt
 }
 
 function reportMoves(moves: readonly PodMove[]): void {
-  updateHappenings((seen) => {
+  updateActivity((seen) => {
     for (const { from, to } of moves) seen.replaced({ from: from.node, to: to.node }, clusterNowMs());
   });
 }
@@ -105,7 +105,7 @@ function reportMoves(moves: readonly PodMove[]): void {
 function useReadinessReports(nodes: readonly NodeCard[]): void {
   const before = useRef(new Map<string, boolean>());
   useEffect(() => {
-    updateHappenings((seen) => {
+    updateActivity((seen) => {
       for (const { name, ready } of nodes) {
         if (before.current.get(name) !== !ready) continue;
         const [text, tone] = ready ? (['is Ready', 'good'] as const) : (['is NotReady', 'bad'] as const);

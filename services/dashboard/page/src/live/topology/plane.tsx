@@ -2,7 +2,7 @@ import './plane.css';
 import { instanceNamed } from '@kubelab/topology';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
-import { cardOf, type MemberMoment, type Reported } from '../../model/cards.js';
+import { type ComponentReport, cardOf, type MemberMoment } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
 import type { MessageGroup } from '../../model/kinds.js';
 import { type Layout, runsInContainers } from '../../model/layout.js';
@@ -22,7 +22,7 @@ import { useChart } from './use-chart.js';
 interface PlaneProps {
   /** The components. The layout is computed again whenever the identity of this array changes. */
   readonly names: readonly string[];
-  readonly states: readonly Reported[];
+  readonly states: readonly ComponentReport[];
   readonly members: readonly MemberMoment[];
   /** Undefined in a recording, which has no nodes and pods. */
   readonly placement: Placement | undefined;

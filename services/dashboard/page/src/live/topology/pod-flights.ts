@@ -15,7 +15,7 @@ const markMs = 4_000;
  * is only highlighted.
  */
 export function flyPods(root: HTMLElement, moves: readonly PodMove[]): void {
-  const isStill = matchMedia('(prefers-reduced-motion: reduce)').matches;
+  const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const find = (attribute: string, value: string) =>
     root.querySelector<HTMLElement>(`[${attribute}="${CSS.escape(value)}"]`);
   moves.slice(0, flightsMax).forEach(({ from, to }, at) => {
@@ -24,8 +24,9 @@ export function flyPods(root: HTMLElement, moves: readonly PodMove[]): void {
       find('data-pod', from.uid) ?? find('data-machine', from.node) ?? find('data-machine', otherNodes);
     if (target === null || origin === null) return;
     target.dataset.replaces = from.name;
-    setTimeout(() => delete target.dataset.replaces, markMs + (isStill ? 0 : flightMs));
-    if (!isStill) fly(root, { origin, target, label: to.workload, delayMs: Math.min(at, 10) * staggerMs });
+    setTimeout(() => delete target.dataset.replaces, markMs + (reducedMotion ? 0 : flightMs));
+    if (!reducedMotion)
+      fly(root, { origin, target, label: to.workload, delayMs: Math.min(at, 10) * staggerMs });
   });
 }
 
@@ -51,10 +52,10 @@ function fly(
       return;
     }
     const end = centreOf(target, root);
-    const way = (1 - Math.cos(Math.PI * done)) / 2;
-    const lift = Math.sin(Math.PI * way);
-    const x = start.x + (end.x - start.x) * way;
-    const y = start.y + (end.y - start.y) * way - arcHeight * lift;
+    const eased = (1 - Math.cos(Math.PI * done)) / 2;
+    const lift = Math.sin(Math.PI * eased);
+    const x = start.x + (end.x - start.x) * eased;
+    const y = start.y + (end.y - start.y) * eased - arcHeight * lift;
     copy.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%) scale(${0.9 + 0.5 * lift})`;
     requestAnimationFrame(step);
   };

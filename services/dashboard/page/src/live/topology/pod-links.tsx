@@ -9,7 +9,7 @@ import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
 import { bytesText } from '../../model/format.js';
-import { isBroken, type PodLink, podLinksOf, podTroublesOf } from '../../model/pod-traffic.js';
+import { isBroken, type PodLink, podLinksOf, podProblemsOf } from '../../model/pod-traffic.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
 import type { PodCell } from '../../objects/model/pods.js';
@@ -17,7 +17,7 @@ import { queryHistory } from '../../past.js';
 import { tab } from '../../tab/tab.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { failures } from '../connections.js';
-import { flowsError, observedFlows, podTroubles } from './pod-traffic-state.js';
+import { flowsError, observedFlows, podProblems } from './pod-traffic-state.js';
 
 /** With more links, only the broken ones get a label. */
 const labelledMax = 16;
@@ -40,10 +40,10 @@ export function PodLinks(props: {
   );
   const links = useMemo(() => podLinksOf(flows, cuts, chart), [flows, cuts, chart]);
   useEffect(() => {
-    const problems = podTroublesOf(flows, cuts, failures.peek().flatMap(unresponsivePodOf));
+    const problems = podProblemsOf(flows, cuts, failures.peek().flatMap(unresponsivePodOf));
     // Each assignment renders all pods again.
-    if (JSON.stringify([...problems]) !== JSON.stringify([...podTroubles.peek()]))
-      podTroubles.value = problems;
+    if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
+      podProblems.value = problems;
   }, [flows, cuts]);
   const labelled = links.filter(
     (link) => isBroken(link) || (link.state === 'busy' && links.length <= labelledMax),
@@ -95,15 +95,17 @@ function unresponsivePodOf(connection: Connection): string[] {
 }
 
 function followFlows(): () => void {
-  const gone = new AbortController();
+  const unmounted = new AbortController();
   const refresh = async () => {
     // Simulated pods have no kernel sockets.
     if (tab.peek() !== undefined) return;
     try {
-      observedFlows.value = podFlows((await queryHistory<SocketsResponse>('sockets', {}, gone.signal)).pods);
+      observedFlows.value = podFlows(
+        (await queryHistory<SocketsResponse>('sockets', {}, unmounted.signal)).pods,
+      );
       flowsError.value = '';
     } catch (error) {
-      if (gone.signal.aborted) return;
+      if (unmounted.signal.aborted) return;
       if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
       observedFlows.value = [];
       flowsError.value = error.message;
@@ -111,9 +113,9 @@ function followFlows(): () => void {
   };
   const stop = poll(refresh, socketSampleMs);
   return () => {
-    gone.abort();
+    unmounted.abort();
     stop();
     observedFlows.value = [];
-    podTroubles.value = new Map();
+    podProblems.value = new Map();
   };
 }

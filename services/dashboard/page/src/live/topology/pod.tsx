@@ -6,7 +6,7 @@ import type { PodLook } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { podLink } from '../../objects/places.js';
 import { boxStyle } from './box-style.js';
-import { podTroubles } from './pod-traffic-state.js';
+import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 
 /** A link to a pod, with the colour of its state. */
@@ -23,7 +23,7 @@ export function Pod(props: {
   const { uid, namespace, name, status, tone, restarts } = pod;
   const isUnknown = isLost && tone !== 'deleting' && tone !== 'done';
   const known = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
-  const problem = tone === 'ready' || tone === 'starting' ? podTroubles.value.get(pod.key) : undefined;
+  const problem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
   const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${known}`;
   const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;

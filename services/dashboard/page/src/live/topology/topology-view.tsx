@@ -17,7 +17,7 @@ import { activeFaults, startChaos } from '../chaos/chaos.js';
 import { connections } from '../connections.js';
 import { components, onFlow } from '../live.js';
 import { raftChanges, raftHistory } from '../raft/history.js';
-import { HappeningsStrip } from './happenings-strip.js';
+import { ActivityStrip } from './happenings-strip.js';
 import { onDemand } from './on-demand.js';
 import { type Placement, usePlacement } from './placement.js';
 import { Plane } from './plane.js';
@@ -129,7 +129,7 @@ export default function TopologyView() {
         {connections.value.length > 0 && placement.rows.some(({ heads }) => heads.length > 0) ? (
           <ConnectionsStrip select={select} />
         ) : null}
-        {shows(guided, ['etcd-raft']) ? <HappeningsStrip /> : null}
+        {shows(guided, ['etcd-raft']) ? <ActivityStrip /> : null}
       </div>
     </div>
   );

@@ -3,7 +3,7 @@ import { type Connection, remarkOn, resultOf } from '@kubelab/telemetry/connecti
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
-import { type Way, waysOf } from '../../model/connection-routes.js';
+import { type ConnectionRoute, connectionRoutes } from '../../model/connection-routes.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connections, failures, newConnections } from '../connections.js';
 import { ConnectionDots } from './connection-dots.js';
@@ -13,7 +13,7 @@ import { connectionOf, isSelectedBy } from './connection-selection.js';
 const lineMs = 4_000;
 const markMs = 30_000;
 const linesMax = 300;
-const knownWaysMax = 2_000;
+const cachedRoutesMax = 2_000;
 
 /** Draws the recent connections: lines, moving dots, and a mark where one has failed. */
 export function TrafficLayer(props: {
@@ -22,7 +22,7 @@ export function TrafficLayer(props: {
   readonly select: (what: string) => void;
 }) {
   const { chart, selected, select } = props;
-  const ways = useMemo(() => rememberingWays(chart), [chart]);
+  const ways = useMemo(() => memoizeRoutes(chart), [chart]);
   const open = ({ id }: Connection) => select(`connection/${id}`);
   const frame = useRef<HTMLDivElement>(null);
   const latest = useRef({ ways, selected, open });
@@ -42,17 +42,17 @@ export function TrafficLayer(props: {
       dots.stop();
     };
   }, [chart.layout.width, chart.layout.visitors?.y]);
-  const lines = new Set<Way>();
+  const lines = new Set<ConnectionRoute>();
   const marks = new Map<string, { x: number; y: number; connection: Connection }>();
   const nowMs = clusterNowMs();
   const chosen = connectionOf(selected);
   const marked = new Set(chosen ? [chosen] : failures.value);
   for (const connection of chosen ? [chosen] : connections.value.filter(isSelectedBy(selected))) {
     const ageMs = chosen ? 0 : nowMs - lastSeenMs(connection);
-    for (const way of ageMs < markMs ? ways(connection) : []) {
-      if (ageMs < lineMs || resultOf(connection) === 'stalled') lines.add(way);
-      if (way.isFailed && marked.has(connection))
-        marks.set(`${way.mark.x},${way.mark.y}`, { connection, ...way.mark });
+    for (const line of ageMs < markMs ? ways(connection) : []) {
+      if (ageMs < lineMs || resultOf(connection) === 'stalled') lines.add(line);
+      if (line.isFailed && marked.has(connection))
+        marks.set(`${line.mark.x},${line.mark.y}`, { connection, ...line.mark });
     }
   }
   // Beyond the limit, good lines are left out first.
@@ -65,7 +65,7 @@ export function TrafficLayer(props: {
             key={String(isFailed)}
             class={isFailed ? 'way-failed' : 'way-good'}
             d={ordered
-              .filter((way) => way.isFailed === isFailed)
+              .filter((line) => line.isFailed === isFailed)
               .map(pathOf)
               .join('')}
           />
@@ -93,13 +93,13 @@ export function TrafficLayer(props: {
   );
 }
 
-function pathOf({ route }: Way): string {
+function pathOf({ route }: ConnectionRoute): string {
   return `M${route.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L')}`;
 }
 
 /** Caches routes, so that connections with the same hops and results share them. */
-function rememberingWays(chart: Chart): (connection: Connection) => readonly Way[] {
-  const known = new Map<string, Way[]>();
+function memoizeRoutes(chart: Chart): (connection: Connection) => readonly ConnectionRoute[] {
+  const known = new Map<string, ConnectionRoute[]>();
   return (connection) => {
     const { hops, outcome, service } = connection;
     const parts = hops.map((hop) => [
@@ -109,8 +109,8 @@ function rememberingWays(chart: Chart): (connection: Connection) => readonly Way
       hop.attempts.map(({ name, result }) => name + result),
     ]);
     const key = `${service} ${outcome} ${parts}`;
-    const ways = known.get(key) ?? waysOf(connection, chart);
-    if (known.size >= knownWaysMax) known.clear();
+    const ways = known.get(key) ?? connectionRoutes(connection, chart);
+    if (known.size >= cachedRoutesMax) known.clear();
     known.set(key, ways);
     return ways;
   };

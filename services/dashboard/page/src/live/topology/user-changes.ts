@@ -4,8 +4,8 @@ import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { foldRepeats } from '../../model/folding.js';
-import type { Happening } from '../../model/happening.js';
-import { happeningOf } from '../../model/happenings.js';
+import type { ActivityEntry } from '../../model/happening.js';
+import { activityEntryOf } from '../../model/happenings.js';
 import { poll } from '../../objects/clock.js';
 import { queryHistory } from '../../past.js';
 import { session } from '../../session.js';
@@ -19,8 +19,8 @@ const linesMax = 30;
  * Follows the writes of users since an hour ago, latest first, with repetitions folded. history-0 keeps them,
  * so they survive a reload.
  */
-export function useUserChanges(): readonly Happening[] {
-  const changes = useSignal<readonly Happening[]>([]);
+export function useUserChanges(): readonly ActivityEntry[] {
+  const changes = useSignal<readonly ActivityEntry[]>([]);
   useEffect(() => {
     let seenRevisions: readonly number[] = [];
     let query: ChangeQuery = {
@@ -38,7 +38,7 @@ export function useUserChanges(): readonly Happening[] {
         seenRevisions = [...seenRevisions, ...fresh.map(({ revision }) => revision)].slice(
           -changesPerPollMax,
         );
-        const lines = fresh.map((change) => happeningOf(change, session.peek()?.user)).reverse();
+        const lines = fresh.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
         changes.value = foldRepeats([...lines, ...changes.peek()]).slice(0, linesMax);
       } catch (error) {
         // The incidents next to these lines report that history-0 cannot be read.

@@ -2,7 +2,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import { useSignal } from '@preact/signals';
 import { durationText } from '../../model/format.js';
 import { ticksOf } from '../../model/trace-axis.js';
-import { aboutOf, rowsOf, spanGroupOf, type TraceNode } from '../../model/trace-layout.js';
+import { rowsOf, spanGroupOf, spanSubject, type TraceNode } from '../../model/trace-layout.js';
 
 const rowsMax = 1_500;
 /** Extends the time axis a little, so that the last bar has room for its label. */
@@ -55,7 +55,7 @@ export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: Ca
               )}
               <button type="button" class="tree-span" onClick={() => choose(span)}>
                 <strong class={span.error === '' ? '' : 'span-error'}>{span.name}</strong>{' '}
-                <span class="muted">{aboutOf(span)}</span>
+                <span class="muted">{spanSubject(span)}</span>
               </button>
             </span>
             <span class="tree-component">{span.instance}</span>

@@ -2,10 +2,10 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import { useRef } from 'preact/hooks';
 import { durationText } from '../../model/format.js';
 import {
-  aboutOf,
   type SequenceArrow,
   sequenceOf,
   spanGroupOf,
+  spanSubject,
   type TimelineNode,
 } from '../../model/trace-layout.js';
 import { useSize } from '../../ui/use-size.js';
@@ -56,7 +56,7 @@ export function SequenceDiagram(props: {
             <line key={name} class="lane" x1={x(name)} x2={x(name)} y1="0" y2={height} />
           ))}
           {rows.map((row) => (
-            <Busy key={row.span.spanId} row={row} x={x(row.to)} rows={rows} />
+            <ActivationBar key={row.span.spanId} row={row} x={x(row.to)} rows={rows} />
           ))}
           {rows.map((row) => (
             <Arrow key={row.span.spanId} row={row} from={x(row.from)} to={x(row.to)} />
@@ -72,14 +72,15 @@ export function SequenceDiagram(props: {
                 type="button"
                 class={`sequence-label ${from === to ? 'sequence-own' : ''}`}
                 aria-pressed={chosen?.spanId === span.spanId}
-                title={`${from} to ${to}: ${span.name} ${aboutOf(span)}, ${durationText(span.endMs - span.startMs)}`}
+                title={`${from} to ${to}: ${span.name} ${spanSubject(span)}, ${durationText(span.endMs - span.startMs)}`}
                 style={labelPlace(x(from), x(to), y, laneWidth)}
                 onClick={() => choose(span)}
               >
                 <span class="visually-hidden">
                   {from} to {to}:{' '}
                 </span>
-                {span.name} <Took span={span} room={from === to ? laneWidth : Math.abs(x(to) - x(from))} />
+                {span.name}{' '}
+                <DurationLabel span={span} room={from === to ? laneWidth : Math.abs(x(to) - x(from))} />
               </button>
             </li>
           ))}
@@ -93,7 +94,7 @@ export function SequenceDiagram(props: {
 }
 
 /** Shows the duration, unless the name fills the available space. The tooltip contains it in any case. */
-function Took({ span, room }: { readonly span: SpanRecord; readonly room: number }) {
+function DurationLabel({ span, room }: { readonly span: SpanRecord; readonly room: number }) {
   const text = durationText(span.endMs - span.startMs);
   return (span.name.length + text.length) * letterWidth > room ? null : <span class="muted">{text}</span>;
 }
@@ -117,7 +118,15 @@ function labelPlace(from: number, to: number, y: number, laneWidth: number): Rec
 }
 
 /** A bar on the lane of the receiver, down to the last message that it sent as a result. */
-function Busy({ row, x, rows }: { readonly row: Row; readonly x: number; readonly rows: readonly Row[] }) {
+function ActivationBar({
+  row,
+  x,
+  rows,
+}: {
+  readonly row: Row;
+  readonly x: number;
+  readonly rows: readonly Row[];
+}) {
   const last = rows.findLast(({ cause }) => cause === row.span.spanId);
   if (last === undefined || row.from === row.to || last.y <= row.y) return null;
   return <rect class="busy" x={x - 4} y={row.y} width="8" height={last.y - row.y} rx="3" />;
@@ -127,9 +136,9 @@ function Arrow({ row, from, to }: { readonly row: Row; readonly from: number; re
   const { y, span } = row;
   const classes = `arrow arrow-${span.error === '' ? spanGroupOf(span) : 'bad'}`;
   if (from === to) return <circle class={classes} cx={to} cy={y} r="4.5" />;
-  const way = Math.sign(to - from);
-  const [start, end] = [from + way * 5, to - way * 5];
-  const back = end - way * headLength;
+  const direction = Math.sign(to - from);
+  const [start, end] = [from + direction * 5, to - direction * 5];
+  const back = end - direction * headLength;
   return (
     <g class={classes}>
       <path d={`M${start} ${y}H${back}`} />

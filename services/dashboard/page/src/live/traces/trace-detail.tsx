@@ -8,10 +8,10 @@ import { json } from '../../api.js';
 import { counted, durationText } from '../../model/format.js';
 import { endOfFirstBurst } from '../../model/trace-axis.js';
 import {
-  aboutOf,
-  essential,
+  essentialSpans,
   mainPath,
   spanGroups,
+  spanSubject,
   type TimelineNode,
   type TraceNode,
 } from '../../model/trace-layout.js';
@@ -31,38 +31,38 @@ interface TraceResponse {
 
 /** A trace may still be growing, so it is requested again until nothing new appears. */
 const refreshMs = 1_500;
-const quietRounds = 4;
+const unchangedPollsMax = 4;
 
 function useTrace(traceId: string) {
   const answer = useSignal<TraceResponse | undefined>(undefined);
   const error = useSignal('');
   useEffect(() => {
-    let gone = false;
+    let isUnmounted = false;
     const load = async () => {
-      let quiet = 0;
-      while (!gone && quiet < quietRounds) {
+      let unchangedPolls = 0;
+      while (!isUnmounted && unchangedPolls < unchangedPollsMax) {
         try {
           const next = await json<TraceResponse>(`/dashboard/traces/${traceId}`);
-          quiet = next.spans.length === (answer.value?.spans.length ?? 0) ? quiet + 1 : 0;
-          if (quiet === 0 || (answer.value === undefined && quiet > 1)) answer.value = next;
+          unchangedPolls = next.spans.length === (answer.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
+          if (unchangedPolls === 0 || (answer.value === undefined && unchangedPolls > 1)) answer.value = next;
           error.value = '';
         } catch (failure) {
           error.value = messageOf(failure);
-          quiet += 1;
+          unchangedPolls += 1;
         }
         await new Promise((resolve) => setTimeout(resolve, refreshMs));
       }
     };
     void load();
     return () => {
-      gone = true;
+      isUnmounted = true;
     };
   }, [traceId]);
   return { answer, error };
 }
 
 /** The levels of detail for a trace. */
-const depths: readonly {
+const detailLevels: readonly {
   readonly id: string;
   readonly title: string;
   readonly hint: string;
@@ -72,9 +72,9 @@ const depths: readonly {
     id: 'path',
     title: 'Main path',
     hint: 'The longest chain from cause to effect',
-    of: (nodes) => mainPath(essential(nodes)),
+    of: (nodes) => mainPath(essentialSpans(nodes)),
   },
-  { id: 'steps', title: 'All steps', hint: 'All effects', of: essential },
+  { id: 'steps', title: 'All steps', hint: 'All effects', of: essentialSpans },
   { id: 'all', title: 'Every span', hint: 'Includes Raft, admission and Events', of: (nodes) => nodes },
 ];
 
@@ -83,13 +83,13 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const chosen = useSignal<SpanRecord | undefined>(undefined);
   const { query } = route.value;
   const isSequence = query.get('tab') === 'sequence';
-  const depth = depths.find(({ id }) => id === query.get('show')) ?? depths[0];
+  const level = detailLevels.find(({ id }) => id === query.get('show')) ?? detailLevels[0];
   const spans = answer.value?.spans ?? [];
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const endMs = endOfFirstBurst(spans);
   const laterSpans = spans.filter((span) => span.startMs > endMs).length;
   const joined = [...(answer.value?.roots ?? []), ...(answer.value?.orphans ?? [])];
-  const nodes = depth?.of(joined) ?? [];
+  const nodes = level?.of(joined) ?? [];
   const choose = (span: SpanRecord) => (chosen.value = span);
   return (
     <>
@@ -119,14 +119,14 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
         />
         <Choice
           label="How much is shown"
-          options={depths}
-          chosen={depth?.id ?? ''}
+          options={detailLevels}
+          chosen={level?.id ?? ''}
           choose={(show) => setQuery({ show })}
         />
         <span class="spacer" />
         <ul class="legend" aria-label="Colours">
           {Object.entries(spanGroups).map(([group, title]) =>
-            group === 'raft' && depth?.id !== 'all' ? null : (
+            group === 'raft' && level?.id !== 'all' ? null : (
               <li key={group}>
                 <span class={`swatch swatch-${group}`} aria-hidden="true" />
                 {title}
@@ -153,7 +153,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
           ) : (
             <CausalTree
               nodes={nodes}
-              indent={depth?.id === 'path' ? 5 : 14}
+              indent={level?.id === 'path' ? 5 : 14}
               startMs={startMs}
               endMs={endMs}
               chosen={chosen.value}
@@ -197,7 +197,7 @@ function Head(props: {
             <>
               {first.attributes['kubelab.request'] ?? first.name}{' '}
               <span class="muted">
-                {aboutOf(first)}
+                {spanSubject(first)}
                 {user === undefined ? '' : ` by ${user}`}
               </span>
             </>

@@ -5,13 +5,13 @@ const textFields = ['component', ...podFields, 'grep', 'traceId'] as const;
 const timeFields = ['sinceMs', 'untilMs'] as const;
 
 /** The state of the view. The URL's query uses the same names: `#/logs?namespace=default&pod=web-1`. */
-export interface LogAddress extends LogFilter {
+export interface LogViewState extends LogFilter {
   /** If absent, the view follows the log unless the period has an end. */
   readonly paused?: true | undefined;
 }
 
 /** Ignores values that cannot be right, such as a time that is not a number. */
-export function addressOf(query: URLSearchParams): LogAddress {
+export function parseLogViewState(query: URLSearchParams): LogViewState {
   const given = (name: string) => query.get(name) || undefined;
   const time = (name: string) =>
     /^\d{1,15}(\.\d+)?$/.test(given(name) ?? '') ? Number(given(name)) : undefined;
@@ -23,14 +23,14 @@ export function addressOf(query: URLSearchParams): LogAddress {
   };
 }
 
-export function logsLink(address: LogAddress): string {
+export function logsLink(address: LogViewState): string {
   const given = Object.entries(address).filter(([, value]) => value !== undefined && value !== '');
   const text = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
   return text === '' ? '#/logs' : `#/logs?${text}`;
 }
 
 /** Applies changes. Conditions for pods and for components exclude each other, so the newer ones win. */
-export function changed(address: LogAddress, changes: LogAddress): LogAddress {
+export function changed(address: LogViewState, changes: LogViewState): LogViewState {
   const noPods = Object.fromEntries(podFields.map((name) => [name, undefined]));
   if (changes.component || changes.of === 'components')
     return { ...address, ...noPods, of: undefined, ...changes };

@@ -2,7 +2,7 @@ import { type LogEntry, SeenGaps, withGaps } from '@kubelab/history/log-gaps';
 import type { LogLine, LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { withoutCodes } from '../../objects/model/log-lines.js';
+import { stripAnsiCodes } from '../../objects/model/log-lines.js';
 
 /** The lines and gaps that the view holds, oldest first. At the limit, new rows push out the oldest. */
 export class LogRows {
@@ -75,10 +75,10 @@ export interface ReadableLine {
 }
 
 /** Turns a component's JSON into `message name=value ...`, and removes a container's colour codes. */
-export function readable(line: LogLine): ReadableLine {
+export function formatLogLine(line: LogLine): ReadableLine {
   const fields = line.component === undefined ? undefined : fieldsOf(line.text);
   if (fields === undefined)
-    return { text: `${withoutCodes(line.text)}${line.partial ? ' [continues]' : ''}` };
+    return { text: `${stripAnsiCodes(line.text)}${line.partial ? ' [continues]' : ''}` };
   const {
     level,
     msg = '',

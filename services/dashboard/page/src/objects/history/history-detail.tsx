@@ -4,7 +4,7 @@ import type {
   ChangeQuery,
   DifferenceList,
   ObjectAtRevision,
-  ObjectPlace,
+  ObjectLocation,
 } from '@kubelab/history/changes';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, json } from '../../api.js';
@@ -12,7 +12,7 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import { queryHistory } from '../../past.js';
 import { Notice } from '../../ui/notice.js';
 import { authorOf, changeKey, historyText, momentText } from '../model/history.js';
-import { Age, Spinner, Trouble } from '../parts.js';
+import { Age, ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../places.js';
 import { DiffText, YamlText } from '../text-views.js';
 import { TraceLink } from './history-parts.js';
@@ -28,7 +28,7 @@ interface State {
  * revision counts. The store may still have a state that the history lacks; only operators may ask it.
  */
 async function stateAt(
-  { group, resource, namespace, name }: ObjectPlace,
+  { group, resource, namespace, name }: ObjectLocation,
   { revision, isExact }: { readonly revision: number; readonly isExact: boolean },
   signal: AbortSignal,
 ): Promise<State | undefined> {
@@ -45,26 +45,27 @@ async function stateAt(
   }
 }
 
-interface Pair {
+interface StatePair {
   readonly before: State | undefined;
   readonly after: State | undefined;
 }
 
 /** Reads the two states again whenever `key` changes. */
-function usePair(key: string, read: (signal: AbortSignal) => Promise<State | undefined>[]) {
-  const [pair, setPair] = useState<Pair | undefined>(undefined);
+function useStatePair(key: string, read: (signal: AbortSignal) => Promise<State | undefined>[]) {
+  const [pair, setPair] = useState<StatePair | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     setPair(undefined);
     setError(undefined);
-    Promise.all(read(gone.signal)).then(
+    Promise.all(read(unmounted.signal)).then(
       ([before, after]) => setPair({ before, after }),
       (failure: unknown) => {
-        if (!gone.signal.aborted) setError(failure instanceof Error ? failure : new Error(String(failure)));
+        if (!unmounted.signal.aborted)
+          setError(failure instanceof Error ? failure : new Error(String(failure)));
       },
     );
-    return () => gone.abort();
+    return () => unmounted.abort();
   }, [key]);
   return { pair, error };
 }
@@ -73,7 +74,7 @@ function usePair(key: string, read: (signal: AbortSignal) => Promise<State | und
 export function ChangeDetail({ change }: { readonly change: Change }) {
   const { revision, previous, type, kind, namespace, name, user, verb, subresource, timeMs } = change;
   const [whole, setWhole] = useState(false);
-  const { pair, error } = usePair(`${changeKey(change)} ${revision}`, (signal) => [
+  const { pair, error } = useStatePair(`${changeKey(change)} ${revision}`, (signal) => [
     stateAt(
       change,
       { revision: previous ?? (type === 'created' ? 0 : revision - 1), isExact: previous !== undefined },
@@ -111,7 +112,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
           </fieldset>
         </p>
       </header>
-      {error !== undefined ? <Trouble error={error} what={`Revision ${revision}`} /> : null}
+      {error !== undefined ? <ErrorNotice error={error} what={`Revision ${revision}`} /> : null}
       {error === undefined && pair === undefined ? <Spinner what="the object" /> : null}
       {change.changedKeys?.length ? (
         <p class="o-note">
@@ -129,7 +130,7 @@ const typeTones: Readonly<Record<Change['type'], string>> = {
   deleted: 'badge-bad',
 };
 
-function PairText({ pair: { before, after }, whole }: { readonly pair: Pair; readonly whole: boolean }) {
+function PairText({ pair: { before, after }, whole }: { readonly pair: StatePair; readonly whole: boolean }) {
   if (!whole && before !== undefined && after !== undefined)
     return <DiffText before={historyText(before.object, false)} after={historyText(after.object, false)} />;
   const shown = after?.object ?? before?.object;
@@ -152,26 +153,31 @@ function PairText({ pair: { before, after }, whole }: { readonly pair: Pair; rea
 type Difference = DifferenceList['differences'][number];
 
 /** Lists all objects that differ between two revisions, and shows one of them line by line. */
-export function Between(props: { readonly from: number; readonly to: number; readonly scope: ChangeQuery }) {
+export function RevisionComparison(props: {
+  readonly from: number;
+  readonly to: number;
+  readonly scope: ChangeQuery;
+}) {
   const [first, last] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
   const [found, setFound] = useState<readonly Difference[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   const [chosen, setChosen] = useState('');
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const body = { ...props.scope, untilMs: undefined, from: first, to: last };
-    queryHistory<DifferenceList>('differences', body, gone.signal).then(
+    queryHistory<DifferenceList>('differences', body, unmounted.signal).then(
       ({ differences }) => {
         setFound(differences);
         setError(undefined);
       },
       (failure: unknown) => {
-        if (!gone.signal.aborted) setError(failure instanceof Error ? failure : new Error(String(failure)));
+        if (!unmounted.signal.aborted)
+          setError(failure instanceof Error ? failure : new Error(String(failure)));
       },
     );
-    return () => gone.abort();
+    return () => unmounted.abort();
   }, [first, last]);
-  if (error !== undefined) return <Trouble error={error} what="The difference" />;
+  if (error !== undefined) return <ErrorNotice error={error} what="The difference" />;
   if (found === undefined) return <Spinner what="two states of the cluster" />;
   const current = found.find((difference) => changeKey(difference) === chosen) ?? found[0];
   if (current === undefined)
@@ -202,19 +208,23 @@ export function Between(props: { readonly from: number; readonly to: number; rea
           </select>
         </label>
       </header>
-      <PairOf key={changeKey(current)} difference={current} first={first} last={last} />
+      <ObjectComparison key={changeKey(current)} difference={current} first={first} last={last} />
     </section>
   );
 }
 
-function PairOf(props: { readonly difference: Difference; readonly first: number; readonly last: number }) {
+function ObjectComparison(props: {
+  readonly difference: Difference;
+  readonly first: number;
+  readonly last: number;
+}) {
   const { difference, first, last } = props;
-  const { pair, error } = usePair(`${first} ${last}`, (signal) =>
+  const { pair, error } = useStatePair(`${first} ${last}`, (signal) =>
     [difference.type === 'created' ? 0 : first, last].map((revision) =>
       stateAt(difference, { revision, isExact: false }, signal),
     ),
   );
-  if (error !== undefined) return <Trouble error={error} what="The object" />;
+  if (error !== undefined) return <ErrorNotice error={error} what="The object" />;
   if (pair === undefined) return <Spinner what="the object" />;
   return <PairText pair={pair} whole={false} />;
 }

@@ -33,7 +33,7 @@ export function Slider(props: {
         max={Math.max(1, last)}
         value={index}
         aria-label="Revision"
-        aria-valuetext={change === undefined ? '' : `revision ${change.revision}: ${wordsOf(change)}`}
+        aria-valuetext={change === undefined ? '' : `revision ${change.revision}: ${describeChange(change)}`}
         onInput={(event) => onMove(event.currentTarget.valueAsNumber)}
       />
       <div class="o-slider-foot">
@@ -126,7 +126,7 @@ function Histogram({
   );
 }
 
-function wordsOf({ kind, namespace, name, type, user, subresource }: Change): string {
+function describeChange({ kind, namespace, name, type, user, subresource }: Change): string {
   const where = namespace === '' ? name : `${namespace}/${name}`;
   const what = subresource === '' ? '' : ` (${subresource})`;
   return `${kind} ${where} ${type}${what} by ${user}`;
@@ -169,7 +169,12 @@ export function ChangeTable(props: {
               ref={at === index ? chosen : undefined}
             >
               <td class="number">
-                <button type="button" class="o-jump" onClick={() => onMove(at)} aria-label={wordsOf(change)}>
+                <button
+                  type="button"
+                  class="o-jump"
+                  onClick={() => onMove(at)}
+                  aria-label={describeChange(change)}
+                >
                   {change.revision}
                 </button>
               </td>

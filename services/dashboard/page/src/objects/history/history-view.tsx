@@ -9,14 +9,14 @@ import { UntilField } from '../../ui/until-field.js';
 import { kinds, useKinds } from '../discovery.js';
 import { indexAt, momentText, searchChanges } from '../model/history.js';
 import { findKind } from '../model/kinds.js';
-import { FeedBanner, NamespaceField, Spinner, Trouble } from '../parts.js';
+import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from '../parts.js';
 import { namespaceOf } from '../places.js';
-import { Between, ChangeDetail } from './history-detail.js';
+import { ChangeDetail, RevisionComparison } from './history-detail.js';
 import { ChangeTable, Slider } from './history-parts.js';
 import { useChanges } from './use-changes.js';
 
 /** Leases and Events are left out by default, because they would hide other changes. */
-const noise = ['leases.coordination.k8s.io', 'events'];
+const noisyResources = ['leases.coordination.k8s.io', 'events'];
 
 /** Shows the changes that history-0 has kept, each with its time, its author and its consequences. */
 export default function HistoryView() {
@@ -25,14 +25,14 @@ export default function HistoryView() {
   const object = query.get('object') ?? '';
   const namespace = query.get('ns') ?? '';
   const all = query.get('all') === '1';
-  const [word = '', within = '', name = ''] = object.split('/');
-  const kind = findKind(kinds.value ?? [], word);
+  const [kindName = '', namespaceSegment = '', name = ''] = object.split('/');
+  const kind = findKind(kinds.value ?? [], kindName);
   const untilMs = Number(query.get('until')) || undefined;
-  const waits = object !== '' && kind === undefined;
+  const isKindUnresolved = object !== '' && kind === undefined;
   const scope: ChangeQuery =
     kind !== undefined && object !== ''
-      ? { group: storedGroup(kind), resource: kind.resource, namespace: namespaceOf(within), name }
-      : { ...(namespace === '' ? {} : { namespace }), ...(all ? {} : { without: noise }) };
+      ? { group: storedGroup(kind), resource: kind.resource, namespace: namespaceOf(namespaceSegment), name }
+      : { ...(namespace === '' ? {} : { namespace }), ...(all ? {} : { without: noisyResources }) };
   return (
     <div class="o-page">
       <header class="view-head">
@@ -62,11 +62,11 @@ export default function HistoryView() {
             </>
           ) : (
             <span class="o-chip">
-              {kind?.kind ?? word} {name}
+              {kind?.kind ?? kindName} {name}
               <button
                 type="button"
                 class="button button-quiet button-small"
-                onClick={() => setQuery({ object: '', at: '', from: '', ns: namespaceOf(within) })}
+                onClick={() => setQuery({ object: '', at: '', from: '', ns: namespaceOf(namespaceSegment) })}
               >
                 Show all objects
               </button>
@@ -75,10 +75,10 @@ export default function HistoryView() {
           <UntilField untilMs={untilMs} onChange={(until) => setQuery({ until, at: '' })} />
         </CollapsibleFilters>
       </header>
-      {waits && kinds.value === undefined ? (
+      {isKindUnresolved && kinds.value === undefined ? (
         <Spinner what="kinds" />
       ) : (
-        <Travel key={JSON.stringify([scope, untilMs])} scope={{ ...scope, untilMs }} />
+        <ChangeBrowser key={JSON.stringify([scope, untilMs])} scope={{ ...scope, untilMs }} />
       )}
     </div>
   );
@@ -89,18 +89,18 @@ function storedGroup({ group }: { readonly group: string }): string {
   return group === 'events.k8s.io' ? '' : group;
 }
 
-function Travel({ scope }: { readonly scope: ChangeQuery }) {
+function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   const { page, error } = useChanges(scope);
   const { query } = route.value;
   const requested = Number(query.get('at') ?? 0);
   const pinned = Number(query.get('from') ?? 0);
-  if (error !== undefined && page === undefined) return <Trouble error={error} what="The history" />;
+  if (error !== undefined && page === undefined) return <ErrorNotice error={error} what="The history" />;
   if (page === undefined) return <Spinner what="the changes" />;
   const changes = searchChanges(page.changes, query.get('q') ?? '');
   const isNow = scope.untilMs === undefined;
-  const reach = (
+  const coverage = (
     <>
-      <Reach page={page} />
+      <HistoryCoverage page={page} />
       {error === undefined ? null : <FeedBanner state={{ kind: 'broken', error }} />}
     </>
   );
@@ -109,7 +109,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
   if (change === undefined)
     return (
       <>
-        {reach}
+        {coverage}
         <Notice title={page.changes.length === 0 ? 'No changes recorded' : 'No loaded change matches'}>
           {isNow ? 'New changes appear here within two seconds.' : 'Choose a later time.'}
         </Notice>
@@ -121,7 +121,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
   };
   return (
     <>
-      {reach}
+      {coverage}
       {requested !== 0 && requested < change.revision ? (
         <p class="o-banner" role="status">
           Revision {requested} is older than the listed changes. The oldest listed change is shown.
@@ -141,7 +141,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
         {pinned === 0 ? (
           <ChangeDetail key={`${change.revision}${change.name}`} change={change} />
         ) : (
-          <Between from={pinned} to={change.revision} scope={scope} />
+          <RevisionComparison from={pinned} to={change.revision} scope={scope} />
         )}
       </div>
     </>
@@ -149,7 +149,7 @@ function Travel({ scope }: { readonly scope: ChangeQuery }) {
 }
 
 /** Shows how far back the history and the shown changes reach, and what is missing. */
-function Reach({ page: { changes, more, oldestMs, gaps } }: { readonly page: ChangeList }) {
+function HistoryCoverage({ page: { changes, more, oldestMs, gaps } }: { readonly page: ChangeList }) {
   const dropped = gaps.reduce((sum, { count }) => sum + count, 0);
   const older = () => setQuery({ until: String(Math.ceil(changes[0]?.timeMs ?? 0)), at: '' });
   return (

@@ -13,28 +13,28 @@ export function useChanges(query: ChangeQuery) {
   const [page, setPage] = useState<ChangeList | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
-    const gone = new AbortController();
-    let held: ChangeList | undefined;
+    const unmounted = new AbortController();
+    let loaded: ChangeList | undefined;
     const refresh = async () => {
       try {
         const response = await queryHistory<ChangeList>(
           'changes',
-          { ...query, after: held?.position },
-          gone.signal,
+          { ...query, after: loaded?.position },
+          unmounted.signal,
         );
-        const all = mergeChanges(held?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
-        const more = (held?.more ?? 0) + response.more + Math.max(0, all.length - changesMax);
-        held = { ...response, changes: all.slice(-changesMax), more };
-        setPage(held);
+        const all = mergeChanges(loaded?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
+        const more = (loaded?.more ?? 0) + response.more + Math.max(0, all.length - changesMax);
+        loaded = { ...response, changes: all.slice(-changesMax), more };
+        setPage(loaded);
         setError(undefined);
       } catch (failure) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
     };
     const stop = poll(refresh, refreshMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, []);

@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { yamlText } from '@kubelab/api/yaml-text';
-import { inOrder } from '@kubelab/history/change-order';
-import type { Change, ObjectPlace } from '@kubelab/history/changes';
+import { sortChanges } from '@kubelab/history/change-order';
+import type { Change, ObjectLocation } from '@kubelab/history/changes';
 import { clockText } from '../../model/format.js';
 import { wordsOf } from './table.js';
 
@@ -9,12 +9,12 @@ import { wordsOf } from './table.js';
 export function mergeChanges(old: readonly Change[], more: readonly Change[], max: number): Change[] {
   const keyOf = (change: Change) => `${change.revision} ${change.timeMs} ${changeKey(change)}`;
   const known = new Set(old.map(keyOf));
-  const all = inOrder([...old, ...more.filter((change) => !known.has(keyOf(change)))]);
+  const all = sortChanges([...old, ...more.filter((change) => !known.has(keyOf(change)))]);
   return all.length > max ? all.slice(all.length - max) : all;
 }
 
 /** Returns the same key for all changes of an object. */
-export function changeKey(of: ObjectPlace): string {
+export function changeKey(of: ObjectLocation): string {
   const { group, resource, namespace, name } = of;
   return `${group}/${resource}/${namespace}/${name}`;
 }

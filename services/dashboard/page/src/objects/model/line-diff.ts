@@ -56,17 +56,17 @@ interface Reach {
 }
 
 /** -1: no path has reached this diagonal yet. */
-function at({ d, along }: Reach, k: number): number {
+function reachOn({ d, along }: Reach, k: number): number {
   return along[k + d] ?? -1;
 }
 
 /** Stores the reach of every round, so that the path can be followed back. */
 function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
-  const whole = (): DiffLine['kind'][] => [
+  const replaceAll = (): DiffLine['kind'][] => [
     ...a.map(() => 'removed' as const),
     ...b.map(() => 'added' as const),
   ];
-  if (a.length === 0 || b.length === 0) return whole();
+  if (a.length === 0 || b.length === 0) return replaceAll();
   const max = Math.min(a.length + b.length, editsMax);
   const rounds: Reach[] = [];
   let before: Reach = { d: 1, along: Int32Array.from([-1, -1, 0]) };
@@ -74,14 +74,14 @@ function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
     const along = new Int32Array(2 * d + 1).fill(-1);
     rounds.push(before);
     for (let k = -d; k <= d; k += 2) {
-      let x = isDown(before, k, d) ? at(before, k + 1) : at(before, k - 1) + 1;
+      let x = isDown(before, k, d) ? reachOn(before, k + 1) : reachOn(before, k - 1) + 1;
       while (x < a.length && x - k < b.length && a[x] === b[x - k]) x += 1;
       along[k + d] = x;
-      if (x >= a.length && x - k >= b.length) return wayBack(rounds, a.length, b.length);
+      if (x >= a.length && x - k >= b.length) return backtrack(rounds, a.length, b.length);
     }
     before = { d, along };
   }
-  return whole();
+  return replaceAll();
 }
 
 /**
@@ -89,11 +89,11 @@ function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
  * diagonal. Otherwise it goes right (a line was removed).
  */
 function isDown(before: Reach, k: number, d: number): boolean {
-  return k === -d || (k !== d && at(before, k - 1) < at(before, k + 1));
+  return k === -d || (k !== d && reachOn(before, k - 1) < reachOn(before, k + 1));
 }
 
 /** `rounds[d]` is the state at the beginning of round d. */
-function wayBack(rounds: readonly Reach[], aLength: number, bLength: number): DiffLine['kind'][] {
+function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): DiffLine['kind'][] {
   const kinds: DiffLine['kind'][] = [];
   let x = aLength;
   let y = bLength;
@@ -101,7 +101,7 @@ function wayBack(rounds: readonly Reach[], aLength: number, bLength: number): Di
     if (d === 0) break;
     const down = isDown(before, x - y, d);
     const diagonal = x - y + (down ? 1 : -1);
-    const startX = at(before, diagonal);
+    const startX = reachOn(before, diagonal);
     for (const edgeX = down ? startX : startX + 1; x > edgeX; x -= 1) kinds.push('same');
     kinds.push(down ? 'added' : 'removed');
     x = startX;
@@ -113,11 +113,11 @@ function wayBack(rounds: readonly Reach[], aLength: number, bLength: number): Di
 
 export type Folded = DiffLine | { readonly kind: 'folded'; readonly lines: number };
 
-/** Keeps the changed lines with `around` lines of context, and counts the others. */
-export function fold(lines: readonly DiffLine[], around: number): Folded[] {
+/** Keeps the changed lines with `contextLines` lines of context, and counts the others. */
+export function fold(lines: readonly DiffLine[], contextLines: number): Folded[] {
   const near = new Array<boolean>(lines.length).fill(false);
   for (const [at, line] of lines.entries())
-    if (line.kind !== 'same') near.fill(true, Math.max(0, at - around), at + around + 1);
+    if (line.kind !== 'same') near.fill(true, Math.max(0, at - contextLines), at + contextLines + 1);
   const out: Folded[] = [];
   let hidden = 0;
   for (const [at, line] of lines.entries()) {

@@ -65,8 +65,8 @@ export class LogLines {
     const more: LogLine[] = [];
     const parts = `${this.#rest}${chunk}`.split('\n');
     const rest = parts.pop() ?? '';
-    for (const part of parts) this.#add(more, this.#cut(more, part));
-    this.#rest = this.#cut(more, rest);
+    for (const part of parts) this.#add(more, this.#splitLongLine(more, part));
+    this.#rest = this.#splitLongLine(more, rest);
     if (more.length === 0) return;
     const all = this.#lines.concat(more);
     this.#lines = all.length > this.#max ? all.slice(all.length - this.#max) : all;
@@ -81,24 +81,27 @@ export class LogLines {
    * Splits a long line and adds all pieces but the last, which it returns. Each
    * piece begins with the line's time.
    */
-  #cut(to: LogLine[], line: string): string {
-    const pieceLength = textAt(line) + lineCharactersMax;
+  #splitLongLine(to: LogLine[], line: string): string {
+    const pieceLength = textOffset(line) + lineCharactersMax;
     let rest = line;
     while (rest.length > pieceLength) {
       // A character beyond U+FFFF has two units, which stay together.
       const end = (rest.codePointAt(pieceLength - 1) ?? 0) > 0xffff ? pieceLength - 1 : pieceLength;
       this.#add(to, rest.slice(0, end));
-      rest = `${line.slice(0, textAt(line))}${rest.slice(end)}`;
+      rest = `${line.slice(0, textOffset(line))}${rest.slice(end)}`;
     }
     return rest;
   }
 
   #add(to: LogLine[], line: string): void {
-    const time = line.slice(0, textAt(line)).trimEnd();
+    const time = line.slice(0, textOffset(line)).trimEnd();
     if (this.#isRepeated(time)) return;
     this.#last = { time, lines: time === this.#last.time ? this.#last.lines + 1 : 1 };
     this.#count += 1;
-    to.push({ number: this.#count, text: withoutCodes(this.#showTimes ? line : line.slice(textAt(line))) });
+    to.push({
+      number: this.#count,
+      text: stripAnsiCodes(this.#showTimes ? line : line.slice(textOffset(line))),
+    });
   }
 
   #isRepeated(time: string): boolean {
@@ -110,15 +113,15 @@ export class LogLines {
 }
 
 /** Returns the position of the text after the line's time and a space. */
-function textAt(line: string): number {
+function textOffset(line: string): number {
   return line.indexOf(' ') + 1;
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the codes of terminals are taken out.
-const codes = /\u001b\[[0-9;?]*[A-Za-z]|\r$/g;
+const ansiCodes = /\u001b\[[0-9;?]*[A-Za-z]|\r$/g;
 
-export function withoutCodes(text: string): string {
-  return text.replace(codes, '');
+export function stripAnsiCodes(text: string): string {
+  return text.replace(ansiCodes, '');
 }
 
 /** Returns the indexes of the lines that contain the text, ignoring case. */
@@ -131,7 +134,7 @@ export function findLines(lines: readonly LogLine[], text: string): number[] {
 }
 
 /** Splits a line at the matches. Every second piece is a match. */
-export function cutAt(text: string, wanted: string): string[] {
+export function splitAtMatches(text: string, wanted: string): string[] {
   if (wanted === '') return [text];
   const lower = text.toLowerCase();
   const key = wanted.toLowerCase();

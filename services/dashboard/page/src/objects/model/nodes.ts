@@ -1,6 +1,6 @@
 import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
-import { type Amounts, add, bytesText, cpuText, nothing, type PodCell } from './pods.js';
+import { type Amounts, add, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
 
 /** The data that the view of nodes stores per node. */
 export interface NodeCard {
@@ -104,8 +104,8 @@ export function nodeLoads(
     return {
       node,
       pods: nodePods,
-      requests: requesting.reduce((sum, pod) => add(sum, pod.requests), nothing),
-      limits: requesting.reduce((sum, pod) => add(sum, pod.limits), nothing),
+      requests: requesting.reduce((sum, pod) => add(sum, pod.requests), zeroAmounts),
+      limits: requesting.reduce((sum, pod) => add(sum, pod.limits), zeroAmounts),
       used: used.get(node.name),
     };
   });

@@ -43,7 +43,7 @@ export function ownerTrees(all: readonly Owned[], subject: Owned): TreeNode[] {
       if (list === undefined) children.set(uid, [object]);
       else list.push(object);
     }
-  const down = (object: Owned, path: ReadonlySet<string>): TreeNode => ({
+  const withDependents = (object: Owned, path: ReadonlySet<string>): TreeNode => ({
     object,
     missing: false,
     isSubject: object.uid === subject.uid,
@@ -53,20 +53,20 @@ export function ownerTrees(all: readonly Owned[], subject: Owned): TreeNode[] {
         : (children.get(object.uid) ?? [])
             .filter((child) => !path.has(child.uid))
             .sort(byKindAndName)
-            .map((child) => down(child, new Set([...path, child.uid]))),
+            .map((child) => withDependents(child, new Set([...path, child.uid]))),
   });
-  const up = (node: TreeNode, path: ReadonlySet<string>): TreeNode[] => {
+  const withOwners = (node: TreeNode, path: ReadonlySet<string>): TreeNode[] => {
     const { owners } = node.object;
     if (owners.length === 0 || path.size >= depthMax) return [node];
     return owners.flatMap((owner) => {
       if (path.has(owner.uid)) return [node];
       const found = byUid.get(owner.uid);
       const object = found ?? { ...owner, namespace: node.object.namespace, owners: [] };
-      const above: TreeNode = { object, missing: found === undefined, isSubject: false, children: [node] };
-      return up(above, new Set([...path, owner.uid]));
+      const parent: TreeNode = { object, missing: found === undefined, isSubject: false, children: [node] };
+      return withOwners(parent, new Set([...path, owner.uid]));
     });
   };
-  return up(down(subject, new Set([subject.uid])), new Set([subject.uid]));
+  return withOwners(withDependents(subject, new Set([subject.uid])), new Set([subject.uid]));
 }
 
 function byKindAndName(a: Owned, b: Owned): number {

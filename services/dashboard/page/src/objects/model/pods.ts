@@ -19,7 +19,7 @@ export interface PodCell {
   readonly owner: string;
   /** The name of its Deployment, StatefulSet, DaemonSet or Job, or else its own name. */
   readonly workload: string;
-  readonly labels: Texts;
+  readonly labels: StringMap;
   /** Empty with hostNetwork. */
   readonly addresses: readonly string[];
   readonly containers: readonly { readonly name: string; readonly image: string }[];
@@ -39,7 +39,7 @@ export interface Amounts {
   readonly memoryBytes: number;
 }
 
-export const nothing: Amounts = { cpu: 0, memoryBytes: 0 };
+export const zeroAmounts: Amounts = { cpu: 0, memoryBytes: 0 };
 
 export function podCell(pod: Pod, status: string): PodCell {
   const { metadata, spec } = pod;
@@ -85,7 +85,7 @@ export function podTone({ metadata, spec, status }: Pod, text: string): PodTone 
 }
 
 /** Descriptions of the colours, for the legend and for screen readers. */
-export const toneWords: Readonly<Record<PodTone, string>> = {
+export const toneLabels: Readonly<Record<PodTone, string>> = {
   ready: 'Ready',
   starting: 'Starting or not ready',
   pending: 'Waiting for a node',
@@ -102,16 +102,16 @@ export const tones: readonly PodTone[] = ['ready', 'starting', 'pending', 'faile
  * it if that is more, plus the overhead.
  */
 export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
-  const amounts = (resources: { requests?: Texts; limits?: Texts } | undefined): Amounts => ({
+  const amounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): Amounts => ({
     cpu: quantityValue(resources?.[of]?.cpu),
     memoryBytes: quantityValue(resources?.[of]?.memory),
   });
-  let sidecars = nothing;
-  let initial = nothing;
+  let sidecars = zeroAmounts;
+  let initial = zeroAmounts;
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
     const podAmounts = amounts(resources);
     if (restartPolicy === 'Always') sidecars = add(sidecars, podAmounts);
-    initial = larger(initial, restartPolicy === 'Always' ? sidecars : add(sidecars, podAmounts));
+    initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : add(sidecars, podAmounts));
   }
   const running = (spec?.containers ?? []).reduce(
     (sum, { resources }) => add(sum, amounts(resources)),
@@ -121,16 +121,16 @@ export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
     cpu: quantityValue(spec?.overhead?.cpu),
     memoryBytes: quantityValue(spec?.overhead?.memory),
   };
-  return add(larger(running, initial), overhead);
+  return add(maxAmounts(running, initial), overhead);
 }
 
-type Texts = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
 export function add(a: Amounts, b: Amounts): Amounts {
   return { cpu: a.cpu + b.cpu, memoryBytes: a.memoryBytes + b.memoryBytes };
 }
 
-function larger(a: Amounts, b: Amounts): Amounts {
+function maxAmounts(a: Amounts, b: Amounts): Amounts {
   return { cpu: Math.max(a.cpu, b.cpu), memoryBytes: Math.max(a.memoryBytes, b.memoryBytes) };
 }
 

@@ -80,9 +80,9 @@ export interface Matrix {
  */
 export function whyMatrix(decision: Decision): Matrix {
   const scorers = decision.scores[0]?.plugins ?? [];
-  const refusers = [...new Set(decision.refused.map(({ plugin }) => plugin))];
+  const rejectingPlugins = [...new Set(decision.refused.map(({ plugin }) => plugin))];
   const columns: MatrixColumn[] = [
-    ...refusers
+    ...rejectingPlugins
       .filter((plugin) => !scorers.some(({ name }) => name === plugin))
       .map((plugin) => ({ plugin, weight: undefined })),
     ...scorers.map(({ name, weight }) => ({ plugin: name, weight })),
@@ -110,13 +110,14 @@ export function whyMatrix(decision: Decision): Matrix {
             cells: columns.map(() => ({ kind: 'none' })),
           },
         ];
-  const refused = decision.refused.flatMap(({ plugin: refuser, reasons, nodes }) =>
+  const refused = decision.refused.flatMap(({ plugin: rejectingPlugin, reasons, nodes }) =>
     nodes.map((node) => ({
       ...marks(decision, node),
       node,
       total: undefined,
       cells: columns.map(
-        ({ plugin }): MatrixCell => (plugin === refuser ? { kind: 'refused', reasons } : { kind: 'none' }),
+        ({ plugin }): MatrixCell =>
+          plugin === rejectingPlugin ? { kind: 'refused', reasons } : { kind: 'none' },
       ),
     })),
   );

@@ -43,11 +43,11 @@ interface Counts {
   readonly total?: number | undefined;
 }
 
-type Any = Deployment | StatefulSet | DaemonSet | Job;
+type WorkloadObject = Deployment | StatefulSet | DaemonSet | Job;
 
-function base(
+function baseWorkload(
   kind: WorkloadKind,
-  object: Any,
+  object: WorkloadObject,
   template: PodTemplateSpec | undefined,
   counts: Counts,
 ): Workload {
@@ -85,7 +85,7 @@ export function imagesOf(template: PodTemplateSpec | undefined): string[] {
   return (template?.spec?.containers ?? []).map(({ image }) => image ?? '');
 }
 
-export function ofDeployment(deployment: Deployment): Workload {
+export function deploymentWorkload(deployment: Deployment): Workload {
   const { spec, status } = deployment;
   const conditions = status?.conditions ?? [];
   const stalled = conditions.find(
@@ -93,7 +93,7 @@ export function ofDeployment(deployment: Deployment): Workload {
   );
   const refused = conditions.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
   return {
-    ...base('Deployment', deployment, spec?.template, {
+    ...baseWorkload('Deployment', deployment, spec?.template, {
       desired: spec?.replicas ?? 1,
       updated: status?.updatedReplicas,
       ready: status?.readyReplicas,
@@ -105,11 +105,11 @@ export function ofDeployment(deployment: Deployment): Workload {
   };
 }
 
-export function ofStatefulSet(set: StatefulSet): Workload {
+export function statefulSetWorkload(set: StatefulSet): Workload {
   const { spec, status } = set;
   const isRolledOut = status?.currentRevision === status?.updateRevision;
   return {
-    ...base('StatefulSet', set, spec?.template, {
+    ...baseWorkload('StatefulSet', set, spec?.template, {
       desired: spec?.replicas ?? 1,
       updated: isRolledOut ? (status?.replicas ?? 0) : status?.updatedReplicas,
       ready: status?.readyReplicas,
@@ -122,10 +122,10 @@ export function ofStatefulSet(set: StatefulSet): Workload {
   };
 }
 
-export function ofDaemonSet(set: DaemonSet): Workload {
+export function daemonSetWorkload(set: DaemonSet): Workload {
   const { spec, status } = set;
   return {
-    ...base('DaemonSet', set, spec?.template, {
+    ...baseWorkload('DaemonSet', set, spec?.template, {
       desired: status?.desiredNumberScheduled ?? 0,
       updated: status?.updatedNumberScheduled,
       ready: status?.numberReady,
@@ -136,11 +136,11 @@ export function ofDaemonSet(set: DaemonSet): Workload {
   };
 }
 
-export function ofJob(job: Job): Workload {
+export function jobWorkload(job: Job): Workload {
   const { spec, status } = job;
   const failed = status?.conditions?.find(({ type, status: is }) => type === 'Failed' && is === 'True');
   return {
-    ...base('Job', job, spec?.template, {
+    ...baseWorkload('Job', job, spec?.template, {
       desired: spec?.completions ?? spec?.parallelism ?? 1,
       updated: status?.succeeded,
       ready: status?.ready,
@@ -168,28 +168,30 @@ export interface Progress {
 /** Returns the progress of a rollout, with the same checks in the same order as `kubectl rollout status`. */
 export function progressOf(workload: Workload): Progress {
   const { kind, desired, updated, available, ready, total, observed, paused, trouble } = workload;
-  const at = (state: ProgressState, done: number, text: string): Progress => ({
+  const progress = (state: ProgressState, done: number, text: string): Progress => ({
     state,
     text,
     done: Math.min(done, desired),
     total: desired,
   });
-  if (kind === 'Job') return jobProgress(workload, at);
-  if (trouble !== '') return at('stalled', available, trouble);
-  if (!observed) return at('progressing', 0, 'The controller has not seen the change yet');
-  if (paused) return at('paused', available, 'Paused: template changes are applied when the rollout resumes');
+  if (kind === 'Job') return jobProgress(workload, progress);
+  if (trouble !== '') return progress('stalled', available, trouble);
+  if (!observed) return progress('progressing', 0, 'The controller has not seen the change yet');
+  if (paused)
+    return progress('paused', available, 'Paused: template changes are applied when the rollout resumes');
   if (workload.onDelete) {
     const text = 'Pods get the new template when they are deleted (OnDelete)';
-    return at(available >= desired ? 'complete' : 'progressing', available, text);
+    return progress(available >= desired ? 'complete' : 'progressing', available, text);
   }
   const wanted = Math.max(0, desired - workload.partition);
   if (updated < wanted)
-    return at('progressing', updated, `${updated} of ${wanted} pods have the new template`);
-  if (kind === 'Deployment' && total > updated) return at('progressing', available, oldText(total - updated));
+    return progress('progressing', updated, `${updated} of ${wanted} pods have the new template`);
+  if (kind === 'Deployment' && total > updated)
+    return progress('progressing', available, oldPodsText(total - updated));
   const up = kind === 'StatefulSet' ? ready : available;
-  if (up < desired) return at('progressing', up, `${up} of ${desired} new pods are available`);
-  if (desired === 0) return at('complete', 0, 'Scaled to 0');
-  return at('complete', desired, `${desired} of ${desired} pods are up to date and available`);
+  if (up < desired) return progress('progressing', up, `${up} of ${desired} new pods are available`);
+  if (desired === 0) return progress('complete', 0, 'Scaled to 0');
+  return progress('complete', desired, `${desired} of ${desired} pods are up to date and available`);
 }
 
 /** A Job that has completed or failed never runs again, so it cannot be suspended. */
@@ -197,19 +199,23 @@ export function canPause({ kind, complete, trouble }: Workload): boolean {
   return kind === 'Deployment' || (kind === 'Job' && !complete && trouble === '');
 }
 
-function oldText(count: number): string {
+function oldPodsText(count: number): string {
   return count === 1 ? 'One old pod is pending termination' : `${count} old pods are pending termination`;
 }
 
 function jobProgress(
   { complete, trouble, desired, available, total, failed, paused }: Workload,
-  at: (state: ProgressState, done: number, text: string) => Progress,
+  progress: (state: ProgressState, done: number, text: string) => Progress,
 ): Progress {
-  if (complete) return at('complete', desired, `${counted(available, 'pod')} succeeded`);
-  if (trouble !== '') return at('stalled', available, trouble);
-  if (paused) return at('paused', available, 'Suspended');
+  if (complete) return progress('complete', desired, `${counted(available, 'pod')} succeeded`);
+  if (trouble !== '') return progress('stalled', available, trouble);
+  if (paused) return progress('paused', available, 'Suspended');
   const failures = failed === 0 ? '' : `, ${failed} failed`;
-  return at('progressing', available, `${available} of ${desired} succeeded, ${total} running${failures}`);
+  return progress(
+    'progressing',
+    available,
+    `${available} of ${desired} succeeded, ${total} running${failures}`,
+  );
 }
 
 /** The data that the view of workloads stores per ReplicaSet. */

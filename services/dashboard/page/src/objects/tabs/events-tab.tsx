@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { queryHistory } from '../../past.js';
 import { Notice } from '../../ui/notice.js';
 import type { RawRow } from '../model/table.js';
-import { Age, FeedBanner, Spinner, Trouble } from '../parts.js';
+import { Age, ErrorNotice, FeedBanner, Spinner } from '../parts.js';
 import { useFeed } from '../use-feed.js';
 
 interface EventLine {
@@ -47,7 +47,7 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
   const isExpired = state.kind === 'live';
   const earlier = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
   const lines = [...live, ...earlier].sort((a, b) => b.lastMs - a.lastMs);
-  if (state.kind === 'broken' && lines.length === 0) return <Trouble error={state.error} what="Events" />;
+  if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} what="Events" />;
   if (lines.length === 0)
     return (
       <Notice title="There are no Events">
@@ -106,8 +106,8 @@ function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
     note: '',
   });
   useEffect(() => {
-    const gone = new AbortController();
-    queryHistory<EventList>('events', { uid, namespace }, gone.signal).then(
+    const unmounted = new AbortController();
+    queryHistory<EventList>('events', { uid, namespace }, unmounted.signal).then(
       ({ events, hasOlder }) =>
         setRecorded({
           lines: events.map(({ event }) => eventLine(event)),
@@ -115,11 +115,11 @@ function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
         }),
       (failure: unknown) => {
         const reason = messageOf(failure);
-        if (!gone.signal.aborted)
+        if (!unmounted.signal.aborted)
           setRecorded({ lines: [], note: `Events older than an hour are missing: ${reason}` });
       },
     );
-    return () => gone.abort();
+    return () => unmounted.abort();
   }, [uid, liveCount]);
   return recorded;
 }

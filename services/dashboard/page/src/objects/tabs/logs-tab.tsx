@@ -4,15 +4,15 @@ import { request } from '../../api.js';
 import { counted } from '../../model/format.js';
 import { Notice } from '../../ui/notice.js';
 import { atNextDraw, later } from '../clock.js';
-import { cutAt, findLines, LogLines, linesMax } from '../model/log-lines.js';
-import { Spinner, Trouble } from '../parts.js';
+import { findLines, LogLines, linesMax, splitAtMatches } from '../model/log-lines.js';
+import { ErrorNotice, Spinner } from '../parts.js';
 
 const linePixels = 19;
 const overscan = 20;
 /** The delay before a followed log is requested again after its end. It continues at the same position. */
-const againMs = 2_000;
+const reconnectMs = 2_000;
 
-interface Wanted {
+interface LogOptions {
   readonly container: string;
   readonly previous: boolean;
   readonly follow: boolean;
@@ -95,7 +95,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
 function LogError({ error, previous }: { readonly error: Error; readonly previous: boolean }) {
   if (previous && error.message.includes('previous terminated container'))
     return <Notice title="The container was not restarted">{error.message}</Notice>;
-  return <Trouble error={error} what="The log" />;
+  return <ErrorNotice error={error} what="The log" />;
 }
 
 function Check(props: {
@@ -117,7 +117,7 @@ function Check(props: {
   );
 }
 
-function useLog(pod: JsonObject, wanted: Wanted) {
+function useLog(pod: JsonObject, options: LogOptions) {
   const log = useRef(new LogLines(linesMax, false));
   const [, setVersion] = useState(0);
   const [error, setError] = useState<Error | undefined>(undefined);
@@ -125,38 +125,38 @@ function useLog(pod: JsonObject, wanted: Wanted) {
   const metadata = isObject(pod.metadata) ? pod.metadata : {};
   const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}/log`;
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     let cancel = () => {};
     const draw = () => {
-      if (!gone.signal.aborted) setVersion((version) => version + 1);
+      if (!unmounted.signal.aborted) setVersion((version) => version + 1);
     };
     const scheduleDraw = () => atNextDraw(draw);
-    const lines = new LogLines(linesMax, wanted.timestamps);
+    const lines = new LogLines(linesMax, options.timestamps);
     const read = async (): Promise<void> => {
-      const { container, previous, follow } = wanted;
+      const { container, previous, follow } = options;
       const query = { container, previous, follow, timestamps: true, ...lines.wanted };
       try {
-        const response = await request(path, { query, accept: '*/*', signal: gone.signal });
+        const response = await request(path, { query, accept: '*/*', signal: unmounted.signal });
         setError(undefined);
         setState('open');
         await readInto(response, lines, scheduleDraw);
         setState('over');
       } catch (failure) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         if (lines.lines().length === 0)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
-      if (follow) cancel = later(() => void read(), againMs);
+      if (follow) cancel = later(() => void read(), reconnectMs);
     };
     log.current = lines;
     setState('opening');
     setError(undefined);
-    if (wanted.container !== '') void read();
+    if (options.container !== '') void read();
     return () => {
-      gone.abort();
+      unmounted.abort();
       cancel();
     };
-  }, [path, wanted.container, wanted.previous, wanted.follow, wanted.timestamps]);
+  }, [path, options.container, options.previous, options.follow, options.timestamps]);
   return { log: log.current, error, state };
 }
 
@@ -215,7 +215,7 @@ function Lines(props: {
               <span class="o-number" aria-hidden="true">
                 {line.number}
               </span>
-              {cutAt(line.text, search).map((piece, at) =>
+              {splitAtMatches(line.text, search).map((piece, at) =>
                 at % 2 === 1 ? <mark key={at}>{piece}</mark> : piece,
               )}
             </div>

@@ -22,9 +22,9 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
   const { lines: events, state } = useEvents(object);
   const findings = findingsOf(pod, events);
   const containers = containerStatusesOf(pod);
-  const concerned = findings.find(({ container }) => container !== undefined)?.container;
-  const logged =
-    containers.find((status) => status.name === concerned) ??
+  const affectedName = findings.find(({ container }) => container !== undefined)?.container;
+  const logContainer =
+    containers.find((status) => status.name === affectedName) ??
     containers.find(({ state }) => state?.running !== undefined) ??
     containers.at(-1);
   return (
@@ -38,12 +38,12 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
       </ul>
       {claimNamesOf(pod).length === 0 ? null : <PodVolumes pod={pod} />}
       {containers.length === 0 ? null : <Containers containers={containers} />}
-      {logged === undefined || !hasRun(logged) ? null : (
+      {logContainer === undefined || !hasRun(logContainer) ? null : (
         <section>
           <h3>
-            Last log lines of {logged.name} <a href={podLink(namespace, name, 'logs')}>Full log</a>
+            Last log lines of {logContainer.name} <a href={podLink(namespace, name, 'logs')}>Full log</a>
           </h3>
-          <LastLines path={`/api/v1/namespaces/${namespace}/pods/${name}/log`} container={logged} />
+          <LastLines path={`/api/v1/namespaces/${namespace}/pods/${name}/log`} container={logContainer} />
         </section>
       )}
       <section>
@@ -101,21 +101,21 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
 function LastLines({ path, container }: { readonly path: string; readonly container: ContainerStatus }) {
   const [log, setLog] = useState({ text: '', problem: '' });
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const query = { container: container.name, tailLines: linesShown, limitBytes: logBytesMax };
     const refresh = async () => {
       try {
-        const text = await (await request(path, { query, accept: '*/*', signal: gone.signal })).text();
+        const text = await (await request(path, { query, accept: '*/*', signal: unmounted.signal })).text();
         setLog({ text, problem: text === '' ? 'The log is empty.' : '' });
       } catch (error) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         setLog((before) => ({ ...before, problem: `The log could not be loaded: ${error.message}` }));
       }
     };
     const stop = poll(refresh, logPollMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, [path, container.name, container.restartCount]);

@@ -18,9 +18,9 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
     problem: '',
   });
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const items = async <T,>(path: string) =>
-      (await json<{ items: T[] }>(path, { signal: gone.signal })).items;
+      (await json<{ items: T[] }>(path, { signal: unmounted.signal })).items;
     const refresh = async () => {
       try {
         const chains = chainsOf(pod, {
@@ -30,14 +30,14 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
         });
         setShown({ chains, problem: '' });
       } catch (error) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         setShown({ chains: [], problem: `The volumes could not be loaded: ${error.message}` });
       }
     };
     const stop = poll(refresh, pollMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, [uid]);

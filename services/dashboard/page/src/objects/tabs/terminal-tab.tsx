@@ -6,7 +6,7 @@ import { Notice } from '../../ui/notice.js';
 import { containersOf } from './logs-tab.js';
 
 /** The result of openTerminal(), whose module is loaded only when the first command runs. */
-type Opened = { setTheme(): void; close(): void };
+type TerminalHandle = { setTheme(): void; close(): void };
 
 /** Runs a command in a container with a terminal (exec). */
 export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
@@ -88,14 +88,14 @@ function Screen(props: {
 }) {
   const { pod, run } = props;
   const box = useRef<HTMLDivElement>(null);
-  const terminal = useRef<Opened | undefined>(undefined);
+  const terminal = useRef<TerminalHandle | undefined>(undefined);
   const metadata = isObject(pod.metadata) ? pod.metadata : {};
   const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}`;
   useEffect(() => {
-    let gone = false;
+    let isUnmounted = false;
     const open = async () => {
       const { openTerminal } = await import('./terminal.js');
-      if (gone || box.current === null) return;
+      if (isUnmounted || box.current === null) return;
       const command = run.command.trim().split(/\s+/);
       terminal.current = openTerminal(box.current, {
         path,
@@ -106,7 +106,7 @@ function Screen(props: {
     };
     open().catch((error: unknown) => props.onEnd(`The terminal could not be loaded: ${String(error)}`));
     return () => {
-      gone = true;
+      isUnmounted = true;
       terminal.current?.close();
       terminal.current = undefined;
     };

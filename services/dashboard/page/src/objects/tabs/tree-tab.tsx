@@ -6,7 +6,7 @@ import { kinds } from '../discovery.js';
 import { apiVersionOf, type Kind, kindOfReference, pathOf } from '../model/kinds.js';
 import { type Owned, ownerTrees, type TreeNode } from '../model/owners.js';
 import { type Column, parseTable, type RawRow } from '../model/table.js';
-import { Spinner, Trouble } from '../parts.js';
+import { ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../places.js';
 
 const refreshMs = 10_000;
@@ -14,7 +14,7 @@ const refreshMs = 10_000;
 const objectsMax = 5_000;
 const requestsMax = 4;
 
-interface Node extends Owned {
+interface SummarizedObject extends Owned {
   /** A few cells of the apiserver's columns: `Running`, `2/2`. */
   readonly summary: string;
 }
@@ -30,10 +30,10 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const uid = String(metadata.uid);
   useEffect(() => {
-    const gone = new AbortController();
+    const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const { nodes, refused, failed } = await readAll(object, kinds.value ?? [], gone.signal);
+        const { nodes, refused, failed } = await readAll(object, kinds.value ?? [], unmounted.signal);
         setTrees(ownerTrees(nodes, ownedOf(object, '')));
         const notes = [
           ...omitted(refused, 'you lack permission to read them'),
@@ -42,23 +42,23 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
         setOmissionNote(notes.join(' '));
         setError(undefined);
       } catch (failure) {
-        if (gone.signal.aborted) return;
+        if (unmounted.signal.aborted) return;
         setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
     };
     const stop = poll(refresh, refreshMs);
     return () => {
-      gone.abort();
+      unmounted.abort();
       stop();
     };
   }, [uid]);
-  if (error !== undefined) return <Trouble error={error} what="The tree of owners" />;
+  if (error !== undefined) return <ErrorNotice error={error} what="The tree of owners" />;
   if (trees === undefined) return <Spinner what="owners" />;
   const [only] = trees;
-  const isAlone = trees.length === 1 && only?.isSubject === true && only.children.length === 0;
+  const hasNoRelations = trees.length === 1 && only?.isSubject === true && only.children.length === 0;
   return (
     <>
-      {isAlone ? <p class="o-note">The object has no owner and owns no objects.</p> : null}
+      {hasNoRelations ? <p class="o-note">The object has no owner and owns no objects.</p> : null}
       {trees.map((tree) => (
         <ul class="o-tree" key={tree.object.uid}>
           <Branch node={tree} />
@@ -110,11 +110,11 @@ async function readAll(
   object: JsonObject,
   all: readonly Kind[],
   signal: AbortSignal,
-): Promise<{ readonly nodes: Node[]; readonly refused: string[]; readonly failed: string[] }> {
+): Promise<{ readonly nodes: SummarizedObject[]; readonly refused: string[]; readonly failed: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
   const wanted = all.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
-  const nodes: Node[] = [];
+  const nodes: SummarizedObject[] = [];
   const refused: string[] = [];
   const failed: string[] = [];
   const work = wanted.values();
@@ -133,7 +133,7 @@ async function readAll(
   return { nodes, refused, failed };
 }
 
-async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<Node[]> {
+async function readKind(kind: Kind, namespace: string, signal: AbortSignal): Promise<SummarizedObject[]> {
   const value = await json<unknown>(pathOf(kind, { namespace }), {
     query: { limit: objectsMax, resourceVersion: 0 },
     accept: 'application/json;as=Table;v=v1;g=meta.k8s.io',
@@ -161,17 +161,17 @@ function summaryOf({ cells }: RawRow, columns: readonly Column[]): string {
 
 function ownedOf(
   { kind, apiVersion, metadata }: JsonObject,
-  as: string,
+  kindOverride: string,
   version = String(apiVersion),
 ): Owned {
-  const about = isObject(metadata) ? metadata : {};
-  const owners = Array.isArray(about.ownerReferences) ? about.ownerReferences.filter(isObject) : [];
+  const meta = isObject(metadata) ? metadata : {};
+  const owners = Array.isArray(meta.ownerReferences) ? meta.ownerReferences.filter(isObject) : [];
   return {
-    uid: String(about.uid),
-    kind: as === '' ? String(kind) : as,
+    uid: String(meta.uid),
+    kind: kindOverride === '' ? String(kind) : kindOverride,
     apiVersion: version,
-    namespace: typeof about.namespace === 'string' ? about.namespace : '',
-    name: String(about.name),
+    namespace: typeof meta.namespace === 'string' ? meta.namespace : '',
+    name: String(meta.name),
     owners: owners.map((owner) => ({
       uid: String(owner.uid),
       kind: String(owner.kind),

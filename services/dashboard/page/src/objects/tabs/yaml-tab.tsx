@@ -5,7 +5,7 @@ import { ApiError, json, sampledTraceparent } from '../../api.js';
 import { link } from '../../router.js';
 import { withoutManagedFields } from '../model/history.js';
 import { pathOf } from '../model/kinds.js';
-import type { Place } from '../model/place.js';
+import type { ObjectRef } from '../model/place.js';
 import { DiffText, YamlText } from '../text-views.js';
 
 interface Edit {
@@ -21,7 +21,7 @@ interface Edit {
  * Shows the object and lets the user edit it. The changes are first sent with dryRun, to show their result.
  */
 export function YamlTab(props: {
-  readonly place: Place;
+  readonly place: ObjectRef;
   readonly object: JsonObject;
   readonly deleted: boolean;
 }) {
@@ -85,7 +85,7 @@ type SaveResult =
   | { readonly kind: 'refused'; readonly message: string };
 
 function Editor(props: {
-  readonly place: Place;
+  readonly place: ObjectRef;
   readonly edit: Edit;
   readonly latest: JsonObject;
   readonly onText: (text: string) => void;

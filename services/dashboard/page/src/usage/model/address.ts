@@ -12,7 +12,7 @@ import {
 
 const minuteMs = 60_000;
 /** The lengths of the periods that end now, by their names in the URL. */
-export const lengths = {
+export const periodLengths = {
   '15m': 15 * minuteMs,
   '1h': 60 * minuteMs,
   '6h': 360 * minuteMs,
@@ -20,7 +20,7 @@ export const lengths = {
   '7d': 10_080 * minuteMs,
 } as const;
 const lengthMinMs = minuteMs;
-const lengthMaxMs = 366 * lengths['24h'];
+const lengthMaxMs = 366 * periodLengths['24h'];
 const topPods = 10;
 
 export interface Period {
@@ -29,12 +29,12 @@ export interface Period {
 }
 
 /** The query of `#/usage`. An empty text selects everything. */
-export interface Address {
+export interface UsageViewState {
   readonly scope: UsageScope;
   /** Without `sinceMs` the period has the length `last`, and without `untilMs` it ends now. */
   readonly sinceMs: number | undefined;
   readonly untilMs: number | undefined;
-  readonly last: keyof typeof lengths;
+  readonly last: keyof typeof periodLengths;
   readonly node: string;
   readonly namespace: string;
   readonly workload: string;
@@ -45,11 +45,11 @@ export interface Address {
 }
 
 /** New values of the query. Undefined removes one. */
-export type Changes = Readonly<Record<string, string | undefined>>;
+export type QueryChanges = Readonly<Record<string, string | undefined>>;
 
-const isLength = (name: string): name is Address['last'] => Object.hasOwn(lengths, name);
+const isLength = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengths, name);
 
-export function addressOf(query: URLSearchParams): Address {
+export function parseUsageViewState(query: URLSearchParams): UsageViewState {
   const text = (name: string) => query.get(name) ?? '';
   const time = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(text(name)) ? Number(text(name)) : undefined);
   const [last, top] = [text('last'), text('top')];
@@ -70,13 +70,13 @@ export function addressOf(query: URLSearchParams): Address {
   };
 }
 
-export function periodOf({ sinceMs, untilMs, last }: Address, nowMs: number): Period {
+export function periodOf({ sinceMs, untilMs, last }: UsageViewState, nowMs: number): Period {
   const endMs = untilMs ?? nowMs;
-  const startMs = Math.min(sinceMs ?? endMs - lengths[last], endMs - lengthMinMs);
+  const startMs = Math.min(sinceMs ?? endMs - periodLengths[last], endMs - lengthMinMs);
   return { sinceMs: Math.max(0, startMs), untilMs: endMs };
 }
 
-export function queryOf(address: Address): UsageQuery {
+export function queryOf(address: UsageViewState): UsageQuery {
   const { scope, node, namespace, workload, pod, component, by, top } = address;
   if (scope === 'pods') return { scope, name: pod, node, namespace, workload, by, top, limit: topPods };
   return { scope, name: scope === 'nodes' ? node : component, limit: seriesMax };
@@ -86,27 +86,27 @@ export function queryOf(address: Address): UsageQuery {
  * Returns the changes that show a period. Its length is clamped around its middle, and it never extends into
  * the future.
  */
-export function showing({ sinceMs, untilMs }: Period, nowMs: number): Changes {
+export function periodChanges({ sinceMs, untilMs }: Period, nowMs: number): QueryChanges {
   const lengthMs = Math.min(lengthMaxMs, Math.max(lengthMinMs, untilMs - sinceMs));
   const endMs = Math.round(Math.min(nowMs, (sinceMs + untilMs + lengthMs) / 2));
   return { sinceMs: String(Math.round(endMs - lengthMs)), untilMs: String(endMs), last: undefined };
 }
 
 /** Moves both ends of a period by these fractions of its length. */
-export function moved({ sinceMs, untilMs }: Period, [start, end]: readonly [number, number]): Period {
+export function shiftPeriod({ sinceMs, untilMs }: Period, [start, end]: readonly [number, number]): Period {
   const lengthMs = untilMs - sinceMs;
   return { sinceMs: sinceMs + start * lengthMs, untilMs: untilMs + end * lengthMs };
 }
 
 /** Returns the changes that drill down into a series: a namespace has workloads, and a workload has pods. */
-export function inside({ scope, by }: Address, { name, namespace }: UsageSeries): Changes {
+export function drillDown({ scope, by }: UsageViewState, { name, namespace }: UsageSeries): QueryChanges {
   if (scope === 'components') return { component: name };
   if (scope === 'nodes') return { of: 'pods', node: name };
   if (by === 'namespace') return { namespace: name, by: 'workload' };
   return by === 'workload' ? { namespace, workload: name, by: undefined } : { namespace, pod: name };
 }
 
-export function linkWith(query: URLSearchParams, changes: Changes): string {
+export function linkWith(query: URLSearchParams, changes: QueryChanges): string {
   const entries = Object.entries({ ...Object.fromEntries(query), ...changes });
   return `#/usage?${new URLSearchParams(entries.flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;
 }

@@ -1,7 +1,7 @@
 import type { Rollout } from '@kubelab/history/changes';
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type MetricName, metricNames, type Unit, type UsageResponse } from '@kubelab/history/usage';
-import type { Address, Period } from './address.js';
+import type { Period, UsageViewState } from './address.js';
 
 /** At most this many incidents and this many rollouts are marked: the latest ones. */
 const marksMax = 50;
@@ -34,7 +34,10 @@ export function labelsOf({ series }: UsageResponse): string[] {
 }
 
 /** Returns a chart for each metric that a series has. */
-export function chartsOf(response: UsageResponse, { scope, by }: Pick<Address, 'scope' | 'by'>): Chart[] {
+export function chartsOf(
+  response: UsageResponse,
+  { scope, by }: Pick<UsageViewState, 'scope' | 'by'>,
+): Chart[] {
   const labels = labelsOf(response);
   return metricNames.flatMap((figure) => {
     const lines = response.series.flatMap(({ curves }, series): Line[] => {

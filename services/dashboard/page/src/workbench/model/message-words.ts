@@ -1,11 +1,11 @@
 import type { PendingMessage } from '../../tab/contract.js';
 
 /** Describes a message for a learner. The second sentence, if there is one, gives the rule behind it. */
-export function messageWords(message: PendingMessage): readonly [string, string?] {
-  return voteWords(message) ?? logWords(message) ?? [otherWords(message)];
+export function describeMessage(message: PendingMessage): readonly [string, string?] {
+  return describeVote(message) ?? describeReplication(message) ?? [describeOther(message)];
 }
 
-function voteWords({ from, to, kind, raft }: PendingMessage): readonly [string, string] | undefined {
+function describeVote({ from, to, kind, raft }: PendingMessage): readonly [string, string] | undefined {
   if (raft === undefined) return undefined;
   const { term, rejected = false } = raft;
   switch (kind) {
@@ -45,7 +45,12 @@ function voteWords({ from, to, kind, raft }: PendingMessage): readonly [string, 
   }
 }
 
-function logWords({ from, to, kind, raft }: PendingMessage): readonly [string, string] | undefined {
+function describeReplication({
+  from,
+  to,
+  kind,
+  raft,
+}: PendingMessage): readonly [string, string] | undefined {
   if (raft === undefined) return undefined;
   const { term, rejected = false, entries = 0 } = raft;
   switch (kind) {
@@ -124,7 +129,7 @@ const watchEvents = new Map([
 ]);
 
 /** The kind of a response is that of its request with the outcome: `store.txn ok`, `PUT leases 200`. */
-function otherWords({ from, to, kind }: PendingMessage): string {
+function describeOther({ from, to, kind }: PendingMessage): string {
   const [method = '', second, third] = kind.split(' ');
   const event = watchEvents.get(third ?? '');
   if (method === 'watch' && event !== undefined)

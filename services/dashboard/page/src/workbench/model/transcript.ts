@@ -64,7 +64,7 @@ export function isUnfinished(text: string): boolean {
 }
 
 /** Extends the last word of the line as far as all candidates agree. */
-export function completed(line: string, candidates: readonly string[]): string {
+export function applyCompletion(line: string, candidates: readonly string[]): string {
   let [common] = candidates;
   if (common === undefined) return line;
   for (const candidate of candidates) while (!candidate.startsWith(common)) common = common.slice(0, -1);

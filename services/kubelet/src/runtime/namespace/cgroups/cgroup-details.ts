@@ -4,7 +4,7 @@ import type { ContainerDetails, Pressure, Stalls } from '../../cri-stats.js';
 type Read = (file: string) => Promise<string>;
 
 /** Returns a function that looks up a number in a file with lines of `NAME NUMBER`. */
-async function tableOf(read: Read, file: string) {
+async function readKeyValues(read: Read, file: string) {
   const pairs = (await read(file)).split('\n').map((line) => line.split(' '));
   return (name: string, divisor = 1): number | undefined => {
     const value = pairs.find(([key]) => key === name)?.[1];
@@ -12,7 +12,7 @@ async function tableOf(read: Read, file: string) {
   };
 }
 
-async function numberOf(read: Read, file: string): Promise<number | undefined> {
+async function readNumber(read: Read, file: string): Promise<number | undefined> {
   const text = await read(file);
   return text === '' ? undefined : Number(text);
 }
@@ -23,44 +23,44 @@ export function cgroupDetails(version: 1 | 2, read: Read): Promise<ContainerDeta
 }
 
 async function detailsOfV1(read: Read): Promise<ContainerDetails> {
-  const ticks = await tableOf(read, 'cpuacct.stat');
-  const cpu = await tableOf(read, 'cpu.stat');
-  const memory = await tableOf(read, 'memory.stat');
+  const ticks = await readKeyValues(read, 'cpuacct.stat');
+  const cpu = await readKeyValues(read, 'cpu.stat');
+  const memory = await readKeyValues(read, 'memory.stat');
   return {
     userSeconds: ticks('user', 100),
     systemSeconds: ticks('system', 100),
     periods: cpu('nr_periods'),
     throttledPeriods: cpu('nr_throttled'),
     throttledSeconds: cpu('throttled_time', 1e9),
-    usageBytes: await numberOf(read, 'memory.usage_in_bytes'),
-    maxUsageBytes: await numberOf(read, 'memory.max_usage_in_bytes'),
+    usageBytes: await readNumber(read, 'memory.usage_in_bytes'),
+    maxUsageBytes: await readNumber(read, 'memory.max_usage_in_bytes'),
     rssBytes: memory('total_rss'),
     cacheBytes: memory('total_cache'),
     mappedFileBytes: memory('total_mapped_file'),
     swapBytes: memory('total_swap'),
-    limitHits: await numberOf(read, 'memory.failcnt'),
-    oomKills: (await tableOf(read, 'memory.oom_control'))('oom_kill'),
+    limitHits: await readNumber(read, 'memory.failcnt'),
+    oomKills: (await readKeyValues(read, 'memory.oom_control'))('oom_kill'),
     pageFaults: memory('total_pgfault'),
     majorPageFaults: memory('total_pgmajfault'),
   };
 }
 
 async function detailsOfV2(read: Read): Promise<ContainerDetails> {
-  const cpu = await tableOf(read, 'cpu.stat');
-  const memory = await tableOf(read, 'memory.stat');
-  const events = await tableOf(read, 'memory.events');
+  const cpu = await readKeyValues(read, 'cpu.stat');
+  const memory = await readKeyValues(read, 'memory.stat');
+  const events = await readKeyValues(read, 'memory.events');
   return {
     userSeconds: cpu('user_usec', 1e6),
     systemSeconds: cpu('system_usec', 1e6),
     periods: cpu('nr_periods'),
     throttledPeriods: cpu('nr_throttled'),
     throttledSeconds: cpu('throttled_usec', 1e6),
-    usageBytes: await numberOf(read, 'memory.current'),
-    maxUsageBytes: await numberOf(read, 'memory.peak'),
+    usageBytes: await readNumber(read, 'memory.current'),
+    maxUsageBytes: await readNumber(read, 'memory.peak'),
     rssBytes: memory('anon'),
     cacheBytes: memory('file'),
     mappedFileBytes: memory('file_mapped'),
-    swapBytes: await numberOf(read, 'memory.swap.current'),
+    swapBytes: await readNumber(read, 'memory.swap.current'),
     limitHits: events('max'),
     oomKills: events('oom_kill'),
     pageFaults: memory('pgfault'),

@@ -36,7 +36,7 @@ interface Limits extends LinuxContainerResources {
   readonly shared?: LinuxContainerResources | undefined;
 }
 
-export interface CgroupUse {
+export interface CgroupUsage {
   readonly cpuNanoSeconds: number;
   readonly memoryBytes: number;
   readonly processes: number;
@@ -86,9 +86,9 @@ export class Cgroups {
     for (const root of roots) if (!(await exists(root))) return `${root} is not mounted`;
     try {
       for (const root of roots) {
-        if (unified) await enable(root);
+        if (unified) await enableControllers(root);
         await mkdir(`${root}/${options.name}`).catch(ignoreExists);
-        if (unified) await enable(`${root}/${options.name}`);
+        if (unified) await enableControllers(`${root}/${options.name}`);
       }
     } catch (error) {
       return `${mountPoint}${parent} is not writable (${codeOf(error)})`;
@@ -142,8 +142,8 @@ export class Cgroups {
   async #create(pod: string, container: string, limits: Limits): Promise<void> {
     const pods = this.#roots.map((root) => `${root}/${this.#name}/${pod}`);
     for (const directory of pods) await mkdir(directory, { recursive: true });
-    if (this.version === 2) await enable(pods[0] ?? '');
-    for (const directory of pods) await set(`${directory}/pids.max`, podPidsMax);
+    if (this.version === 2) await enableControllers(pods[0] ?? '');
+    for (const directory of pods) await writeIfExists(`${directory}/pids.max`, podPidsMax);
     const writeLimits = this.version === 1 ? writeLimitsV1 : writeLimitsV2;
     if (limits.shared !== undefined)
       for (const directory of pods) {
@@ -154,7 +154,7 @@ export class Cgroups {
       await mkdir(directory, { recursive: true });
       await writeLimits(directory, limits);
       // If one process runs out of memory, kill the whole container, like Kubernetes from 1.28 on.
-      if (this.version === 2) await set(`${directory}/memory.oom.group`, 1);
+      if (this.version === 2) await writeIfExists(`${directory}/memory.oom.group`, 1);
     }
   }
 
@@ -165,14 +165,17 @@ export class Cgroups {
   }
 
   /** Reads the container's CPU time, memory working set and process count. */
-  async use(pod: string, container: string): Promise<CgroupUse> {
+  async use(pod: string, container: string): Promise<CgroupUsage> {
     const read = (file: string) => this.#read(pod, container, file);
     const processes = (await this.pids(pod, container)).length;
     const isVersion1 = this.version === 1;
     const total = Number(await read(isVersion1 ? 'memory.usage_in_bytes' : 'memory.current'));
     // The working set as cAdvisor computes it: without pages that can be reclaimed immediately.
-    const idle = isVersion1 ? /^total_inactive_file (\d+)$/m : /^inactive_file (\d+)$/m;
-    const memoryBytes = Math.max(0, total - Number(idle.exec(await read('memory.stat'))?.[1] ?? 0));
+    const inactiveFilePattern = isVersion1 ? /^total_inactive_file (\d+)$/m : /^inactive_file (\d+)$/m;
+    const memoryBytes = Math.max(
+      0,
+      total - Number(inactiveFilePattern.exec(await read('memory.stat'))?.[1] ?? 0),
+    );
     const cpuNanoSeconds = isVersion1
       ? Number(await read('cpuacct.usage'))
       : Number(/^usage_usec (\d+)$/m.exec(await read('cpu.stat'))?.[1] ?? 0) * 1000;
@@ -194,8 +197,8 @@ export class Cgroups {
 
   /** Removes the group of a pod or container, whose processes must have exited. Idempotent. */
   async remove(pod: string, container?: string): Promise<void> {
-    const below = container === undefined ? pod : `${pod}/${container}`;
-    await this.#removeEverywhere(`${this.#name}/${below}`);
+    const relativePath = container === undefined ? pod : `${pod}/${container}`;
+    await this.#removeEverywhere(`${this.#name}/${relativePath}`);
   }
 
   /** Removes all groups of this node. Idempotent. */
@@ -279,7 +282,7 @@ async function controllersOf(directory: string): Promise<string[]> {
 }
 
 /** Enables the controllers for the groups below this one (cgroups(7), cgroup.subtree_control). */
-async function enable(directory: string): Promise<void> {
+async function enableControllers(directory: string): Promise<void> {
   const controllers = await controllersOf(directory);
   await writeFile(
     `${directory}/cgroup.subtree_control`,
@@ -290,7 +293,7 @@ async function enable(directory: string): Promise<void> {
 /**
  * Writes the file if it exists here. In version 1 each hierarchy has only the files of its own controller.
  */
-async function set(path: string, value: string | number): Promise<void> {
+async function writeIfExists(path: string, value: string | number): Promise<void> {
   if (await exists(path)) await writeFile(path, String(value));
 }
 
@@ -299,7 +302,8 @@ async function lowerQuotasBelow(pod: string, { cpuQuota }: LinuxContainerResourc
   if (cpuQuota === 0 || !(await exists(`${pod}/cpu.cfs_quota_us`))) return;
   for (const entry of await readdir(pod, { withFileTypes: true })) {
     const file = `${pod}/${entry.name}/cpu.cfs_quota_us`;
-    if (entry.isDirectory() && Number(await readFile(file, 'utf8')) > cpuQuota) await set(file, cpuQuota);
+    if (entry.isDirectory() && Number(await readFile(file, 'utf8')) > cpuQuota)
+      await writeIfExists(file, cpuQuota);
   }
 }
 
@@ -311,23 +315,26 @@ async function writeLimitsV1(directory: string, limits: LinuxContainerResources)
   const files = [memory, `${directory}/memory.memsw.limit_in_bytes`];
   const before = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
   if (memoryBytes === 0 || memoryBytes > before) files.reverse();
-  for (const file of files) await set(file, memoryBytes === 0 ? -1 : memoryBytes);
-  await set(`${directory}/cpu.shares`, limits.cpuShares);
-  await set(`${directory}/cpu.cfs_period_us`, cpuPeriod);
-  await set(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));
+  for (const file of files) await writeIfExists(file, memoryBytes === 0 ? -1 : memoryBytes);
+  await writeIfExists(`${directory}/cpu.shares`, limits.cpuShares);
+  await writeIfExists(`${directory}/cpu.cfs_period_us`, cpuPeriod);
+  await writeIfExists(`${directory}/cpu.cfs_quota_us`, cpuQuota === 0 ? -1 : Math.round(cpuQuota));
 }
 
 async function writeLimitsV2(directory: string, limits: LinuxContainerResources): Promise<void> {
   const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod } = limits;
-  await set(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
-  await set(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);
-  await set(`${directory}/cpu.max`, `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`);
+  await writeIfExists(`${directory}/memory.max`, memoryBytes === 0 ? 'max' : memoryBytes);
+  await writeIfExists(`${directory}/memory.swap.max`, memoryBytes === 0 ? 'max' : 0);
+  await writeIfExists(
+    `${directory}/cpu.max`,
+    `${cpuQuota === 0 ? 'max' : Math.round(cpuQuota)} ${cpuPeriod}`,
+  );
   // Convert 2 to 262,144 shares into a weight of 1 to 10,000 (KEP-2254).
-  await set(`${directory}/cpu.weight`, Math.floor(1 + ((limits.cpuShares - 2) * 9_999) / 262_142));
+  await writeIfExists(`${directory}/cpu.weight`, Math.floor(1 + ((limits.cpuShares - 2) * 9_999) / 262_142));
 }
 
 /** Describes which limits have no effect, and why. `cgroups` is the result of Cgroups.open(). */
-export function unlimitedBy(cgroups: Cgroups | string): string | undefined {
+export function describeUnenforcedLimits(cgroups: Cgroups | string): string | undefined {
   if (typeof cgroups === 'string')
     return `memory is only checked every second, CPU and processes are not limited: ${cgroups}`;
   return cgroups.withoutCpu && `CPU is not limited: ${cgroups.withoutCpu}`;

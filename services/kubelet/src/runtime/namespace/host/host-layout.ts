@@ -9,7 +9,7 @@ import type { Launcher } from './launcher.js';
  * The folders of this machine that a container sees if its image has no files of its own: programs and their
  * configuration.
  */
-const shared = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/opt', '/sbin', '/usr'];
+const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/opt', '/sbin', '/usr'];
 
 /**
  * How a host path appears in a container without an image: with a writable layer, copied, read-only, or as a
@@ -52,7 +52,7 @@ export async function hostLayout(
     mountTable(),
     entriesOf('/'),
   ]);
-  const entries = top.filter(({ path }) => shared.includes(path));
+  const entries = top.filter(({ path }) => sharedFolders.includes(path));
   const parts = await Promise.all(
     entries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
   );
@@ -72,16 +72,17 @@ async function partsOf(
   hasOverlay: boolean,
 ): Promise<HostPart[]> {
   const { path, type, target } = entry;
-  const whole = (as: HostPart['as']) => [{ path, as, target }];
-  const inner = mounts.filter((mount) => mount.path !== path && isWithin(mount.path, path));
-  if (type === 'link') return whole('link');
+  const singlePart = (as: HostPart['as']) => [{ path, as, target }];
+  const nestedMounts = mounts.filter((mount) => mount.path !== path && isWithin(mount.path, path));
+  if (type === 'link') return singlePart('link');
   // Copy /etc, which is small. It must be writable, because pods often mount files in it.
   if (path === '/etc')
-    return whole(hasOverlay && (inner.length === 0 || !isInUserNamespace()) ? 'overlay' : 'copy');
-  if (!hasOverlay || type !== 'folder') return whole('readOnly');
-  if (inner.length === 0) return whole('overlay');
+    return singlePart(hasOverlay && (nestedMounts.length === 0 || !isInUserNamespace()) ? 'overlay' : 'copy');
+  if (!hasOverlay || type !== 'folder') return singlePart('readOnly');
+  if (nestedMounts.length === 0) return singlePart('overlay');
   return (await entriesOf(path)).map((child) => {
-    const isPlain = child.type === 'folder' && !inner.some((mount) => isWithin(mount.path, child.path));
+    const isPlain =
+      child.type === 'folder' && !nestedMounts.some((mount) => isWithin(mount.path, child.path));
     return { ...child, as: child.type === 'link' ? 'link' : isPlain ? 'overlay' : 'readOnly' };
   });
 }
@@ -121,10 +122,10 @@ export async function privateFiles(
   );
   // The output is cut at a limit, so the text after the last zero byte may be an incomplete path.
   const found = text.split('\0').slice(0, -1);
-  const of = (type: string) =>
+  const pathsOfType = (type: string) =>
     found
       .filter((line) => line.startsWith(type))
       .map((line) => line.slice(1))
       .filter((path) => !needed.some((other) => isWithin(other, path) || isWithin(path, other)));
-  return { files: of('f'), directories: of('d') };
+  return { files: pathsOfType('f'), directories: pathsOfType('d') };
 }

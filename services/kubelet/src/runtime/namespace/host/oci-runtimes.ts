@@ -8,7 +8,7 @@ export type OciRuntime =
   | { readonly name: 'built-in' };
 
 /** The advice at the end of each message about a missing OCI runtime. */
-export const installOciRuntime =
+export const ociRuntimeAdvice =
   'install crun or runc (Debian, Ubuntu: sudo apt install crun; Fedora: sudo dnf install crun; Arch: sudo pacman -S crun)';
 
 /** Returns the runtimes that this machine has, in the order of preference. The built-in one is the last. */
@@ -27,6 +27,6 @@ export async function chooseOciRuntime(
   wanted: OciRuntimeName | undefined,
 ): Promise<OciRuntime> {
   const found = (await findOciRuntimes(world)).find(({ name }) => wanted === undefined || name === wanted);
-  if (found === undefined) throw new RuntimeError(`${wanted} is not installed; ${installOciRuntime}`);
+  if (found === undefined) throw new RuntimeError(`${wanted} is not installed; ${ociRuntimeAdvice}`);
   return found;
 }

@@ -47,7 +47,7 @@ export async function missingPrograms(world: Pick<World, 'disk'>): Promise<strin
 }
 
 /** Returns the requirements that the checks find unmet, each with a solution. Rejects with RuntimeError. */
-export async function missingFor(world: World, checks: readonly Check[]): Promise<string[]> {
+export async function unmetRequirements(world: World, checks: readonly Check[]): Promise<string[]> {
   const output = await runScriptFile(world, 'preflight.sh', checks, 'the check of this machine');
   return output.split('\n').filter((line) => line !== '');
 }
@@ -63,5 +63,5 @@ export async function refusesPivotRoot(world: World): Promise<boolean> {
  */
 export async function missingForNamespaces(world: World): Promise<string[]> {
   const programs = await missingPrograms(world);
-  return programs.length > 0 ? programs : missingFor(world, ['this-user']);
+  return programs.length > 0 ? programs : unmetRequirements(world, ['this-user']);
 }

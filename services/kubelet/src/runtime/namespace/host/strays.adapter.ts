@@ -12,13 +12,13 @@ const searchesMax = 20;
 export async function killContainerProcesses(directory: string): Promise<void> {
   // Drop the last path segment, so that containers started by kubelab before 0.6 match too.
   const mark = rootfsMark(directory).replace(/[^/]+$/, '');
-  const isOfContainer = async (pid: string) => {
+  const hasContainerRoot = async (pid: string) => {
     const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
     return mounts.split('\n').some((line) => line.includes(mark) && line.split(' ')[4] === '/');
   };
   for (let search = 0; search < searchesMax; search += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-    const isInContainer = await Promise.all(pids.map(isOfContainer));
+    const isInContainer = await Promise.all(pids.map(hasContainerRoot));
     const found = pids.filter((_, at) => isInContainer[at]);
     if (found.length === 0) return;
     for (const pid of found) {

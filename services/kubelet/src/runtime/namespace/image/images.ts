@@ -90,18 +90,18 @@ export class NamespaceImages {
    */
   async present(reference: string): Promise<Image | undefined> {
     return this.#withRuntimeErrors(async () => {
-      const [found, listed] = await Promise.all([
+      const [found, catalogueImage] = await Promise.all([
         this.#store.find(nameOf(reference)),
         this.#fromCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
       const stored = found && (await this.#store.has(found.manifest.digest)) ? found : undefined;
       if (stored?.source !== 'file') {
-        if (listed !== undefined && listed.isStandIn !== true) return listed;
+        if (catalogueImage !== undefined && catalogueImage.isStandIn !== true) return catalogueImage;
         const files = await this.#layouts.find(reference);
-        if (files !== undefined) return this.#runnable(files);
+        if (files !== undefined) return this.#toRunnableImage(files);
       }
-      return (stored && (await this.#fromStore(stored))) ?? listed;
+      return (stored && (await this.#fromStore(stored))) ?? catalogueImage;
     });
   }
 
@@ -115,7 +115,7 @@ export class NamespaceImages {
   /** Returns undefined if blobs are missing and a pull can fetch them again. */
   async #fromStore(stored: StoredImage): Promise<Image | undefined> {
     try {
-      const image = await this.#runnable(await this.#filesOf(stored));
+      const image = await this.#toRunnableImage(await this.#filesOf(stored));
       return stored.source === 'registry' ? await withPullRecords(this.#options.world, image) : image;
     } catch (error) {
       if (stored.source === 'registry' && !(await this.#isComplete(stored))) return undefined;
@@ -137,7 +137,7 @@ export class NamespaceImages {
     return { config, layers, layout: undefined, imageRef: `${registry}/${repository}@${digest}` };
   }
 
-  async #runnable({ config: { config = {} }, layers, layout, imageRef }: ImageFiles): Promise<Image> {
+  async #toRunnableImage({ config: { config = {} }, layers, layout, imageRef }: ImageFiles): Promise<Image> {
     const pairs = (config.Env ?? []).map((pair) => {
       const at = pair.indexOf('=');
       return [pair.slice(0, at), pair.slice(at + 1)] as const;
@@ -162,11 +162,11 @@ export class NamespaceImages {
    * finds, with the reason. Rejects with RuntimeError.
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
-    const failed = `failed to pull and unpack image "${nameOf(reference)}"`;
-    const listed = await this.#fromCatalogue(reference);
-    const hasStandIn = listed?.isStandIn === true;
+    const errorPrefix = `failed to pull and unpack image "${nameOf(reference)}"`;
+    const catalogueImage = await this.#fromCatalogue(reference);
+    const hasStandIn = catalogueImage?.isStandIn === true;
     const isLocal =
-      (listed !== undefined && !hasStandIn) ||
+      (catalogueImage !== undefined && !hasStandIn) ||
       (await this.#layouts.find(reference)) !== undefined ||
       (await this.#store.find(nameOf(reference)))?.source === 'file';
     const { registries } = this.#options;
@@ -181,9 +181,11 @@ export class NamespaceImages {
     } catch (error) {
       const isExpected = [RuntimeError, RegistryError, DiskError].some((type) => error instanceof type);
       if (!isExpected || !(error instanceof Error)) throw error;
-      throw new RuntimeError(`${failed}: ${error.message}`, { cause: error });
+      throw new RuntimeError(`${errorPrefix}: ${error.message}`, { cause: error });
     }
-    throw new RuntimeError(`${failed}: failed to resolve reference "${reference}": ${reference}: not found`);
+    throw new RuntimeError(
+      `${errorPrefix}: failed to resolve reference "${reference}": ${reference}: not found`,
+    );
   }
 
   #whyUnreachable(name: string, credentials: Credentials | undefined, registries: RegistrySettings) {
@@ -242,16 +244,16 @@ export class NamespaceImages {
   }
 
   /**
-   * Removes files that nothing needs. If `isShort` reports that the disk is full, also removes images that no
-   * container uses, oldest first, until there is enough space. Images from files stay, because they cannot be
-   * fetched again.
+   * Removes files that nothing needs. If `isDiskFull` reports that the disk is full, also removes images that
+   * no container uses, oldest first, until there is enough space. Images from files stay, because they cannot
+   * be fetched again.
    */
-  async collect(isShort: () => Promise<boolean>): Promise<void> {
+  async collect(isDiskFull: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
     if ((await store.pulls()).length > 0) return; // A running pull has layers that belong to no image yet.
     const layersOfAll = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
     await this.unpacked.collect(await layersOfAll(), { layouts: false });
-    if (!(await isShort())) return;
+    if (!(await isDiskFull())) return;
     await store.collect(); // Removes the blobs of replaced images and of abandoned pulls.
     await this.unpacked.collect(await layersOfAll(), { layouts: true });
     const untilMs = this.#options.world.clock.nowMs() - unusedMsMin;
@@ -259,7 +261,7 @@ export class NamespaceImages {
       ({ source, createdAtMs }) => source === 'registry' && createdAtMs < untilMs,
     );
     for (const image of candidates.sort((a, b) => a.createdAtMs - b.createdAtMs)) {
-      if (!(await isShort())) return;
+      if (!(await isDiskFull())) return;
       if (await this.unpacked.isUsed(await this.#layersOf(image))) continue;
       await store.remove(image.name);
       await store.collect();

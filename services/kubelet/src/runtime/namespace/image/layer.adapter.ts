@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
 import { chmod, lstat, mkdir, open, readdir, rm, rmdir } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { readTar, shown, type TarEntry, TarError } from '@kubelab/registry';
+import { quoteTarName, readTar, type TarEntry, TarError } from '@kubelab/registry';
 import { codeOf, propertiesOf } from '@kubelab/world/helpers';
 import { hasSingleId, userIdCount } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
@@ -24,8 +24,8 @@ export class MissingIdsError extends RuntimeError {}
 const writeBytesMin = 32 * 1024;
 const errorBytesMax = 4_096;
 const headerBytes = 512;
-const whiteout = '.wh.';
-const opaque = '.wh..wh..opq';
+const whiteoutPrefix = '.wh.';
+const opaqueWhiteout = '.wh..wh..opq';
 /** Metadata of AUFS, which introduced whiteouts. These entries are not part of the image's files. */
 const whiteoutMeta = '.wh..wh.';
 const reserved = toolsMountPoint.slice(1);
@@ -64,7 +64,7 @@ export async function applyLayer(
     const entries = checkedEntries(layer, options.budget);
     if ((await readdir(root)).length > 0) return await extractOverLowerLayers(target, entries);
     await chmod(root, 0o755); // The default, unless the layer has an entry for its root.
-    await extract(target, toExtract(entries));
+    await extract(target, filteredArchive(entries));
   } catch (error) {
     if (error instanceof TarError) throw new RuntimeError(`layer ${layer.digest}: ${error.message}`);
     const { code } = propertiesOf(error);
@@ -105,7 +105,10 @@ async function extractOverLowerLayers(target: Target, entries: Entries): Promise
   }
   const path = `${target.root}.layer`;
   try {
-    await pipeline(toExtract(removingReplaced()), createWriteStream(path, { highWaterMark: 1024 * 1024 }));
+    await pipeline(
+      filteredArchive(removingReplaced()),
+      createWriteStream(path, { highWaterMark: 1024 * 1024 }),
+    );
     const file = await open(path);
     await extract(target, file.fd).finally(() => file.close());
   } finally {
@@ -133,17 +136,17 @@ class LowerLayers {
     const name = path.slice(path.lastIndexOf('/') + 1);
     const folder = path.slice(0, Math.max(0, path.length - name.length - 1));
     if (name === '') return; // The root itself.
-    if (this.#newFolder && path.startsWith(this.#newFolder) && !name.startsWith(whiteout)) return;
+    if (this.#newFolder && path.startsWith(this.#newFolder) && !name.startsWith(whiteoutPrefix)) return;
     const at = await this.#find(folder);
-    if (at === undefined) throw new TarError(`${shown(folder)} is behind a cycle of symbolic links`);
-    if (name === opaque) {
+    if (at === undefined) throw new TarError(`${quoteTarName(folder)} is behind a cycle of symbolic links`);
+    if (name === opaqueWhiteout) {
       for (const child of await readdir(at, 'buffer').catch(ignoreMissing)) await this.#remove(at, child);
       return;
     }
     if (name.startsWith(whiteoutMeta)) return;
-    const target = name.startsWith(whiteout) ? name.slice(whiteout.length) : name;
+    const target = name.startsWith(whiteoutPrefix) ? name.slice(whiteoutPrefix.length) : name;
     if (target === '' || target === '.' || target === '..')
-      throw new TarError(`${shown(path)} is a whiteout without a name`);
+      throw new TarError(`${quoteTarName(path)} is a whiteout without a name`);
     const bytes = Buffer.from(target, 'latin1');
     const found = await lstat(join(at, bytes)).catch(ignoreMissing);
     if (!('isDirectory' in found)) {
@@ -177,12 +180,12 @@ function ignoreMissing(error: unknown): [] {
 /**
  * Leaves out whiteouts, and device nodes with all their names: containers get their devices from the runtime.
  */
-async function* toExtract(entries: Entries): AsyncGenerator<Buffer> {
+async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
   const devices = new Set<string>();
   const isWanted = ({ path, type, target }: TarEntry) => {
     if (type === 'device' || (type === 'link' && devices.has(target))) devices.add(path);
     else devices.delete(path);
-    return !devices.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteout);
+    return !devices.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteoutPrefix);
   };
   let wanted = false;
   let parts: Buffer[] = [];
@@ -224,15 +227,17 @@ async function extract(
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(code ?? signal));
   });
-  const feeding = typeof archive === 'number' ? undefined : child.stdin && pipeline(archive, child.stdin);
-  const [fed, exit] = await Promise.allSettled([feeding, exited]);
+  const writingInput =
+    typeof archive === 'number' ? undefined : child.stdin && pipeline(archive, child.stdin);
+  const [inputResult, exit] = await Promise.allSettled([writingInput, exited]);
   await rmdir(`${root}${toolsMountPoint}`);
   if (exit.status === 'rejected') throw exit.reason;
   // If `tar` exits early, report its message. If the input failed first, report that: `tar` only sees a
   // truncated archive.
-  if (fed.status === 'rejected' && !earlyCloseCodes.has(codeOf(fed.reason))) throw fed.reason;
+  if (inputResult.status === 'rejected' && !earlyCloseCodes.has(codeOf(inputResult.reason)))
+    throw inputResult.reason;
   if (exit.value !== 0) throw tarFailure(digest, errors.trim() || `tar: ${exit.value}`);
-  if (fed.status === 'rejected') throw fed.reason;
+  if (inputResult.status === 'rejected') throw inputResult.reason;
 }
 
 /** Explains `tar`'s errors. The kernel returns EINVAL for an owner that the user namespace lacks. */

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { runScriptFile } from '../shell.js';
 
-const what = 'linking lower layers';
+const errorPrefix = 'linking lower layers';
 /** A timeout that is long enough for the largest image on a slow disk. */
 export const treeTimeoutMs = 1_800_000;
 /** Synchronous calls are several times as fast. After this many, the loop yields to the event loop. */
@@ -27,10 +27,16 @@ export async function linkTree(
     }
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;
-    throw new RuntimeError(`${what}: ${error.message}`, { cause: error });
+    throw new RuntimeError(`${errorPrefix}: ${error.message}`, { cause: error });
   }
   // Use a script, because Node.js cannot copy extended attributes.
-  await runScriptFile(world, 'copy-folder-attributes.sh', [from, to, `${to}.tar`], what, treeTimeoutMs);
+  await runScriptFile(
+    world,
+    'copy-folder-attributes.sh',
+    [from, to, `${to}.tar`],
+    errorPrefix,
+    treeTimeoutMs,
+  );
 }
 
 /** Yields after each entry. Paths are bytes, because file names in an image need not be UTF-8. */

@@ -88,10 +88,10 @@ export class OciLayouts {
 
   /** Returns undefined if there is no such image. Rejects with RuntimeError if it is damaged. */
   async find(reference: string): Promise<ImageFiles | undefined> {
-    const found = await this.#manifest(reference);
+    const found = await this.#findManifest(reference);
     if (found === undefined) return undefined;
     const { layout, manifest } = found;
-    const config = await this.#blob<ImageConfig>(layout, manifest.config.digest);
+    const config = await this.#readBlob<ImageConfig>(layout, manifest.config.digest);
     return {
       config,
       layers: layersOf(manifest.layers, config, (digest) => blobPath(layout, digest)),
@@ -99,25 +99,26 @@ export class OciLayouts {
     };
   }
 
-  async #manifest(reference: string) {
+  async #findManifest(reference: string) {
     const name = imageName(reference);
     if (!/^[a-z0-9]+([._/-][a-z0-9]+)*$/.test(name)) return undefined;
     const layout = `${this.#directory}/${name}`;
     if ((await readText(this.#world, `${layout}/oci-layout`)) === undefined) return undefined;
     const index = (await readJson<ImageIndex>(this.#world, `${layout}/index.json`)) ?? {};
     const chosen =
-      chooseManifest(index, reference, this.#architecture) ?? (await this.#nested(layout, index, reference));
+      chooseManifest(index, reference, this.#architecture) ??
+      (await this.#findNestedManifest(layout, index, reference));
     if (chosen === undefined) return undefined;
-    if (!isIndex(chosen)) return { layout, manifest: await this.#blob<Manifest>(layout, chosen.digest) };
-    const { manifests = [] } = await this.#blob<ImageIndex>(layout, chosen.digest);
+    if (!isIndex(chosen)) return { layout, manifest: await this.#readBlob<Manifest>(layout, chosen.digest) };
+    const { manifests = [] } = await this.#readBlob<ImageIndex>(layout, chosen.digest);
     const forPlatform = manifests.find(
       ({ platform }) => platform?.os === 'linux' && platform.architecture === this.#architecture,
     );
-    return forPlatform && { layout, manifest: await this.#blob<Manifest>(layout, forPlatform.digest) };
+    return forPlatform && { layout, manifest: await this.#readBlob<Manifest>(layout, forPlatform.digest) };
   }
 
   /** A digest may refer to the manifest of one platform in a multi-platform image. */
-  async #nested(
+  async #findNestedManifest(
     layout: string,
     { manifests = [] }: ImageIndex,
     reference: string,
@@ -125,7 +126,7 @@ export class OciLayouts {
     if (digestOf(reference) === undefined) return undefined;
     for (const { digest } of manifests.filter(isIndex)) {
       const found = chooseManifest(
-        await this.#blob<ImageIndex>(layout, digest),
+        await this.#readBlob<ImageIndex>(layout, digest),
         reference,
         this.#architecture,
       );
@@ -134,7 +135,7 @@ export class OciLayouts {
     return undefined;
   }
 
-  async #blob<T extends object>(layout: string, digest: string): Promise<T> {
+  async #readBlob<T extends object>(layout: string, digest: string): Promise<T> {
     const path = blobPath(layout, digest);
     const bytes = (await this.#world.disk.exists(path)) ? await this.#world.disk.readFile(path) : undefined;
     if (bytes === undefined) throw new RuntimeError(`${layout} has no blob ${digest}`);

@@ -36,7 +36,7 @@ interface UnpackedFile extends UnpackBudget {
  * Returns for each layer the id of the file tree that it forms with the layers below it (image-spec's
  * ChainID, as hexadecimal digits). Pure.
  */
-export function chainOf(layers: readonly Pick<Layer, 'digest' | 'diffId'>[]): string[] {
+export function chainIdsOf(layers: readonly Pick<Layer, 'digest' | 'diffId'>[]): string[] {
   let below = '';
   return layers.map(({ digest, diffId = digest }) => {
     below =
@@ -61,7 +61,7 @@ interface UnpackedOptions {
 }
 
 /** The positions of the layers whose result is kept: the last one, and large ones. */
-const retainedOf = (layers: readonly Layer[]): number[] =>
+const retainedLayerIndexes = (layers: readonly Layer[]): number[] =>
   layers.flatMap(({ sizeBytes }, at) =>
     at === layers.length - 1 || sizeBytes >= sharedBytesMin ? [at] : [],
   );
@@ -95,19 +95,19 @@ export class UnpackedImages {
    * RuntimeError if it is damaged or not supported.
    */
   async rootOf(layers: readonly Layer[], options: UnpackOptions = {}): Promise<string> {
-    const trees = retainedOf(layers).map((at) => layers.slice(0, at + 1));
-    return `${await this.#provide(trees.reverse(), 0, options)}/rootfs`;
+    const trees = retainedLayerIndexes(layers).map((at) => layers.slice(0, at + 1));
+    return `${await this.#ensureTree(trees.reverse(), 0, options)}/rootfs`;
   }
 
   /** Returns the folder of `trees[depth]`. Each tree is a list of layers, and builds on the next tree. */
-  async #provide(
+  async #ensureTree(
     trees: readonly (readonly Layer[])[],
     depth: number,
     options: UnpackOptions,
   ): Promise<string> {
     const world = this.#world;
     const [layers = [], lower] = trees.slice(depth);
-    const folder = `${this.#directory}/${chainOf(layers).at(-1) ?? 'empty'}`;
+    const folder = `${this.#directory}/${chainIdsOf(layers).at(-1) ?? 'empty'}`;
     if (await world.disk.exists(folder)) return folder;
     // The blobs of a layout are verified only when they are unpacked.
     const cache = options.layout === undefined ? await this.#store.cache() : undefined;
@@ -116,7 +116,7 @@ export class UnpackedImages {
       await this.#create(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
       if (await world.disk.exists(folder)) return folder;
     }
-    const below = lower && (await this.#provide(trees, depth + 1, options));
+    const below = lower && (await this.#ensureTree(trees, depth + 1, options));
     await this.#create(folder, async (partial) => {
       const record = await this.#unpack(partial, { below, layers: layers.slice(lower?.length), ...options });
       if (cache !== undefined && depth < cachedTreesPerImage)
@@ -130,7 +130,7 @@ export class UnpackedImages {
   #create(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
-    return this.#store.exclusively(lockOf(folder), async () => {
+    return this.#store.exclusively(lockNameOf(folder), async () => {
       if (await disk.exists(folder)) return;
       await disk.remove(partial); // Left over if a kubelet exited while it unpacked the image.
       // Keep the folder private: images may contain setuid programs, which run as root for any user of the
@@ -183,7 +183,7 @@ export class UnpackedImages {
     const path = `${folder}/users/${name}`;
     // Compare the content, because after a power cut the file may exist but be empty.
     if ((await readText(this.#world, path)) === containerDirectory) return;
-    await this.#store.exclusively(lockOf(folder), async () => {
+    await this.#store.exclusively(lockNameOf(folder), async () => {
       if (!(await this.#world.disk.exists(root))) throw new RuntimeError('the image was removed');
       // Write, then rename. A full disk could leave an empty file, which would not protect the image from
       // removal.
@@ -194,7 +194,7 @@ export class UnpackedImages {
 
   /** Whether a container, running or not, was started from the image. */
   async isUsed(layers: readonly Layer[]): Promise<boolean> {
-    return this.#isUsed(`${this.#directory}/${chainOf(layers).at(-1) ?? 'empty'}`);
+    return this.#isUsed(`${this.#directory}/${chainIdsOf(layers).at(-1) ?? 'empty'}`);
   }
 
   async #isUsed(folder: string): Promise<boolean> {
@@ -221,8 +221,8 @@ export class UnpackedImages {
     const { disk } = this.#world;
     const needed = new Set(
       stored.flatMap((layers) => {
-        const chain = chainOf(layers);
-        return layers.length === 0 ? ['empty'] : retainedOf(layers).map((at) => chain[at]);
+        const chain = chainIdsOf(layers);
+        return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((at) => chain[at]);
       }),
     );
     for (const id of (await disk.exists(this.#directory)) ? await disk.list(this.#directory) : []) {
@@ -230,11 +230,11 @@ export class UnpackedImages {
       if (id.endsWith('.old')) await disk.remove(folder);
       // Left over if a kubelet exited while it unpacked the image. A kubelet that is still unpacking holds
       // the lock.
-      if (id.endsWith('.new')) await this.#store.exclusively(lockOf(folder), () => disk.remove(folder));
+      if (id.endsWith('.new')) await this.#store.exclusively(lockNameOf(folder), () => disk.remove(folder));
       if (id.includes('.') || needed.has(id)) continue;
       const { layout } = (await readRecord<UnpackedFile>(this.#world, `${folder}/image.json`)) ?? {};
       if (!layouts && layout !== undefined && (await disk.exists(layout))) continue;
-      const isRemoved = await this.#store.exclusively(lockOf(folder), async () => {
+      const isRemoved = await this.#store.exclusively(lockNameOf(folder), async () => {
         if (await this.#isUsed(folder)) return false;
         await disk.rename(folder, `${folder}.old`);
         return true;
@@ -245,4 +245,4 @@ export class UnpackedImages {
 }
 
 /** Names the lock after four digits of the id, so two images rarely share a lock. */
-const lockOf = (folder: string) => `unpack-${folder.slice(folder.lastIndexOf('/') + 1).slice(0, 4)}`;
+const lockNameOf = (folder: string) => `unpack-${folder.slice(folder.lastIndexOf('/') + 1).slice(0, 4)}`;

@@ -8,7 +8,7 @@ const linksMax = 40;
 /** /etc/passwd has a few kilobytes even in the largest images. */
 const textBytesMax = 1024 * 1024;
 
-const absent = (error: unknown) => ['ENOENT', 'ENOTDIR'].includes(codeOf(error));
+const isMissing = (error: unknown) => ['ENOENT', 'ENOTDIR'].includes(codeOf(error));
 
 /** File names in an image need not be UTF-8, so paths are kept as strings with one character per byte. */
 const bytesOf = (path: string) => Buffer.from(path, 'latin1');
@@ -21,10 +21,10 @@ const bytesOf = (path: string) => Buffer.from(path, 'latin1');
  */
 export async function pathWithin(root: string, path: string): Promise<Buffer | undefined> {
   const top = Buffer.from(root).toString('latin1');
-  const waiting = path.split('/').reverse();
+  const remainingParts = path.split('/').reverse();
   let found: string[] = [];
-  for (let links = 0; waiting.length > 0; ) {
-    const part = waiting.pop() ?? '';
+  for (let links = 0; remainingParts.length > 0; ) {
+    const part = remainingParts.pop() ?? '';
     if (part === '' || part === '.') continue;
     if (part === '..') {
       found.pop();
@@ -39,7 +39,7 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
     links += 1;
     if (links > linksMax) return undefined;
     if (target.startsWith('/')) found = [];
-    waiting.push(...target.split('/').reverse());
+    remainingParts.push(...target.split('/').reverse());
   }
   return bytesOf([top, ...found].join('/'));
 }
@@ -56,7 +56,7 @@ export async function resolvedWithin(root: string, path: string): Promise<string
 export async function folderWithin(root: string, path: string): Promise<string | undefined> {
   const resolved = await resolvedWithin(root, path);
   const found = await lstat(`${root}${resolved}`).catch((error) => {
-    if (!absent(error)) throw error;
+    if (!isMissing(error)) throw error;
   });
   return found?.isDirectory() === true ? resolved : undefined;
 }
@@ -66,7 +66,7 @@ async function linkTarget(path: string): Promise<string | undefined> {
     const bytes = bytesOf(path);
     return (await lstat(bytes)).isSymbolicLink() ? await readlink(bytes, 'latin1') : undefined;
   } catch (error) {
-    if (absent(error)) return undefined;
+    if (isMissing(error)) return undefined;
     throw error;
   }
 }
@@ -88,7 +88,7 @@ export async function textWithin(root: string, path: string): Promise<string> {
       await file.close();
     }
   } catch (error) {
-    if (absent(error) || codeOf(error) === 'ELOOP') return '';
+    if (isMissing(error) || codeOf(error) === 'ELOOP') return '';
     throw error;
   }
 }
@@ -103,7 +103,7 @@ export async function assertMountPoints(root: string): Promise<void> {
       if (!(await lstat(`${root}${path}`)).isDirectory())
         throw new RuntimeError(`the image's ${path} must be an ordinary directory`);
     } catch (error) {
-      if (!absent(error)) throw error;
+      if (!isMissing(error)) throw error;
     }
   }
 }

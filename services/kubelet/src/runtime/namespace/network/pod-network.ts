@@ -27,28 +27,35 @@ export interface PodNetwork {
  * Each node of a machine has its own route to the shared Service addresses. Different metrics let one
  * be removed without the others.
  */
-const metricOf = (podCidr: string) => String(1000 + Number(podCidr.split('.')[2] ?? '0'));
+const routeMetricOf = (podCidr: string) => String(1000 + Number(podCidr.split('.')[2] ?? '0'));
 /** The pod CIDRs of a cluster's nodes on one machine share their first 16 bits (docs/reference/ports.md). */
 const clusterCidrOf = ({ podCidr, serviceCidr, clusterCidr = '' }: PodNetwork) =>
   serviceCidr === '' ? clusterCidr : `${podCidr.split('.', 2).join('.')}.0.0/16`;
 /** The address range of the pods of all clusters on one machine. */
-const podsOfMachine = '10.64.0.0/10';
+const machinePodCidr = '10.64.0.0/10';
 /** The destinations to which pods' traffic is not masqueraded. Undefined: nothing is masqueraded. */
-const unmaskedOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>
-  serviceCidr === '' ? clusterCidr : podsOfMachine;
+const nonMasqueradeCidrOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>
+  serviceCidr === '' ? clusterCidr : machinePodCidr;
 
-const bytesOf = (address: string) =>
+const hexOctetsOf = (address: string) =>
   address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
 /**
  * Names the host end of a veth pair after the pod's address, within the 15 characters that an interface may
  * have.
  */
-const vethOf = (name: string, address: string) => `${name}${bytesOf(address).slice(2).join('')}`;
+const vethOf = (name: string, address: string) => `${name}${hexOctetsOf(address).slice(2).join('')}`;
 
 /** Idempotent. */
 export async function setUpPodNetwork(world: World, network: PodNetwork): Promise<void> {
   const { name, podCidr, serviceCidr } = network;
-  const args = [name, gatewayOf(podCidr), podCidr, serviceCidr, metricOf(podCidr), clusterCidrOf(network)];
+  const args = [
+    name,
+    gatewayOf(podCidr),
+    podCidr,
+    serviceCidr,
+    routeMetricOf(podCidr),
+    clusterCidrOf(network),
+  ];
   await runScriptFile(world, 'network-up.sh', args, `network ${name}`);
   await masquerade(world, network);
   if (network.ipv6Cidr !== undefined) await setUpIpv6(world, { name, podCidr: network.ipv6Cidr });
@@ -60,12 +67,12 @@ export async function setUpPodNetwork(world: World, network: PodNetwork): Promis
  */
 export async function masquerade(world: World, network: PodNetwork): Promise<string | undefined> {
   const { name, podCidr } = network;
-  const unmasked = unmaskedOf(network);
-  if (unmasked === undefined) return undefined;
+  const nonMasqueradeCidr = nonMasqueradeCidrOf(network);
+  if (nonMasqueradeCidr === undefined) return undefined;
   const output = await runScriptFile(
     world,
     'network-masquerade.sh',
-    [name, podCidr, unmasked],
+    [name, podCidr, nonMasqueradeCidr],
     `network ${name}`,
   );
   return output.trim() || undefined;
@@ -77,12 +84,12 @@ export async function removePodNetwork(world: World, network: PodNetwork): Promi
   const gateway = gatewayOf(podCidr);
   const faults = faultNames(podCidr);
   const tables = [filterTableName(podCidr), serviceTableName(gateway)];
-  const args = [name, gateway, podCidr, serviceCidr, metricOf(podCidr), clusterCidrOf(network)];
+  const args = [name, gateway, podCidr, serviceCidr, routeMetricOf(podCidr), clusterCidrOf(network)];
   if (network.ipv6Cidr !== undefined) await removeIpv6(world, { name, podCidr: network.ipv6Cidr, tables });
   await runScriptFile(
     world,
     'network-down.sh',
-    [...args, unmaskedOf(network) ?? podsOfMachine, faults.name, faults.routeTable, ...tables],
+    [...args, nonMasqueradeCidrOf(network) ?? machinePodCidr, faults.name, faults.routeTable, ...tables],
     `network ${name}`,
   );
 }
@@ -100,7 +107,7 @@ export async function attachPod(
     ipv6,
   }: { readonly pid: number; readonly address: string; readonly ipv6?: string | undefined },
 ): Promise<void> {
-  const mac = ['0a', '58', ...bytesOf(address)].join(':');
+  const mac = ['0a', '58', ...hexOctetsOf(address)].join(':');
   const args = [vethOf(name, address), String(pid), mac, address, gatewayOf(podCidr)];
   await runScriptFile(world, 'network-attach.sh', args, `network of ${address}`);
   if (ipv6Cidr !== undefined && ipv6 !== undefined)

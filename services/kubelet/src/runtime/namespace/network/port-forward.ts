@@ -29,7 +29,7 @@ export async function forwardTo(
   // The first byte indicates whether the connection succeeded; the connection's data follows.
   const chunks = child.stdout[Symbol.asyncIterator]();
   const first = await chunks.next();
-  if (first.done === true || first.value[0] !== connected) {
+  if (first.done === true || first.value[0] !== connectedByte) {
     child.kill('SIGKILL');
     child.release();
     throw new RuntimeError(`failed to connect to localhost:${port} inside the pod: connection refused`);
@@ -60,4 +60,4 @@ export async function forwardTo(
 }
 
 const brokenWaitMs = 100;
-const connected = '+'.charCodeAt(0);
+const connectedByte = '+'.charCodeAt(0);
